@@ -59,7 +59,7 @@ export class FanOuts {
   /** Returns the targets that are in no lane yet. Null: too many messages are under way; see `unblock`. */
   begin(offset: number, targets: readonly PartitionRef[], parked: Owed | null): readonly PartitionRef[] | null {
     if (targets.length > 1 && !this.#open.has(offset)) {
-      this.#blocked ||= this.#reserved + targets.length > NOTES_MAX;
+      this.#blocked ||= this.#reserved > NOTES_MAX / 2 && this.#reserved + targets.length > NOTES_MAX;
       if (this.#blocked) return null;
     }
     const progress = this.#progressOf(offset);

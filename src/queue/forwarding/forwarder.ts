@@ -22,15 +22,17 @@ import { Intake, PAGE_MESSAGES } from './intake.ts';
 import { allIntents, intentKey } from './intent.ts';
 import { Lane } from './lane.ts';
 import type { LaneOwner } from './lane.ts';
-import { outgoing } from './outgoing.ts';
-import type { Outgoing } from './outgoing.ts';
+import { outgoing, sharedCopy } from './outgoing.ts';
+import type { Copy, Outgoing } from './outgoing.ts';
 import { TargetTopics } from './target-topics.ts';
 
 const PAGE_BYTES = 1 << 20;
 const WINDOW_BYTES = 4 << 20;
 /** Keeps the intents of many stalled lanes within the limit on notes. */
 const HELD_MAX = 100_000;
-const EXCHANGE_TARGETS_MAX = 1000;
+const EXCHANGE_TARGETS_MAX = 20_000;
+/** An older leader that took over would send no further copies. */
+const EXCHANGE_TARGETS_BELOW_LEVEL_4 = 1000;
 /** Stands for all temporary queues among the targets of a message. */
 const TEMPORARY: PartitionRef = { topicId: 'temporary', partition: 0 };
 
@@ -65,16 +67,24 @@ export class Forwarder implements LaneOwner {
 
   async start(): Promise<void> {
     this.subscription.watch(() => this.#wake());
-    const fanOuts = new Set<number>();
-    for (const intent of allIntents(this.subscription)) {
-      const messages = await this.subscription.peek(intent.offsets, Infinity);
-      if (messages === null) return;
-      const copies = messages.map((message) => this.#inherit(message, intent.target));
-      for (const { offset } of messages) if (this.#fanOuts.has(offset)) fanOuts.add(offset);
-      this.#lane(intent.target).resume(intent, copies);
+    const intents = allIntents(this.subscription);
+    const targets = new Map<number, PartitionRef[]>();
+    for (const { offsets, target } of intents)
+      for (const offset of offsets) if (targets.get(offset)?.push(target) === undefined) targets.set(offset, [target]);
+    const copies = new Map<number, ReadonlyMap<PartitionRef, Outgoing>>();
+    for (this.#unread = [...targets.keys()]; this.#unread.length > 0;) {
+      const isRead = await this.#readPage((messages) => {
+        for (const each of messages) copies.set(each.offset, this.#inherit(each, targets.get(each.offset) ?? []));
+      });
+      if (!isRead) return;
     }
+    for (const intent of intents)
+      this.#lane(intent.target).resume(
+        intent,
+        intent.offsets.flatMap((offset) => copies.get(offset)?.get(intent.target) ?? []),
+      );
     // A message from an exchange is routed again, because it may have other targets than those of its intents.
-    this.#unread = [...fanOuts];
+    this.#unread = [...copies.keys()].filter((offset) => this.#fanOuts.has(offset));
     this.#running = false;
     this.#wake();
   }
@@ -177,9 +187,7 @@ export class Forwarder implements LaneOwner {
   async #run(): Promise<void> {
     this.#running = true;
     do {
-      const messages = await this.subscription.peek(this.#unread, PAGE_BYTES);
-      if (messages === null || this.subscription.closed) return;
-      this.#routePage(messages);
+      if (!(await this.#readPage((messages) => this.#routePage(messages)))) return;
     } while (this.#fill());
     this.#running = false;
   }
@@ -207,12 +215,29 @@ export class Forwarder implements LaneOwner {
     return Math.max(...laneKeys.map((key) => this.#lanes.get(key)?.room ?? PAGE_MESSAGES));
   }
 
-  /** `messages` is a prefix of the unread ones, without those that are gone. */
+  /** Passes a prefix of the unread messages to `use`, without those that are gone. False if they cannot be read. */
+  #readPage(use: (messages: readonly PeekedMessage[]) => void): Promise<boolean> {
+    const page: number[] = [];
+    let bytes = 0;
+    for (const offset of this.#unread) {
+      const size = this.subscription.storedBytes(offset);
+      if (page.length > 0 && bytes + size > PAGE_BYTES) break;
+      page.push(offset);
+      bytes += size;
+    }
+    return this.context.queues.publisher.copies.run(bytes, false, async () => {
+      const messages = await this.subscription.peek(page, PAGE_BYTES);
+      if (messages === null || this.subscription.closed) return false;
+      const last = messages.at(-1);
+      const count = last === undefined ? page.length : page.indexOf(last.offset) + 1;
+      for (const offset of page.slice(0, count)) this.#held.delete(offset);
+      this.#unread = this.#unread.slice(count);
+      use(messages);
+      return true;
+    });
+  }
+
   #routePage(messages: readonly PeekedMessage[]): void {
-    const last = messages.at(-1);
-    const count = last === undefined ? this.#unread.length : this.#unread.indexOf(last.offset) + 1;
-    for (const offset of this.#unread.slice(0, count)) this.#held.delete(offset);
-    this.#unread = this.#unread.slice(count);
     this.#rotation += 1;
     for (const message of messages) if (message.state === 'forwarding') this.#route(message);
     if (this.#fanOuts.unblock()) this.onProgress(true);
@@ -250,19 +275,22 @@ export class Forwarder implements LaneOwner {
     const targets = this.#targetsOf(message, route, parked);
     if (!this.#isFanOut(offset)) {
       if (targets.length === 0) return this.#unroutable(offset, route);
-      if (targets.filter((target) => target !== TEMPORARY).length > EXCHANGE_TARGETS_MAX)
-        return this.#bury([offset], `it matches more than ${EXCHANGE_TARGETS_MAX} queues`);
+      const most =
+        this.context.image().featureLevel >= FeatureLevel.V4 ? EXCHANGE_TARGETS_MAX : EXCHANGE_TARGETS_BELOW_LEVEL_4;
+      if (targets.filter((target) => target !== TEMPORARY).length > most)
+        return this.#bury([offset], `it matches more than ${most} queues`);
     }
     const fresh = this.#fanOuts.begin(offset, targets.slice(0, EXCHANGE_TARGETS_MAX + 1), parked);
     if (fresh === null) return this.#intake.postpone(offset);
     this.#held.add(offset);
+    const copy = sharedCopy();
     for (const target of fresh) {
       if (target === TEMPORARY) {
         route?.sendTemporary?.();
         this.#fanOuts.finish(offset, target.topicId, 'appended');
       } else if (this.#accepts(target, parked)) {
         this.#fanOuts.enterLane(offset, target);
-        this.#lane(target).add(this.#outgoing(message, target, route));
+        this.#lane(target).add(this.#outgoing(message, target, route, copy));
       } else this.#owe(offset);
     }
     this.#review([offset]);
@@ -312,17 +340,19 @@ export class Forwarder implements LaneOwner {
     return (parked !== null || !this.#intake.backlogs.hasUnread(lane.key)) && lane.accepts();
   }
 
-  #inherit(message: PeekedMessage, target: PartitionRef): Outgoing {
+  #inherit(message: PeekedMessage, targets: readonly PartitionRef[]): ReadonlyMap<PartitionRef, Outgoing> {
     const route = this.#exchangeRoute(message);
     this.#held.add(message.offset);
-    if (route !== null || this.#isFanOut(message.offset)) this.#fanOuts.enterLane(message.offset, target);
-    return this.#outgoing(message, target, route);
+    if (route !== null || this.#isFanOut(message.offset))
+      for (const target of targets) this.#fanOuts.enterLane(message.offset, target);
+    const copy = sharedCopy();
+    return new Map(targets.map((target) => [target, this.#outgoing(message, target, route, copy)]));
   }
 
-  #outgoing(message: PeekedMessage, { topicId }: PartitionRef, route: ExchangeRoute | null): Outgoing {
+  #outgoing(message: PeekedMessage, { topicId }: PartitionRef, route: ExchangeRoute | null, copy?: Copy): Outgoing {
     const image = this.context.image();
     const headers = route?.headersFor(image.topicsById.get(topicId)?.name ?? '') ?? this.#carried(message);
-    return outgoing(image, topicId, message, headers);
+    return outgoing(image, topicId, message, headers, copy);
   }
 
   #exchangeRoute(message: PeekedMessage): ExchangeRoute | null {

@@ -18,6 +18,7 @@ import { mayPark, wasDeleted } from './context.ts';
 import type { AppendRequest, AppendResponse, SourceContext } from './context.ts';
 import { encodeIntent, intentKey } from './intent.ts';
 import type { Intent } from './intent.ts';
+import { withValues } from './outgoing.ts';
 import type { Outgoing } from './outgoing.ts';
 
 export interface LaneOwner {
@@ -132,12 +133,15 @@ export class Lane {
     this.#busy = false;
   }
 
+  #isLeaderless(): boolean {
+    const { topicId, partition } = this.target;
+    return this.#owner.context.image().topicsById.get(topicId)?.partitions[partition]?.leader === null;
+  }
+
   #takeBatch(): readonly Outgoing[] {
     let [count, bytes] = [0, 0];
-    const { topicId, partition } = this.target;
     // A batch stays in memory until the target has a leader again.
-    const isLeaderless = this.#owner.context.image().topicsById.get(topicId)?.partitions[partition]?.leader === null;
-    const countMax = isLeaderless ? 1 : this.#batchMessagesMax;
+    const countMax = this.#isLeaderless() ? 1 : this.#batchMessagesMax;
     for (const message of this.#waiting) {
       if (count > 0 && (count === countMax || bytes + message.bytes > this.#batchBytesMax)) break;
       count += 1;
@@ -187,8 +191,11 @@ export class Lane {
     // Every message of an inherited intent has been removed, for example by retention.
     if (messages.length === 0) return { kind: 'appended' };
     if (!(await this.#commit(intent))) return null;
+    const bytes = messages.reduce((sum, message) => sum + message.bytes, 0);
     for (;;) {
-      const response = await this.#append(intent, messages);
+      const response = await context.queues.publisher.copies.run(bytes, this.#stalled, () =>
+        this.#append(intent, messages),
+      );
       if (subscription.closed) return null;
       if (response?.kind === 'other-term' && response.term > this.#targetTerm) {
         this.#targetTerm = response.term;
@@ -209,11 +216,15 @@ export class Lane {
   }
 
   /** Null if the outcome is unknown. */
-  async #append(intent: Intent, messages: readonly Outgoing[]): Promise<AppendResponse | null> {
+  async #append(intent: Intent, waiting: readonly Outgoing[]): Promise<AppendResponse | null> {
     const { context, subscription } = this.#owner;
     const { term, sequence, metadataOffset, target } = intent;
     if (wasDeleted(context.image(), target.topicId, metadataOffset))
       return { kind: 'refused', reason: 'the target topic was deleted' };
+    // A call would hold the batch and its lease until there is a leader.
+    if (subscription.closed || (this.#stalled && this.#isLeaderless())) return null;
+    const messages = await withValues(subscription, waiting);
+    if (messages === null) return null;
     const { topicId, index: partition } = subscription.partition.id;
     const id = { topicId, partition, group: subscription.group, metadataOffset, term, sequence };
     const timestamp = Math.floor(context.clock.wallNow());

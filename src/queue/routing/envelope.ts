@@ -47,6 +47,8 @@ export interface Envelope {
   readonly deaths: readonly Death[];
 }
 
+/** Consumers see this many deaths. More are stored only to detect a longer cycle. */
+export const DEATHS_MAX = 128;
 const NONE: readonly never[] = [];
 
 export function jsonList(headers: readonly RecordHeader[], name: string): readonly unknown[] {
@@ -77,13 +79,13 @@ function isDeath(value: unknown): value is Death {
 }
 
 /** `queue` is the name of the queue that holds the message. */
-export function readEnvelope(headers: readonly RecordHeader[], queue: string): Envelope {
+export function readEnvelope(headers: readonly RecordHeader[], queue: string, deathsMax = DEATHS_MAX): Envelope {
   const exchange = headerText(headers, ROUTING_HEADERS.exchange);
   const key = headerText(headers, ROUTING_HEADERS.key);
   const deaths = jsonList(headers, ROUTING_HEADERS.deaths);
   return {
     exchange: isShortText(exchange) ? exchange : '',
     routingKey: isShortText(key) ? key : queue,
-    deaths: deaths.length === 0 ? NONE : deaths.filter(isDeath),
+    deaths: deaths.length === 0 ? NONE : deaths.slice(0, deathsMax).filter(isDeath),
   };
 }

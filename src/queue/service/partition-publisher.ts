@@ -9,6 +9,8 @@ import type { Timer } from '../../platform/ports/index.ts';
 import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
 import { BatchLimit } from './batch-limit.ts';
+import type { CopyBudget, Lease } from './copy-budget.ts';
+import type { FanOut } from './fan-out.ts';
 import { PUBLISH } from './leader-publish.ts';
 import type { BatchOutcome } from './leader-publish.ts';
 import type { MessageId } from './messages.ts';
@@ -45,17 +47,21 @@ export interface PendingRecord extends NewRecord {
   /** Upper bound of its encoded size. */
   readonly bytes: number;
   readonly user: string | null;
+  readonly fanOut: FanOut | null;
   readonly resolve: (result: Result<MessageId>) => void;
 }
 
-const memoryOf = ({ bytes, headers }: PendingRecord): number =>
-  bytes + PENDING_OVERHEAD + HEADER_OVERHEAD * (headers?.length ?? 0);
+const memoryOf = ({ bytes, headers, fanOut }: PendingRecord): number =>
+  bytes - (fanOut?.bodyBytes ?? 0) + PENDING_OVERHEAD + HEADER_OVERHEAD * (headers?.length ?? 0);
 
 interface Batch {
   readonly records: readonly PendingRecord[];
   readonly baseSequence: number;
   /** An attempt ended without an outcome, so it may be in the log. */
   inDoubt: boolean;
+  /** What encoding it adds to the bytes that the buffer has counted. */
+  readonly copiedBytes: number;
+  lease: Lease | null;
 }
 
 type Refused = Extract<BatchOutcome, { kind: 'refused' }>;
@@ -67,6 +73,7 @@ export interface PublisherContext {
   readonly producerId: () => Promise<number | null>;
   readonly batchBytes: (target: PartitionRef) => number;
   readonly buffer: PublishBuffer;
+  readonly copies: CopyBudget;
 }
 
 export class PartitionPublisher {
@@ -75,6 +82,8 @@ export class PartitionPublisher {
   #attachment: Attachment<Uint8Array, BatchOutcome> | null = null;
   #queued: PendingRecord[] = [];
   readonly #inFlight: Batch[] = [];
+  /** How many of them have been sent on the current stream. The next one may be waiting for its lease. */
+  #sent = 0;
   readonly #share: BufferShare = { bytes: 0, isStalled: false };
   readonly #limit = new BatchLimit();
   /** Lowered when the leader's size limit turns out to be below this node's. */
@@ -93,7 +102,7 @@ export class PartitionPublisher {
   }
 
   add(record: PendingRecord): void {
-    const refusal = this.#context.buffer.take(this.#share, record.user, memoryOf(record), this.#reason);
+    const refusal = this.#admit(record);
     if (refusal !== null) return record.resolve(refusal);
     if (this.#isIdle()) {
       this.#noteProgress();
@@ -103,9 +112,29 @@ export class PartitionPublisher {
     const { value, timestamp } = record;
     const oldest = this.#inFlight[0]?.records[0] ?? this.#queued[0] ?? record;
     const mustCopy = timestamp - oldest.timestamp >= COPY_AFTER_MS && value !== null && value.length <= COPY_BYTES_MAX;
-    this.#queued.push(mustCopy ? { ...record, value: new Uint8Array(value) } : record);
+    this.#queued.push(mustCopy && record.fanOut === null ? { ...record, value: new Uint8Array(value) } : record);
     if (this.#deadline === null) this.#watchDeadline();
     if (this.#queued.length === 1 || this.#gathering !== null) this.#context.turn.add(Phase.Requests, this.#flush);
+  }
+
+  #admit(record: PendingRecord): QueueError | null {
+    const { buffer } = this.#context;
+    const { user, fanOut } = record;
+    if (fanOut === null || this.#share.isStalled) {
+      const refusal = buffer.take(this.#share, user, memoryOf(record), this.#reason, fanOut?.bodyBytes);
+      if (refusal !== null) return refusal;
+    } else buffer.charge(this.#share, user, memoryOf(record));
+    fanOut?.count(1, this.#share.isStalled);
+    return null;
+  }
+
+  #setStalled(isStalled: boolean): void {
+    if (this.#share.isStalled === isStalled) return;
+    this.#context.buffer.setStalled(this.#share, isStalled);
+    for (const { fanOut } of [...this.#inFlight.flatMap((batch) => batch.records), ...this.#queued]) {
+      fanOut?.count(1, isStalled);
+      fanOut?.count(-1, !isStalled);
+    }
   }
 
   #isIdle(): boolean {
@@ -132,8 +161,41 @@ export class PartitionPublisher {
     const attachment = (this.#attachment ??= this.#attach());
     if (this.#producer === null) this.#requestProducerId();
     if (this.#producer === 'requested' || !attachment.isOpen) return;
-    while (this.#queued.length > 0 && this.#inFlight.length < IN_FLIGHT_MAX) this.#send(this.#nextBatch());
+    while (this.#sendInFlight() && this.#queued.length > 0 && this.#inFlight.length < IN_FLIGHT_MAX) this.#addBatch();
   };
+
+  /** False if a batch has to wait for its lease. */
+  #sendInFlight(): boolean {
+    for (let batch = this.#inFlight[this.#sent]; batch !== undefined; batch = this.#inFlight[this.#sent]) {
+      if (batch.copiedBytes > 0)
+        batch.lease ??= this.#context.copies.request(batch.copiedBytes, this.#share.isStalled, () => this.#onGranted());
+      if (batch.lease?.isGranted === false) return false;
+      this.#sent += 1;
+      this.#send(batch);
+    }
+    return true;
+  }
+
+  #onGranted(): void {
+    if (this.#attachment?.isOpen !== true) return;
+    if (this.#isPaced()) this.#noteProgress();
+    if (this.#sendInFlight()) this.#flush();
+  }
+
+  /** Whether it waits only for this node's copy budget. That time does not count against the leader. */
+  #isPaced(): boolean {
+    const [first] = this.#inFlight;
+    return this.#sent === 0 && first?.inDoubt === false && first.lease !== null;
+  }
+
+  /** The stream has ended, and with it the leases. */
+  #rewind(): void {
+    this.#sent = 0;
+    for (const batch of this.#inFlight) {
+      batch.lease?.release();
+      batch.lease = null;
+    }
+  }
 
   #requestProducerId(): void {
     this.#producer = 'requested';
@@ -149,31 +211,32 @@ export class PartitionPublisher {
     return new Attachment(this.#context.router, PUBLISH, this.#target, {
       request: () => null,
       onReopened: () => {
-        for (const batch of this.#inFlight) this.#send(batch);
+        this.#sendInFlight();
         this.#flush();
       },
       onMessage: (outcome) => this.#onOutcome(outcome),
       onInterrupted: (error) => {
         if (this.#isIdle()) return this.#detach();
         this.#reason = error.message;
-        for (const batch of this.#inFlight) batch.inDoubt = true;
+        for (const batch of this.#inFlight.slice(0, this.#sent)) batch.inDoubt = true;
+        this.#rewind();
       },
       onEnd: (result) =>
         this.#failAll(result.kind === 'error' ? result : queueError('unavailable', 'the stream ended')),
     });
   }
 
-  #nextBatch(): Batch {
+  #addBatch(): void {
     let room = Math.min(this.#context.batchBytes(this.#target), this.#bytesMax);
     const countMax = this.#limit.next();
     const count = this.#queued.findIndex(
       (record, index) => ((room -= record.bytes) < 0 && index > 0) || index >= countMax,
     );
     const records = this.#queued.splice(0, count < 0 ? this.#queued.length : count);
-    const batch = { records, baseSequence: this.#sequence, inDoubt: false };
+    const copiedBytes = records.reduce((sum, { fanOut }) => sum + (fanOut?.bodyBytes ?? 0), 0);
+    const batch = { records, baseSequence: this.#sequence, inDoubt: false, copiedBytes, lease: null };
     this.#sequence = (this.#sequence + records.length) % SEQUENCE_LIMIT;
     this.#inFlight.push(batch);
-    return batch;
   }
 
   /** Encodes it for each attempt, because a local partition keeps the buffer and stamps it. */
@@ -183,10 +246,12 @@ export class PartitionPublisher {
   }
 
   #onOutcome(outcome: BatchOutcome): void {
+    this.#setStalled(false);
     const batch = this.#inFlight.shift();
     if (batch === undefined) return;
+    this.#sent -= 1;
+    batch.lease?.release();
     this.#noteProgress();
-    this.#context.buffer.setStalled(this.#share, false);
     this.#context.turn.add(Phase.Requests, this.#flush);
     if (outcome.kind === 'refused') return this.#onRefused(batch, outcome);
     const { partition } = this.#target;
@@ -196,6 +261,7 @@ export class PartitionPublisher {
   /** One bad record must not fail the others, which may be another client's. What may be in the log is never sent as new. */
   #onRefused(refused: Batch, outcome: Refused): void {
     const { error } = outcome;
+    this.#rewind();
     const later = this.#inFlight.splice(0).flatMap((batch) => batch.records);
     // A batch with a bad record was never appended. Any other refusal, unless it is final, can follow an attempt that succeeded.
     if (refused.inDoubt && outcome.records.length === 0 && outcome.isFinal !== true) {
@@ -228,6 +294,7 @@ export class PartitionPublisher {
   }
 
   #failAll(error: QueueError): void {
+    this.#rewind();
     const records = [...this.#inFlight.splice(0).flatMap((batch) => batch.records), ...this.#queued.splice(0)];
     this.#restart();
     this.#finish(records, () => error);
@@ -250,6 +317,7 @@ export class PartitionPublisher {
     for (const [index, record] of records.entries()) {
       record.resolve(resultOf(index));
       this.#context.buffer.free(this.#share, record.user, memoryOf(record));
+      record.fanOut?.count(-1, this.#share.isStalled);
     }
   }
 
@@ -260,10 +328,11 @@ export class PartitionPublisher {
 
   #watchDeadline(): void {
     const { clock } = this.#context.router.context;
+    if (this.#isPaced()) this.#noteProgress();
     const waited = clock.now() - this.#progressAt;
     this.#deadline = null;
     if (this.#isIdle()) return;
-    if (waited >= STALL_MS) this.#context.buffer.setStalled(this.#share, true);
+    if (waited >= STALL_MS) this.#setStalled(true);
     if (waited >= REQUEST_TIMEOUT_MS) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
     const left = Math.min(STALL_MS - (waited % STALL_MS), REQUEST_TIMEOUT_MS - waited);
     this.#deadline = clock.setTimer(millis(Math.ceil(left)), () => this.#watchDeadline());

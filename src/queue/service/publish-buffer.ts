@@ -30,15 +30,21 @@ export class PublishBuffer {
     this.#bytesMax = bytesMax;
   }
 
-  /** Null if the message was counted. `reason` says why the partition is stalled. */
-  take(share: BufferShare, user: string | null, bytes: number, reason = ''): QueueError | null {
+  /** Null if the message was counted. `reason` says why the partition is stalled. `sharedBytes` are counted by a fan-out. */
+  take(share: BufferShare, user: string | null, bytes: number, reason = '', sharedBytes = 0): QueueError | null {
     const isFull = this.#users.isFull(user, 1, share.isStalled ? this.#stalled : this.#flowing, this.#bytesMax);
-    if (share.isStalled && (share.bytes < PROBE_BYTES ? isFull : this.#stalled >= this.#bytesMax / 4))
+    const isProbe = share.bytes === 0 || share.bytes + sharedBytes < PROBE_BYTES;
+    if (share.isStalled && (isProbe ? isFull : this.#stalled >= this.#bytesMax / 4))
       return queueError('unavailable', `too many publishes are waiting: ${reason}`);
     if (isFull) return FULL;
+    this.charge(share, user, bytes);
+    return null;
+  }
+
+  /** For a message that has been admitted. */
+  charge(share: BufferShare, user: string | null, bytes: number): void {
     this.#users.add(user, bytes);
     this.#add(share, bytes);
-    return null;
   }
 
   free(share: BufferShare, user: string | null, bytes: number): void {

@@ -4,6 +4,8 @@ import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { partitionKey } from '../../message/index.ts';
 import { MESSAGE_BYTES_MAX } from '../engine/partition/publish-check.ts';
+import { CopyBudget } from './copy-budget.ts';
+import { FanOut } from './fan-out.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
 import type { PublisherContext } from './partition-publisher.ts';
@@ -41,6 +43,7 @@ function sizeOf({ key, value, headers = [] }: NewMessage): number {
 
 export class Publisher {
   readonly buffer: PublishBuffer;
+  readonly copies: CopyBudget;
   readonly #options: PublisherOptions;
   readonly #context: PublisherContext;
   readonly #topics = new Map<string, TopicPublishers>();
@@ -48,15 +51,27 @@ export class Publisher {
   constructor(options: PublisherOptions) {
     this.#options = options;
     this.buffer = new PublishBuffer(4 * options.bufferBytes);
+    this.copies = new CopyBudget(options.router.context.clock, options.bufferBytes);
     this.#context = {
       ...options,
       batchBytes: ({ topicId }) => Math.min(BATCH_BYTES_TARGET, this.#batchBytesMax(topicId) - BATCH_OVERHEAD),
       buffer: this.buffer,
+      copies: this.copies,
     };
   }
 
+  /** Pass it to `publish` with each copy of the message. A copy may have more headers. */
+  fanOut(message: NewMessage, user: string | null): FanOut {
+    return new FanOut(this.buffer, sizeOf(message), user);
+  }
+
   /** Stores the headers as they are, and consumers will believe them. `user` is charged for the buffer. */
-  publish(name: string, message: NewMessage, user: string | null): Promise<Result<MessageId>> {
+  publish(
+    name: string,
+    message: NewMessage,
+    user: string | null,
+    fanOut: FanOut | null = null,
+  ): Promise<Result<MessageId>> {
     const topic = this.#options.router.context.image().topicsByName.get(name);
     if (topic === undefined) return Promise.resolve(queueError('not-found', `no queue or topic is named ${name}`));
     const publishers = this.#publishersOf(topic.id);
@@ -69,7 +84,7 @@ export class Publisher {
     publishers.partitions.set(partition, publisher);
     const { key = null, value, headers = [] } = message;
     const timestamp = Math.floor(this.#options.router.context.clock.wallNow());
-    return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, user, resolve }));
+    return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, user, fanOut, resolve }));
   }
 
   onImage(image: MetadataImage): void {

@@ -11,7 +11,7 @@ import {
   USER_ID_HEADER,
   withoutAsserted,
 } from '../../../message/index.ts';
-import { isShortText, jsonList, readEnvelope, ROUTING_HEADERS } from '../envelope.ts';
+import { DEATHS_MAX, isShortText, jsonList, readEnvelope, ROUTING_HEADERS } from '../envelope.ts';
 import type { Death } from '../envelope.ts';
 import type { RoutedMessage } from '../api.ts';
 import type { Route, Target } from './routes.ts';
@@ -19,7 +19,6 @@ import type { Route, Target } from './routes.ts';
 type Headers = readonly RecordHeader[];
 
 export const NONE: readonly never[] = [];
-const DEATHS_MAX = 128;
 
 export function withoutHeaders(headers: Headers, names: readonly string[]): Headers {
   return headers.filter(({ key }) => !names.includes(key));
@@ -67,7 +66,7 @@ export const bccKeys = (headers: Headers): readonly string[] =>
 
 /** The message's deaths after one more in `queue`. */
 export function deathsAfter(headers: Headers, queue: string, reason: Death['reason'], time: number): readonly Death[] {
-  const { exchange, routingKey, deaths } = readEnvelope(headers, queue);
+  const { exchange, routingKey, deaths } = readEnvelope(headers, queue, Infinity);
   const same = deaths.find((death) => death.queue === queue && death.reason === reason);
   if (same !== undefined) {
     const lastExchange = exchange === same.exchange ? undefined : exchange;
@@ -84,11 +83,17 @@ export function deathsAfter(headers: Headers, queue: string, reason: Death['reas
     ...(ttl === undefined ? {} : { ttlMs: ttl }),
     ...(deaths.length === 0 ? { first: true } : {}),
   };
-  return [death, ...deaths.slice(0, DEATHS_MAX - 1)];
+  const all = [death, ...deaths];
+  return all.slice(0, Math.max(DEATHS_MAX, sinceFailure(all).length));
+}
+
+/** The deaths since a consumer last failed the message. No queue is among them twice. */
+function sinceFailure(deaths: readonly Death[]): readonly Death[] {
+  const failed = deaths.findIndex(({ reason }) => reason === 'rejected' || reason === 'delivery_limit');
+  return failed < 0 ? deaths : deaths.slice(0, failed);
 }
 
 /** Whether the message has left `queue` since a consumer last failed it. It would then circle forever. */
 export function closesCycle(deaths: readonly Death[], queue: string): boolean {
-  const failed = deaths.findIndex(({ reason }) => reason === 'rejected' || reason === 'delivery_limit');
-  return deaths.slice(0, failed < 0 ? deaths.length : failed).some((death) => death.queue === queue);
+  return sinceFailure(deaths).some((death) => death.queue === queue);
 }

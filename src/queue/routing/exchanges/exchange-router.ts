@@ -49,13 +49,12 @@ export function exchangeRouter(parts: NodeParts): ExchangeRouter {
     const { targets, headers, priority, keepUnrouted = false } = rerouted;
     // A dead letter that must not be lost waits until the table shows that its target exists.
     const temporary = targets.filter((target) => target.temporary !== null && !(keepUnrouted && target.isUnlisted));
+    const byTopic = new Map(priority === undefined ? [] : targets.map((target) => [target.topic, target]));
     return {
       topics: targets.filter((target) => target.temporary === null).map(({ topic }) => topic),
       keepUnrouted,
       headersFor: (topic) =>
-        priority === undefined
-          ? headers
-          : withPriority(headers, priority, targets.find((target) => target.topic === topic) ?? { priorityMax: 0 }),
+        priority === undefined ? headers : withPriority(headers, priority, byTopic.get(topic) ?? { priorityMax: 0 }),
       sendTemporary:
         temporary.length === 0
           ? null

@@ -4,7 +4,7 @@ import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { queueSettings } from '../../../cluster/metadata/routing/index.ts';
 import { HEADERS, spendDedupeId, textHeader } from '../../../message/index.ts';
 import { OK, queueError } from '../../service/index.ts';
-import type { NewMessage, Result } from '../../service/index.ts';
+import type { FanOut, NewMessage, Result } from '../../service/index.ts';
 import { PublishBuffer } from '../../service/publish-buffer.ts';
 import type { BufferShare } from '../../service/publish-buffer.ts';
 import type { RoutedMessage } from '../api.ts';
@@ -117,24 +117,32 @@ export class RoutedPublisher {
     let refused = refusedEarlier;
     const sent: Sent[] = [];
     const plain = { key, value, headers: shared };
-    const byNode = new Map<NodeId, string[]>();
+    const replicated = targets.reduce((count, { temporary }) => count + Number(temporary === null), 0);
+    const fanOut = replicated > 1 ? this.#context.queues.publisher.fanOut(plain, user) : null;
+    if (fanOut?.refusal) return Promise.resolve(fanOut.refusal);
+    const parcels = new Map<NodeId | string, { node: NodeId; addresses: string[]; message: NewMessage }>();
     for (const target of targets) {
       const headers = withPriority(shared, priority, target);
       const message = headers === shared ? plain : { key, value, headers };
       const { temporary } = target;
       if (target.deadLettersRefused === true)
-        sent.push(this.#sendOrDeadLetter(target, message, user, (refused ??= new Set())));
-      else if (temporary === null || message !== plain) sent.push(this.#sendTo(target, message, user));
-      else if (byNode.get(temporary.node)?.push(temporary.address) === undefined)
-        byNode.set(temporary.node, [temporary.address]);
+        sent.push(this.#sendOrDeadLetter(target, message, user, fanOut, (refused ??= new Set())));
+      else if (temporary === null) sent.push(this.#sendTo(target, message, user, fanOut));
+      else {
+        const { node, address } = temporary;
+        const id = message === plain ? node : `${node} ${target.priorityMax} ${target.priorityDefault}`;
+        if (parcels.get(id)?.addresses.push(address) === undefined)
+          parcels.set(id, { node, addresses: [address], message });
+      }
     }
-    for (const [node, addresses] of byNode) sent.push(this.#sender.send(node, addresses, plain, user));
+    for (const { node, addresses, message } of parcels.values())
+      sent.push(this.#sender.send(node, addresses, message, user));
     return all(sent);
   }
 
-  #sendTo({ topic, temporary }: Target, message: NewMessage, user: string | null): Sent {
+  #sendTo({ topic, temporary }: Target, message: NewMessage, user: string | null, fanOut: FanOut | null): Sent {
     return temporary === null
-      ? this.#context.queues.publisher.publish(topic, message, user)
+      ? this.#context.queues.publisher.publish(topic, message, user, fanOut)
       : this.#sender.send(temporary.node, [temporary.address], message, user);
   }
 
@@ -142,8 +150,14 @@ export class RoutedPublisher {
    * `reject-publish-dlx`. The publisher gets the refusal once the dead letter's targets have responded, whatever they say.
    * `refused` lets each queue dead-letter a publish once. Otherwise n full queues behind one exchange would make n! copies.
    */
-  async #sendOrDeadLetter(target: Target, message: NewMessage, user: string | null, refused: Set<string>): Sent {
-    const result = await this.#sendTo(target, message, user);
+  async #sendOrDeadLetter(
+    target: Target,
+    message: NewMessage,
+    user: string | null,
+    fanOut: FanOut | null,
+    refused: Set<string>,
+  ): Sent {
+    const result = await this.#sendTo(target, message, user, fanOut);
     if (result.kind === 'ok' || result.isLengthLimit !== true || refused.has(target.topic)) return result;
     refused.add(target.topic);
     const { image, ports } = this.#context;

@@ -9,6 +9,7 @@ import { routeDeadLetter } from '../exchanges/rerouting.ts';
 import type { Dying, Rerouted } from '../exchanges/rerouting.ts';
 import type { RoutedPublisher } from '../exchanges/routed-publisher.ts';
 import type { Routes } from '../exchanges/routes.ts';
+import type { SharedBody } from './shared-body.ts';
 import { TEMPORARY_LIMITS } from './temporary-queue.ts';
 import type { Kept } from './temporary-queue.ts';
 import type { TemporaryTotals } from './temporary-totals.ts';
@@ -33,6 +34,8 @@ export class TemporaryDeadLetters {
   /** Older than those, and the oldest last. */
   #sending: Letter[] = [];
   #waitingBytes = 0;
+  /** How many waiting letters have each shared body. */
+  readonly #bodies = new Map<SharedBody, number>();
   #causedBytes = 0;
   #isScheduled = false;
 
@@ -43,12 +46,25 @@ export class TemporaryDeadLetters {
   add(dying: Dying, message: Kept): void {
     if (dying.settings.deadLetterExchange === null) return;
     this.#causedBytes += message.bytes;
-    if (this.#waitingBytes + message.bytes > WAITING_BYTES_MAX) return this.#parts.totals.discard('undeliverable');
+    if (this.#waitingBytes + this.#addedBytes(message) > WAITING_BYTES_MAX)
+      return this.#parts.totals.discard('undeliverable');
     const rerouted = routeDeadLetter(this.#parts.routes, dying, message.headers);
     if (rerouted === null || rerouted.targets.length === 0) return;
-    this.#waitingBytes += message.bytes;
+    this.#waitingBytes += this.#addedBytes(message);
+    this.#count(1, message);
     this.#arrived.push([rerouted, message]);
     this.#schedule();
+  }
+
+  #addedBytes({ bytes, body }: Kept): number {
+    return body !== null && this.#bodies.has(body) ? bytes - body.value.length : bytes;
+  }
+
+  #count(change: 1 | -1, { body }: Kept): void {
+    if (body === null) return;
+    const count = (this.#bodies.get(body) ?? 0) + change;
+    if (count === 0) this.#bodies.delete(body);
+    else this.#bodies.set(body, count);
   }
 
   #schedule(): void {
@@ -60,10 +76,16 @@ export class TemporaryDeadLetters {
   #send(): void {
     this.#isScheduled = false;
     for (this.#causedBytes = 0; this.#causedBytes < SLICE_BYTES;) {
+      const paused = this.#parts.publisher.backpressure(null);
+      if (paused !== null) {
+        this.#isScheduled = true;
+        return void paused.then(() => this.#send());
+      }
       if (this.#sending.length === 0) [this.#sending, this.#arrived] = [this.#arrived.reverse(), this.#sending];
       const letter = this.#sending.pop();
       if (letter === undefined) return;
-      this.#waitingBytes -= letter[1].bytes;
+      this.#count(-1, letter[1]);
+      this.#waitingBytes -= this.#addedBytes(letter[1]);
       this.#parts.publisher.sendUnconfirmed(...letter);
     }
     this.#schedule();

@@ -17,6 +17,7 @@ import type { QueueCounts, QueueStatistics } from '../api.ts';
 import { TIMER_MAX_MS } from '../context.ts';
 import type { Death } from '../envelope.ts';
 import type { RoutingError } from '../result.ts';
+import type { SharedBody } from './shared-body.ts';
 import { memoryOf } from './temporary-totals.ts';
 import type { DiscardReason, TemporaryTotals } from './temporary-totals.ts';
 
@@ -24,6 +25,8 @@ export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as
 
 export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'value' | 'headers' | 'priority'> {
   readonly bytes: number;
+  /** Set if other queues hold the same value. */
+  readonly body: SharedBody | null;
   readonly expiresAt: number;
   dueAt: number;
   attempts: number;
@@ -93,6 +96,8 @@ export class TemporaryQueue {
   readonly #rotation = new Set<Recipient>();
   #unacknowledged = 0;
   #bytes = 0;
+  /** Its messages with a shared body, including the unacknowledged ones. */
+  readonly #sharing = new Set<Kept>();
   /** Of the bodies of ready messages. */
   #readyBytes = 0;
   #nextOffset = 0;
@@ -140,7 +145,7 @@ export class TemporaryQueue {
     this.#usedAt = this.#host.clock.wallNow();
   }
 
-  enqueue(message: NewMessage): Result {
+  enqueue(message: NewMessage, body: SharedBody | null = null): Result {
     const given = message.headers ?? [];
     if (this.#ended || this.#options.filter?.matches(given) === false) return OK;
     const timestamp = Math.floor(this.#host.clock.wallNow());
@@ -148,23 +153,24 @@ export class TemporaryQueue {
     if (invalid !== null) return queueError('invalid', invalid);
     if (given.some(isJobId)) return queueError('invalid', `${HEADERS.jobId} cannot be used in a temporary queue`);
     const bytes = memoryOf(message);
-    if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes)) {
+    const addedBytes = bytes - (body?.chargedBytes ?? 0);
+    if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes, addedBytes)) {
       this.#host.totals.discard('memory');
       return OK;
     }
     const bodyBytes = message.value?.length ?? 0;
     // Waiting consumers first take what has arrived in this turn.
     if (this.#exceedsLimit(1, bodyBytes)) this.#share(this.#able());
-    const refusal = this.#refuse(bytes, bodyBytes);
+    const refusal = this.#refuse(bytes, addedBytes, bodyBytes);
     if (refusal !== null) return refusal;
     if (given.some(isDedupeId) && this.#isDuplicate(given, timestamp)) return OK;
     const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
-    this.#account(bytes);
-    this.#add({
+    const kept: Kept = {
       offset: (this.#nextOffset += 1) - 1,
       timestamp,
       key: copy(message.key),
-      value: copy(message.value),
+      value: body?.value ?? copy(message.value),
+      body,
       headers: spendDedupeId(given).map(({ key, value }) => ({ key, value: copy(value) })),
       priority,
       bytes,
@@ -173,7 +179,9 @@ export class TemporaryQueue {
       attempts: 0,
       requeues: 0,
       token: 0,
-    });
+    };
+    this.#count(1, kept);
+    this.#add(kept);
     // A waiting consumer gets it however short its TTL is.
     if (expiresAt !== null || this.#settings?.ttlMs != null) this.#share(this.#able(), timestamp);
     if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
@@ -183,7 +191,7 @@ export class TemporaryQueue {
 
   purge(reason: DiscardReason = 'purged'): number {
     const purged = [...this.#ready.splice(0), ...this.#delayed.splice(0)];
-    for (const { bytes } of purged) this.#account(-bytes);
+    for (const message of purged) this.#count(-1, message);
     this.#readyBytes = 0;
     this.#host.totals.discard(reason, purged.length);
     return purged.length;
@@ -219,7 +227,7 @@ export class TemporaryQueue {
     this.schedule();
     if (settlement.kind === 'ack') {
       this.#acknowledged += 1;
-      return this.#account(-message.bytes);
+      return this.#count(-1, message);
     }
     if (settlement.kind !== 'release') return this.#kill(message, 'rejected');
     if (settlement.uncounted === true) message.attempts -= 1;
@@ -239,6 +247,7 @@ export class TemporaryQueue {
     if (this.#ended) return;
     this.purge('deleted');
     this.#host.totals.discard('deleted', this.#unacknowledged);
+    for (const message of this.#sharing) this.#count(-1, message);
     this.#account(-this.#bytes);
     this.#ended = true;
     this.#timer?.cancel();
@@ -260,21 +269,22 @@ export class TemporaryQueue {
     const earlier = (this.#ids ??= new RecentIds()).claim(headers, this.#nextOffset, now);
     if (earlier === 'duplicate') this.#host.totals.discard('duplicate');
     const at = typeof earlier === 'number' ? this.#delayed.findIndex(({ offset }) => offset === earlier) : -1;
-    for (const { bytes } of at < 0 ? [] : this.#delayed.splice(at, 1)) {
-      this.#account(-bytes);
+    for (const replaced of at < 0 ? [] : this.#delayed.splice(at, 1)) {
+      this.#count(-1, replaced);
       this.#host.totals.discard('debounced');
     }
     return earlier === 'duplicate';
   }
 
-  #refuse(bytes: number, bodyBytes: number): Result | null {
+  /** `bytes` count against this queue's memory, and `addedBytes` against the node's. */
+  #refuse(bytes: number, addedBytes: number, bodyBytes: number): Result | null {
     if (this.#settings?.overflow === 'reject' && this.#exceedsLimit(1, bodyBytes))
       return { ...queueError('full', `queue '${this.name}' is at its length limit`), isLengthLimit: true };
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
     if (this.#bytes + bytes > queueBytes)
       return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);
     const { totals, user } = this.#host;
-    return totals.users.isFull(user, bytes, totals.bytes, nodeBytes)
+    return totals.users.isFull(user, addedBytes, totals.bytes, nodeBytes)
       ? queueError('full', `the temporary queues of a node have reached their limit of ${nodeBytes} bytes`)
       : null;
   }
@@ -289,13 +299,13 @@ export class TemporaryQueue {
    * memory, or of what its user may hold, to queues that keep up.
    * False: what its consumers hold leaves no room, so the new message is dropped.
    */
-  #dropForMemory(bytes: number): boolean {
+  #dropForMemory(bytes: number, addedBytes: number): boolean {
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
     const { totals, user } = this.#host;
     const isShort = (): boolean =>
       this.#bytes + bytes > queueBytes ||
-      (totals.bytes + bytes > nodeBytes / 2 &&
-        totals.users.exceeds(user, bytes, (nodeBytes * WITH_RESERVE - totals.bytes) / 2));
+      (totals.bytes + addedBytes > nodeBytes / 2 &&
+        totals.users.exceeds(user, addedBytes, (nodeBytes * WITH_RESERVE - totals.bytes) / 2));
     if (isShort()) this.#makeRoom(isShort, 'memory');
     return this.#bytes + bytes <= queueBytes;
   }
@@ -308,6 +318,16 @@ export class TemporaryQueue {
       this.#readyBytes -= head.value?.length ?? 0;
       this.#kill(head, 'maxlen', counted);
     }
+  }
+
+  #count(change: 1 | -1, message: Kept): void {
+    const { bytes, body } = message;
+    if (body === null) return this.#account(change * bytes);
+    this.#account(change * (bytes - body.value.length));
+    this.#bytes += change * body.value.length;
+    body.count(change, this.#host.user);
+    if (change > 0) this.#sharing.add(message);
+    else this.#sharing.delete(message);
   }
 
   #account(bytes: number): void {
@@ -325,7 +345,7 @@ export class TemporaryQueue {
 
   #kill(message: Kept, reason: Death['reason'], counted: DiscardReason = reason): void {
     this.#host.totals.discard(counted);
-    this.#account(-message.bytes);
+    this.#count(-1, message);
     this.#host.onDead(message, reason);
   }
 

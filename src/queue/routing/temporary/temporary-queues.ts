@@ -24,6 +24,7 @@ import type { Dying } from '../exchanges/rerouting.ts';
 import type { RoutingError } from '../result.ts';
 import { replyKey } from '../exchanges/routes.ts';
 import type { TableWriter } from '../table/table-writer.ts';
+import { SharedBody } from './shared-body.ts';
 import { TemporaryQueue } from './temporary-queue.ts';
 import type { Kept } from './temporary-queue.ts';
 import { TemporaryTotals } from './temporary-totals.ts';
@@ -131,9 +132,10 @@ export class TemporaryQueues {
   /** A queue that no longer exists drops the message. `not-found`: none of them exists. */
   readonly enqueue = (addresses: readonly string[], message: NewMessage): Result => {
     let result: Result | null = null;
+    const body = addresses.length > 1 && message.value ? new SharedBody(message.value, this.totals) : null;
     for (const address of addresses) {
       const queue = this.#owned.get(address)?.queue ?? this.#replies.get(address) ?? this.#byName.get(address);
-      const enqueued = queue?.enqueue(message);
+      const enqueued = queue?.enqueue(message, body);
       if (enqueued === undefined) this.#countMiss(address);
       else if (enqueued.kind === 'error' || result === null) result = enqueued;
     }

@@ -1,0 +1,33 @@
+/**
+ * One message on its way to several partitions. The publish buffer admits it for all of them or none, and counts its body once:
+ * as stalled while only stalled partitions wait for it.
+ */
+import type { BufferShare, PublishBuffer } from './publish-buffer.ts';
+import type { QueueError } from './result.ts';
+
+export class FanOut {
+  readonly bodyBytes: number;
+  /** Set if the buffer is full. Then no copy may be sent. */
+  readonly refusal: QueueError | null;
+  readonly #buffer: PublishBuffer;
+  readonly #user: string | null;
+  readonly #share: BufferShare = { bytes: 0, isStalled: false };
+  #flowing = 0;
+  #stalled = 0;
+
+  constructor(buffer: PublishBuffer, bodyBytes: number, user: string | null) {
+    this.bodyBytes = bodyBytes;
+    this.refusal = buffer.take(this.#share, user, 0);
+    this.#buffer = buffer;
+    this.#user = user;
+  }
+
+  /** A copy begins or ends to wait for a partition. */
+  count(change: 1 | -1, isStalled: boolean): void {
+    if (this.#flowing + this.#stalled === 0) this.#buffer.charge(this.#share, this.#user, this.bodyBytes);
+    if (isStalled) this.#stalled += change;
+    else this.#flowing += change;
+    if (this.#flowing + this.#stalled === 0) this.#buffer.free(this.#share, this.#user, this.bodyBytes);
+    else this.#buffer.setStalled(this.#share, this.#flowing === 0);
+  }
+}
