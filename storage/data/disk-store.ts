@@ -234,6 +234,7 @@ export class DiskStore implements Store {
       }
       await applied;
       if (meta.gaveUp !== null) return;
+      this.#parts.host.wipeJournal();
       this.#deleting.set(record.directory, deleting);
       await this.#removeFiles(record, deleting);
     });

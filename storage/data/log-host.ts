@@ -23,6 +23,7 @@ import type { StoreLimits } from '../open-store.ts';
 import type { LogFailure } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { Checkpointer } from './checkpointer.ts';
+import { JournalWiper } from './journal-wiper.ts';
 
 /** The first directory format whose journal may hold references. */
 const REFERENCES_FORMAT = 2;
@@ -57,7 +58,7 @@ export interface LogHostOptions {
 /** Who, besides the segments, finds out that there is no space, or no file handle. */
 export type SpaceWaiter = 'free bytes' | 'journal' | 'key-value store' | 'file handles' | 'rescue';
 
-type TimerName = 'checkpoint' | 'space' | 'interval' | 'lag';
+type TimerName = 'checkpoint' | 'space' | 'interval' | 'lag' | 'wipe';
 
 /** One per store. */
 export class LogHost implements LogEnvironment {
@@ -68,6 +69,7 @@ export class LogHost implements LogEnvironment {
   readonly readAhead = new ReadAhead();
   readonly referencePolicy: ReferencePolicy;
   readonly #options: LogHostOptions;
+  readonly #wiper: JournalWiper;
   #touched = new Set<HostedLog>();
   #isScheduled = false;
   #lagging = new Set<HostedLog>();
@@ -88,6 +90,11 @@ export class LogHost implements LogEnvironment {
     this.tails = options.tails;
     const { journal, clock, disk } = options;
     this.referencePolicy = new ReferencePolicy({ journal, clock, syncLatency: disk.syncLatency });
+    this.#wiper = new JournalWiper({
+      journal,
+      checkpoint: () => this.checkpoint(),
+      later: (callback) => this.#after('wipe', CHECKPOINT_MS, callback),
+    });
   }
 
   get quarantine(): LogEnvironment['quarantine'] {
@@ -170,6 +177,10 @@ export class LogHost implements LogEnvironment {
     return this.#options.checkpointer.run();
   }
 
+  wipeJournal(): void {
+    this.#wiper.request();
+  }
+
   /** Begins a checkpoint when none runs; who asked does not wait. */
   requestCheckpoint(): void {
     if (this.#onStuck === null && !this.#options.checkpointer.running) void this.#options.checkpointer.run();
@@ -226,6 +237,7 @@ export class LogHost implements LogEnvironment {
   /** Ends all timers. `onStuck` is called, maybe at once and more than once, when something would wait for space from now on. */
   close(onStuck: () => void): void {
     this.#onStuck = onStuck;
+    this.#wiper.close();
     for (const timer of this.#timers.values()) timer.cancel();
     this.#timers.clear();
     // Journal and key-value store try again by themselves, and are heard of then.

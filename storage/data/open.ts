@@ -136,6 +136,8 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   await parts.sequences.open(disk, sequencePath(options.directory));
   parts.meta.beginToWait();
   parts.rescue.beginToWait();
+  // The last process may have ended before a wipe that was due.
+  if (parts.files.names.length > 0) parts.host.wipeJournal();
   const empty =
     // A rebuilt node belongs to a cluster that exists, and must not help to bootstrap a new one.
     !parts.quarantine.entries.some(({ reason }) => reason === 'damaged-directory') &&

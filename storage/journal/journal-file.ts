@@ -52,6 +52,11 @@ export class JournalFiles {
   readonly #spares: JournalFile[] = [];
   readonly #full: JournalFile[] = [];
   #active: JournalFile | null = null;
+  /** They may hold erased records. */
+  readonly #stale = new Set<JournalFile>();
+  /** They hold only zeros. */
+  readonly #blank = new Set<JournalFile>();
+  #wiping: Promise<void> | null = null;
   #lastNumber = 0;
   #making: Promise<void> | null = null;
 
@@ -106,6 +111,7 @@ export class JournalFiles {
     if (spare === undefined) return null;
     if (this.#active !== null) this.#full.push(this.#active);
     spare.lastSequence = 0;
+    this.#blank.delete(spare);
     this.#active = spare;
     return spare;
   }
@@ -119,13 +125,59 @@ export class JournalFiles {
     }
   }
 
+  get hasStale(): boolean {
+    return this.#stale.size > 0;
+  }
+
+  markStale(): void {
+    for (const file of [...this.#spares, ...this.#full, this.#active])
+      if (file !== null && !this.#blank.has(file)) this.#stale.add(file);
+  }
+
+  /** Overwrites the records of one stale spare; false if there is none. One call at a time. Rejects with the disk's error. */
+  async wipeSpare(): Promise<boolean> {
+    const spare = this.#spares.find((file) => this.#stale.has(file));
+    if (spare === undefined) return false;
+    this.#spares.splice(this.#spares.indexOf(spare), 1);
+    this.#wiping = this.#wipe(spare).finally(() => {
+      this.#wiping = null;
+    });
+    await this.#wiping;
+    return true;
+  }
+
   async close(): Promise<void> {
+    if (this.#wiping !== null) await this.#wiping.catch(() => undefined);
     if (this.#making !== null) await this.#making.catch(() => undefined);
     const files = [...this.#spares, ...this.#full, ...(this.#active === null ? [] : [this.#active])];
     this.#spares.length = 0;
     this.#full.length = 0;
     this.#active = null;
     for (const { file } of files) await file.close();
+  }
+
+  /** In place, so that the file keeps its space on a full disk. A file whose sync has failed is never used again. */
+  async #wipe(spare: JournalFile): Promise<void> {
+    const { file, path } = spare;
+    try {
+      const size = await file.size();
+      const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, size));
+      for (let at = JOURNAL_HEADER_BYTES; at < size; at += zeros.length)
+        await file.write([zeros.subarray(0, size - at)], at);
+    } catch (error) {
+      this.#spares.push(spare);
+      throw error;
+    }
+    this.#stale.delete(spare);
+    try {
+      await file.datasync();
+    } catch (error) {
+      await file.close();
+      await this.#disk.removeFile(path);
+      throw error;
+    }
+    this.#blank.add(spare);
+    this.#spares.unshift(spare);
   }
 
   async #make(): Promise<void> {

@@ -81,6 +81,8 @@ export class Journal {
   #rounds = 0;
   #lastRoundBytes = 0;
   #waiters: (() => void)[] = [];
+  /** Set while {@link leaveFile} waits for the running round. */
+  #onLeft: (() => void) | null = null;
   /** Write and sync of the running round. */
   #inFlight: Promise<void> | null = null;
 
@@ -90,6 +92,10 @@ export class Journal {
     this.#durable = options.sequence;
     this.#allowedThrough = options.sequence;
     this.#covered = options.sequence;
+  }
+
+  get files(): JournalFiles {
+    return this.#options.files;
   }
 
   /** The last sequence given out. */
@@ -158,6 +164,20 @@ export class Journal {
     this.#covered = marker.sequence;
     this.#options.files.recycle(marker.sequence);
     this.#schedule();
+  }
+
+  /** Continues in a spare file, if there is one, so that the next checkpoint frees the active one. One call at a time. */
+  leaveFile(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onLeft = resolve;
+      if (!this.#running) this.#leaveFile();
+    });
+  }
+
+  #leaveFile(): void {
+    if (this.files.hasSpare) this.#switchFile();
+    this.#onLeft?.();
+    this.#onLeft = null;
   }
 
   /** The durable records that no checkpoint covers, and maybe some that are being written: see {@link liveRecords}. */
@@ -296,6 +316,7 @@ export class Journal {
     files.active.lastSequence = last.sequence;
     this.#running = false;
     this.#inFlight = null;
+    if (this.#onLeft !== null) this.#leaveFile();
     if (this.#isFull) {
       this.#isFull = false;
       this.#options.onFull(null);

@@ -66,6 +66,8 @@ export interface LogEnvironment {
   full(log: HostedLog): void;
   /** Not null while the disk has less room than it must; the metadata log may use the reserve, so that topics can be deleted. */
   fullness(group: GroupId): LogFailure | null;
+  /** Records have been erased. See `data/journal-wiper.ts`. */
+  wipeJournal(): void;
   /** Forces a checkpoint that captures every changed log anew. */
   checkpoint(): Promise<void>;
 }

@@ -15,7 +15,7 @@
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, Offset } from '../../raft/index.ts';
-import { isSyncBarrier } from '../batch/index.ts';
+import { isErasureMark, isSyncBarrier } from '../batch/index.ts';
 import type { JournalMark, JournalOperation } from '../journal/journal-record.ts';
 import type { FlushPolicy, StoredBatch } from '../replica-log.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
@@ -117,6 +117,8 @@ export class LogPipeline {
         sequence = this.#journal(this.#mark({ kind: 'unsynced' }, step.end));
       }
       this.#pushWork(step, sequence, isJournaled);
+      if (step.batch === null ? step.operation.kind === 'reset' : isErasureMark(step.batch.bytes))
+        this.#options.environment.wipeJournal();
     }
     if (!isJournaled && steps.some(({ batch }) => batch !== null && isSyncBarrier(batch.bytes)))
       this.#work.push({ kind: 'barrier', run: () => this.#options.set.sync(), abandon: () => undefined });

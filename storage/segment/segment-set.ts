@@ -12,6 +12,7 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { isErasureMark } from '../batch/index.ts';
 import { DiskError, syncFault } from '../disk.ts';
 import type { Pending } from '../disk.ts';
 import { asBuffer, readInt64 } from '../int64.ts';
@@ -226,7 +227,8 @@ export class SegmentSet {
   #run(active: Segment, batches: readonly StoredBatch[]): number {
     let bytes = active.bytes;
     let count = 0;
-    for (const { position } of batches) {
+    for (const { position, bytes: batch } of batches) {
+      if (bytes > 0 && isErasureMark(batch)) break;
       const full = bytes > 0 && bytes + position.bytes > this.shape.segmentBytesMax;
       if (full || position.end - 1 - active.base > RELATIVE_MAX) break;
       if (count >= WRITE_BUFFERS_MAX || bytes - active.bytes > WRITE_BYTES_MAX) break;

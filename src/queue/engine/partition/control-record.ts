@@ -3,7 +3,13 @@
  * docs/internals/queues.md lists the layout.
  */
 import { assert, present } from '../../../../raft/index.ts';
-import { buildBatch, readRecords, refuseCompressed, SYNC_BARRIER } from '../../../../storage/batch/index.ts';
+import {
+  buildBatch,
+  ERASURE_MARK,
+  readRecords,
+  refuseCompressed,
+  SYNC_BARRIER,
+} from '../../../../storage/batch/index.ts';
 import { readDedupeEvent, writeDedupeEvent } from '../dedupe/index.ts';
 import type { DedupeEntry } from '../dedupe/index.ts';
 import { Decoder, Encoder } from '../index-store/index.ts';
@@ -156,7 +162,7 @@ function readEntry(decoder: Decoder): ControlEntry {
   }
 }
 
-export function buildQueueControl(entries: readonly ControlEntry[], wallNow: number): Buffer {
+export function buildQueueControl(entries: readonly ControlEntry[], wallNow: number, isErasureMark = false): Buffer {
   const encoder = new Encoder();
   for (const entry of entries) writeEntry(encoder, entry);
   const records = [{ key: KEY, value: encoder.finish(), timestamp: Math.floor(wallNow) }];
@@ -164,7 +170,13 @@ export function buildQueueControl(entries: readonly ControlEntry[], wallNow: num
   const barrier = entries.some(({ kind, id }) => kind === 'totals' || id === PARTITION_ID)
     ? { producer: SYNC_BARRIER }
     : {};
-  const batch = buildBatch({ records, control: true, timestampType: 'append', ...barrier });
+  const batch = buildBatch({
+    records,
+    control: true,
+    timestampType: 'append',
+    ...barrier,
+    ...(isErasureMark && { producer: ERASURE_MARK }),
+  });
   return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
 }
 

@@ -58,5 +58,5 @@ export interface PartitionHistory {
    * Forgets the history. A queue also moves its log start past every finished record, on all in-sync replicas.
    * `held`: the history is gone, but the log start could not be moved in time.
    */
-  erase(group: string): Promise<'erased' | 'held' | null>;
+  erase(group: string, waitMs?: number): Promise<'erased' | 'held' | null>;
 }

@@ -45,6 +45,7 @@ export interface HistoryHost extends SubscriptionHost {
   subscriptions(): readonly LedSubscription[];
   flush(): boolean;
   append(entries: readonly ControlEntry[]): boolean;
+  markErasure(): boolean;
   confirmLeadership(id?: number): Promise<boolean>;
 }
 
@@ -151,16 +152,17 @@ export class LedHistory implements PartitionHistory {
     return newest !== null && this.#forget(this.#leader.subscription(group), newest + 1);
   }
 
-  async erase(group: string): Promise<'erased' | 'held' | null> {
+  async erase(group: string, waitMs = ERASE_WAIT_MS): Promise<'erased' | 'held' | null> {
     const leader = this.#leader;
     const { partition, clock } = leader;
     if (!(await this.forgetAll(group)) || !(await leader.confirmLeadership(leader.subscription(group)?.id)))
       return null;
     if (partition.settings.queue !== 'queue') return 'erased';
     const erasure = { end: partition.logEnd };
+    if (leader.closed || !leader.markErasure()) return null;
     const isErased = (): boolean => (partition.lowWatermark() ?? -1) >= erasure.end;
     this.#erasures.add(erasure);
-    for (const deadline = clock.now() + ERASE_WAIT_MS; !leader.closed && !isErased() && clock.now() < deadline;) {
+    for (const deadline = clock.now() + waitMs; !leader.closed && !isErased() && clock.now() < deadline;) {
       // A turn makes the reclaimer check again.
       leader.schedule();
       await new Promise<void>((resolve) => void clock.setTimer(millis(ERASE_POLL_MS), resolve));

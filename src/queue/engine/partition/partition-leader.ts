@@ -7,6 +7,7 @@
 import { assert, millis, present } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
@@ -43,6 +44,7 @@ export interface LeaderOptions {
   readonly term: number;
   readonly clock: Clock;
   readonly cache: MessageCache;
+  readonly featureLevel: () => number;
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly schedule: () => void;
   readonly onDamage: (error: IndexDamaged) => void;
@@ -333,9 +335,15 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return true;
   }
 
+  /** Makes every replica start a segment at the log end. False if the log takes no writes. */
+  markErasure(): boolean {
+    if (this.#options.featureLevel() < FeatureLevel.V4) return true;
+    return this.append([{ kind: 'note', id: QUEUE_ID, key: LEADER_NOTE, value: null }], true);
+  }
+
   /** Appends one control record at the log end. The caller applies it to the state, except to the index of reports. */
-  append(entries: readonly ControlEntry[]): boolean {
-    const bytes = buildQueueControl(entries, this.clock.wallNow());
+  append(entries: readonly ControlEntry[], isErasureMark = false): boolean {
+    const bytes = buildQueueControl(entries, this.clock.wallNow(), isErasureMark);
     const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }]);
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;

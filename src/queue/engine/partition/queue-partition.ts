@@ -387,6 +387,7 @@ export class QueuePartition implements QueueHooks {
       term: ledTerm,
       clock,
       cache,
+      featureLevel: this.#options.featureLevel,
       policyOf,
       onSubscription,
       schedule: () => this.#schedule(),
