@@ -1,5 +1,6 @@
 /** An acquisition that has not left its leader is no attempt, however it ends. */
 import { expect, it } from 'vitest';
+import { ConsumerSession } from '../../src/protocols/kafka/handlers/queues/consumer-session.ts';
 import { SubscriptionConsumer } from '../../src/queue/share/subscription-consumer.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
@@ -45,6 +46,17 @@ it.each(['release', 'grace', 'keep', 'replaced'])('returns it when its consumer 
     expect(await rig.take(1)).toMatchObject([{ attempts: 1 }]);
   }),
 );
+
+it('returns what was prefetched for a worker that has stopped polling', () =>
+  story(async ({ cluster, rig }) => {
+    const broker = { clock: rig.leader.clock, sessionMemory: { resize: () => true } };
+    const session = new ConsumerSession(broker, 'User:worker', () => undefined);
+    session.open(cluster.node(rig.leaderNode).node.queues.internal, { topic: 'q' }, 8, 0);
+    await cluster.run(100);
+    expect(await rig.take(1)).toEqual([]);
+    await cluster.run(3000);
+    expect(await rig.take(1)).toMatchObject([{ attempts: 1 }]);
+  }));
 
 it('returns a late acquisition that a share consumer does not fetch', () =>
   story(async ({ cluster, rig, outage }) => {

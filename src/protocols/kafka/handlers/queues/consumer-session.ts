@@ -163,6 +163,20 @@ export class ConsumerSession {
     if (this.#state !== 'open') this.#dropBuffer();
     else if (this.#respond === null) this.#adjustCredit();
     else this.#respond();
+    this.#returnBeforeExpiry(deliveries);
+  }
+
+  /** A lock that expired here would count as an attempt. Longer locks outlast `IDLE_MS`. */
+  #returnBeforeExpiry(deliveries: readonly Delivery[]): void {
+    const last = this.#buffer.at(-1);
+    if (last === undefined) return;
+    const waitMs = deliveries.reduce((least, { lockMs }) => Math.min(least, lockMs / 2), IDLE_MS);
+    if (waitMs === IDLE_MS) return;
+    const { partition, offset, token } = last;
+    this.#broker.clock.setTimer(millis(Math.ceil(waitMs)), () => {
+      if (this.#buffer.some((each) => each.offset === offset && each.token === token && each.partition === partition))
+        this.#pause('idle');
+    });
   }
 
   /** A client that is not told still finds out when it renews. */
