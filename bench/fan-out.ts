@@ -31,6 +31,7 @@ async function measure(nodes: number, queues: number, bytes: number): Promise<vo
   });
   try {
     const connection = await connect(`amqp://${cluster.node(1).amqp}`, { noDelay: true });
+    connection.on('error', (error: Error) => console.error(`the connection failed: ${error.message}`));
     const sender = await connection.createConfirmChannel();
     const channels = await Promise.all(Array.from({ length: CHANNELS }, () => connection.createConfirmChannel()));
     const forEachQueue = (action: (channel: ConfirmChannel, queue: string) => Promise<void>): Promise<unknown> =>

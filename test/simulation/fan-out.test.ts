@@ -62,6 +62,22 @@ it('serves the other queues and publishers while some queues do not respond', ()
     expect(await Promise.all(sent)).toMatchObject([{ code: 'unavailable' }, { code: 'unavailable' }]);
   }));
 
+it('does not time out while a slow disk stores one copy after another', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, connect }) => {
+    const [client, queues] = [connect(), names(3)];
+    await bindAll(client, queues);
+    await cluster.run(200);
+    const partitions = queues.map((name) => cluster.replica(1, name, 0));
+    for (const each of partitions)
+      each.produce = (_batch, _acks, _origin, done) => done({ kind: 'storage', reason: 'backlog' });
+    const sent = client.publish('all', '', 'x');
+    for (const each of partitions) {
+      await cluster.run(15_000);
+      delete each.produce;
+    }
+    expect(await cluster.wait(sent)).toMatchObject({ kind: 'ok' });
+  }));
+
 it('keeps one body for temporary queues until the last has dropped it', () =>
   routingStory({ nodes: 1 }, async ({ cluster, connect, ok, rig }) => {
     const [client, queues] = [connect(), names(30)];

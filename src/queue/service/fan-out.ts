@@ -9,6 +9,8 @@ export class FanOut {
   readonly bodyBytes: number;
   /** Set if the buffer is full. Then no copy may be sent. */
   readonly refusal: QueueError | null;
+  /** When a copy was last stored. The others may be behind it at a slow disk, so their timeouts count from here. */
+  storedAt = -Infinity;
   readonly #buffer: PublishBuffer;
   readonly #user: string | null;
   readonly #share: BufferShare = { bytes: 0, isStalled: false };

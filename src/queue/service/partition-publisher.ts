@@ -255,6 +255,7 @@ export class PartitionPublisher {
     this.#context.turn.add(Phase.Requests, this.#flush);
     if (outcome.kind === 'refused') return this.#onRefused(batch, outcome);
     const { partition } = this.#target;
+    for (const { fanOut } of batch.records) if (fanOut !== null) fanOut.storedAt = this.#progressAt;
     this.#finish(batch.records, (index) => ok({ partition, offset: outcome.base + index }));
   }
 
@@ -333,8 +334,10 @@ export class PartitionPublisher {
     this.#deadline = null;
     if (this.#isIdle()) return;
     if (waited >= STALL_MS) this.#setStalled(true);
-    if (waited >= REQUEST_TIMEOUT_MS) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
-    const left = Math.min(STALL_MS - (waited % STALL_MS), REQUEST_TIMEOUT_MS - waited);
+    const storedAt = this.#inFlight[0]?.records[0]?.fanOut?.storedAt ?? -Infinity;
+    const silentMs = Math.min(waited, clock.now() - storedAt);
+    if (silentMs >= REQUEST_TIMEOUT_MS) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
+    const left = Math.min(STALL_MS - (waited % STALL_MS), REQUEST_TIMEOUT_MS - silentMs);
     this.#deadline = clock.setTimer(millis(Math.ceil(left)), () => this.#watchDeadline());
   }
 }

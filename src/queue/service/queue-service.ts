@@ -16,6 +16,7 @@ import type {
   SourcedReceipt,
   StartPosition,
 } from './messages.ts';
+import type { CopyBudget } from './copy-budget.ts';
 import type { QueueError, Result } from './result.ts';
 
 export interface QueueService {
@@ -27,6 +28,7 @@ export interface QueueService {
   /** Without authorization, for the node's own work. */
   readonly internal: Queues;
   readonly leaders: LeaderCalls;
+  readonly publisher: { readonly copies: CopyBudget };
 }
 
 export interface QueueDeclaration {
