@@ -13,6 +13,13 @@ export interface JournalWiperOptions {
   readonly later: (callback: () => void) => void;
 }
 
+/** The files stay stale. The journal reports a full or failing disk when it writes. */
+function leaveForNextPass(error: unknown): false {
+  if (error instanceof DiskError) return false;
+  throw error;
+}
+
+/** One per store. */
 export class JournalWiper {
   readonly #options: JournalWiperOptions;
   /** The records up to this sequence are to be wiped. Null once their files are marked. */
@@ -42,12 +49,7 @@ export class JournalWiper {
     this.#isRunning = true;
     if (this.#requested !== null) files.markStale();
     if (this.#requested !== null && this.#requested <= durable) this.#requested = null;
-    try {
-      await this.#pass();
-    } catch (error) {
-      // The files stay stale for the next pass. The journal reports a full or failing disk when it writes.
-      if (!(error instanceof DiskError)) throw error;
-    }
+    await this.#pass();
     this.#isRunning = false;
     if (this.#requested !== null || files.hasStale) this.#schedule();
   }
@@ -56,13 +58,13 @@ export class JournalWiper {
     const { journal, checkpoint } = this.#options;
     const { files } = journal;
     await this.#wipeSpares();
-    if (!this.#isClosed) await files.prepare();
+    if (!this.#isClosed) await files.prepare().catch(leaveForNextPass);
     if (!this.#isClosed) await journal.leaveFile();
     if (!this.#isClosed) await checkpoint();
     await this.#wipeSpares();
   }
 
   async #wipeSpares(): Promise<void> {
-    while (!this.#isClosed && (await this.#options.journal.files.wipeSpare()));
+    while (!this.#isClosed && (await this.#options.journal.files.wipeSpare().catch(leaveForNextPass)));
   }
 }
