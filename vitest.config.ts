@@ -45,6 +45,7 @@ const tarball = ['test/package/**/*.test.ts'];
 const campaigns = [
   'test/simulation/campaign.test.ts',
   'test/simulation/rollback.test.ts',
+  'test/simulation/restore-salvage.test.ts',
   'test/package/canaries.test.ts',
   'test/chaos/workload/**/*.test.ts',
 ];

@@ -1,5 +1,6 @@
 /** All targets of the fuzzer, by name: a new one is a line here, and is then part of every run, the short one of `npm test` too. */
 import { amqp } from './amqp.ts';
+import { backups } from './backups.ts';
 import { batches } from './batches.ts';
 import { beanstalk } from './beanstalk.ts';
 import { coordinatorLogs } from './coordinator-logs.ts';
@@ -21,6 +22,7 @@ export const TARGETS: readonly Target[] = [
   batches,
   files,
   coordinatorLogs,
+  backups,
   logins,
   filters,
   schemas,

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 const TASKS = {
   'backup-restore': ['bin', 'test/e2e/operations/backup-restore.ts', 'restore copies of data directories'],
   'backup:disaster': ['bin', 'bench/restore.ts', 'lose all disks, restore, and time the restore'],
+  'backup:fixture': ['none', 'test/e2e/compatibility/write-backup-fixture.ts', "archive a release's backup"],
   'backup:s3': ['bin', 'test/e2e/operations/backup-s3.ts', 'back up to SeaweedFS and restore from it'],
   'backup:speed': ['bin', 'bench/backup.ts', 'back up 5 GB beside a producer, then 1% more'],
   bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],

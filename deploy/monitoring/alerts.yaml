@@ -127,6 +127,14 @@ groups:
         annotations:
           summary: 'The last successful backup is {{ $value | humanizeDuration }} old'
           description: 'Look at `journalctl -u flotilla-backup`, or run `flotilla backup create` to see the cause.'
+      # Remove it if you make no backups.
+      - alert: FlotillaBackupMissing
+        expr: count by (job) (flotilla_controller) unless count by (job) (flotilla_backup_last_success_timestamp_seconds)
+        for: 3h
+        labels: { severity: warning }
+        annotations:
+          summary: 'Cluster {{ $labels.job }} has never been backed up'
+          description: 'Look at `journalctl -u flotilla-backup`, or run `flotilla backup create` to see the cause.'
       - alert: FlotillaConsumerLag
         expr: max by (job, group, topic) (flotilla_consumer_lag_records{group!~"flotilla-copy[.].*"}) > 10000
         for: 15m

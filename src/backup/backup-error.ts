@@ -26,3 +26,16 @@ export class BackupError extends Error {
     this.next = next;
   }
 }
+
+/** Returns a failure of one of these kinds, and throws any other. */
+export async function orFailure<T>(work: Promise<T>, kinds: readonly BackupErrorKind[]): Promise<T | BackupError> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof BackupError && kinds.includes(error.kind)) return error;
+    throw error;
+  }
+}
+
+/** One object is lost or unreadable. An unreachable store and refused credentials are no damage. */
+export const DAMAGE: readonly BackupErrorKind[] = ['damaged', 'missing', 'store'];

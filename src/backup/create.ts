@@ -10,9 +10,11 @@ import { sleep } from '../platform/ports/index.ts';
 import { BackupError } from './backup-error.ts';
 import { NO_REUSE, reusableChunks } from './chunk-reuse.ts';
 import type { Reuse } from './chunk-reuse.ts';
-import { backupId, backupTime, blobsOf, totalBytes } from './manifest.ts';
+import { markedDigests, markKey } from './damage-marks.ts';
+import { mayBuildOn } from './lineage.ts';
+import { backupId, backupTime, blobsOf, MANIFEST_VERSION, totalBytes } from './manifest.ts';
 import type { Blob, Chunk, Manifest, PartitionBackup } from './manifest.ts';
-import { copyPartition } from './partition-copy.ts';
+import { copyPartition, rereadChunk } from './partition-copy.ts';
 import { manifestIds, Repository } from './repository.ts';
 import type { RepositoryOptions } from './repository.ts';
 import { RepositoryLock, warnOnFailure } from './repository-lock.ts';
@@ -26,6 +28,8 @@ export interface CreateOptions extends RepositoryOptions, LockOptions {
   readonly full?: boolean;
   /** Limits what is read from the cluster. Absent or 0: no limit. */
   readonly bytesPerSecond?: number;
+  /** How often it begins again, with what it has uploaded, after the store was down for longer than its lock lasts. Default: 0. */
+  readonly restarts?: number;
   readonly chunkBytes?: number;
   readonly checkpointMs?: number;
   readonly onProgress?: (progress: CreateProgress) => void;
@@ -61,20 +65,31 @@ const PAUSE_MS_MAX = 250;
 
 const partitionKey = ({ topicId, index }: Pick<CutPartition, 'topicId' | 'index'>): string => `${topicId}/${index}`;
 
-export function createBackup(options: CreateOptions): Promise<CreatedBackup> {
-  return RepositoryLock.hold('create', options, async (lock) => {
-    const earlierIds = await manifestIds(options.store, 'backups');
-    const session = await options.begin(() => lock.isValid());
-    let outcome: 'completed' | 'failed' = 'failed';
-    try {
-      const repository = await Repository.openFor(session.cut.clusterId, options);
-      const created = await new BackupRun(options, lock, session, repository).run(earlierIds);
-      outcome = 'completed';
-      return created;
-    } finally {
-      await warnOnFailure(options, `cannot tell the cluster that the backup ${outcome}`, session.end(outcome));
-    }
-  });
+export async function createBackup(options: CreateOptions): Promise<CreatedBackup> {
+  for (let left = options.restarts ?? 0; ; left -= 1) {
+    const created = await RepositoryLock.hold('create', options, async (lock) => {
+      const [result] = await Promise.allSettled([createUnder(lock, options)]);
+      if (result.status === 'fulfilled') return result.value;
+      if (left === 0 || lock.isValid() || options.isInterrupted?.() === true) throw result.reason as Error;
+      return null;
+    });
+    if (created !== null) return created;
+    options.notice?.(`the lock in ${options.store.location} could not be renewed in time; continuing with a new cut`);
+  }
+}
+
+async function createUnder(lock: RepositoryLock, options: CreateOptions): Promise<CreatedBackup> {
+  const earlierIds = await manifestIds(options.store, 'backups');
+  const session = await options.begin(() => lock.isValid());
+  let outcome: 'completed' | 'failed' = 'failed';
+  try {
+    const repository = await Repository.openFor(session.cut.clusterId, options);
+    const created = await new BackupRun(options, lock, session, repository).run(earlierIds);
+    outcome = 'completed';
+    return created;
+  } finally {
+    await warnOnFailure(options, `cannot tell the cluster that the backup ${outcome}`, session.end(outcome));
+  }
 }
 
 /** The newest manifest that can be read, finished or not. */
@@ -107,6 +122,7 @@ class BackupRun {
   readonly #deletedTopics = new Set<string>();
   readonly #progress = { readBytes: 0, estimatedBytes: 0, copiedPartitions: 0, partitions: 0 };
   #stored = new Map<string, number>();
+  #marked = new Set<string>();
   #uploadedBytes = 0;
   /** The throttle allows the next read at this time. */
   #readAt = 0;
@@ -124,16 +140,31 @@ class BackupRun {
   async run(ids: readonly string[]): Promise<CreatedBackup> {
     const [options, repository, { cut }] = [this.#options, this.#repository, this.#session];
     const partialIds = await repository.ids('partial');
+    const earlier = await newestManifest(repository, ids, partialIds, options);
+    const isContinued = earlier !== null && (await mayBuildOn(repository, earlier, cut.metadata));
+    this.#marked = await markedDigests(options);
     if (options.full !== true) {
       this.#stored = await repository.inventory();
-      for (const copy of (await newestManifest(repository, ids, partialIds, options))?.partitions ?? [])
-        this.#copies.set(partitionKey(copy), copy);
+      for (const digest of this.#marked) this.#stored.delete(digest);
+      for (const copy of isContinued ? earlier.partitions : []) this.#copies.set(partitionKey(copy), copy);
+      await this.#repair();
     }
     const isFuture = (each: string): boolean => backupTime(each) > cut.time + CLOCK_SKEW_MS_MAX;
     // Any node may date a cut. One with a slower clock must not make this backup look older than the previous one.
     const timeMs = Math.max(Math.floor(cut.time), backupTime(ids.findLast((each) => !isFuture(each)) ?? '') + 1);
     const id = backupId(timeMs, options.crypto.randomBytes(4).toString('hex'));
-    const head = { id, clusterId: cut.clusterId, timeMs, metadata: await this.#upload(Buffer.from(cut.metadata)) };
+    const { clusterId, excludedTopics = [], omitted = [], settings = {} } = cut;
+    const metadata = Buffer.from(cut.metadata);
+    const head = {
+      version: MANIFEST_VERSION,
+      id,
+      clusterId,
+      timeMs,
+      metadata: await this.#upload(metadata),
+      excludedTopics,
+      omitted,
+      settings,
+    };
     const snapshot = (): Manifest => ({
       ...head,
       partitions: cut.partitions.flatMap((each) =>
@@ -141,23 +172,40 @@ class BackupRun {
       ),
       deletedTopics: [...this.#deletedTopics].sort(),
     });
-    const save = async (folder: 'backups' | 'partial'): Promise<void> => {
-      const bytes = await repository.writeManifest(snapshot(), folder);
+    const save = async (): Promise<void> => {
+      const bytes = await repository.writeManifest(snapshot(), 'partial');
       this.#uploadedBytes += bytes;
     };
     try {
-      await this.#copyAll(() => save('partial'));
+      await this.#copyAll(save);
       await repository.requireStored(blobsOf(snapshot()));
       this.#lock.check();
-      await save('backups');
+      this.#uploadedBytes += await repository.commit({ manifest: snapshot(), metadata });
+      // A prune may have run while that write was retried.
+      if (!this.#lock.isValid()) this.#lock.check();
     } catch (error) {
-      await warnOnFailure(options, 'cannot save the progress', save('partial'));
+      await warnOnFailure(options, 'cannot save the progress', save());
       throw error;
     }
     for (const each of [...partialIds, id])
       await warnOnFailure(options, 'cannot clean up', options.store.delete(`partial/${each}`));
     const futureId = ids.findLast(isFuture) ?? null;
     return { manifest: snapshot(), readBytes: this.#progress.readBytes, uploadedBytes: this.#uploadedBytes, futureId };
+  }
+
+  /** Writes marked chunks again under their names, which also heals the older backups that share them. */
+  async #repair(): Promise<void> {
+    for (const partition of this.#session.cut.partitions) {
+      const read = (from: number): Promise<CutBatches> => this.#read(partition, from, () => this.#lock.check());
+      for (const chunk of this.#copies.get(partitionKey(partition))?.chunks ?? []) {
+        if (!this.#marked.has(chunk.digest)) continue;
+        const [result] = await Promise.allSettled([rereadChunk(partition, chunk, { read })]);
+        if (result.status === 'rejected' && !isTopicDeleted(result.reason)) throw result.reason as Error;
+        const contents = result.status === 'fulfilled' ? result.value : null;
+        if (contents !== null && this.#repository.envelope.digest(contents) === chunk.digest)
+          await this.#upload(contents);
+      }
+    }
   }
 
   async #copyAll(checkpoint: () => Promise<void>): Promise<void> {
@@ -233,6 +281,10 @@ class BackupRun {
     if (this.#stored.get(blob.digest) === blob.bytes) return blob;
     await this.#repository.write(blob.digest, contents);
     this.#stored.set(blob.digest, blob.bytes);
+    if (this.#marked.delete(blob.digest)) {
+      this.#options.notice?.(`replaced the damaged chunk ${blob.digest}`);
+      await warnOnFailure(this.#options, 'cannot clean up', this.#options.store.delete(markKey(blob.digest)));
+    }
     this.#uploadedBytes += blob.bytes + this.#repository.envelope.overhead;
     return blob;
   }

@@ -36,7 +36,17 @@ export interface PartitionBackup {
   readonly chunks: readonly Chunk[];
 }
 
+export interface OmittedPartition {
+  readonly topic: string;
+  readonly index: number;
+  readonly reason: string;
+}
+
+export const MANIFEST_VERSION = 2;
+
+/** Version 1 has none of the optional fields. */
 export interface Manifest {
+  readonly version?: number;
   /** `<timeMs>-<random>`, so ids sort by time. */
   readonly id: string;
   readonly clusterId: string;
@@ -47,7 +57,15 @@ export interface Manifest {
   readonly partitions: readonly PartitionBackup[];
   /** Topics in the metadata that were deleted before they could be copied. They have no partitions here. */
   readonly deletedTopics: readonly string[];
+  /** Topics in the metadata that the operator left out. They have no partitions here. */
+  readonly excludedTopics?: readonly string[];
+  /** Partitions that were unavailable. */
+  readonly omitted?: readonly OmittedPartition[];
+  /** Node settings that affect data or access. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
+
+export const isPartial = ({ omitted = [] }: Manifest): boolean => omitted.length > 0;
 
 export const isBackupId = (text: string): boolean => /^\d{13}-[0-9a-f]{8}$/.test(text);
 export const backupId = (timeMs: number, suffix: string): string => `${String(timeMs).padStart(13, '0')}-${suffix}`;
@@ -80,13 +98,23 @@ function isPartition(value: unknown): value is PartitionBackup {
   if (!isName(topicId) || !isName(topic) || !isWhole(index) || !isWhole(term)) return false;
   if (!isWhole(start) || !isWhole(end) || start > end || !isListOf(chunks, isChunk)) return false;
   return chunks.every(
-    (chunk, at) => chunk.end <= end && (at === 0 ? chunk.start <= start : chunk.start === chunks[at - 1]?.end),
+    (chunk, at) =>
+      chunk.start < chunk.end &&
+      chunk.end <= end &&
+      (at === 0 ? chunk.start <= start : chunk.start === chunks[at - 1]?.end),
   );
+}
+
+function isOmitted(value: unknown): value is OmittedPartition {
+  return isJsonObject(value) && isName(value['topic']) && isWhole(value['index']) && isName(value['reason']);
 }
 
 export function isManifest(value: unknown): value is Manifest {
   if (!isJsonObject(value)) return false;
   const { id, clusterId, timeMs, metadata, partitions, deletedTopics } = value;
-  if (!isListOf(deletedTopics, isName)) return false;
+  const { excludedTopics = [], omitted = [], settings = {} } = value;
+  if (!isListOf(deletedTopics, isName) || !isListOf(excludedTopics, isName) || !isListOf(omitted, isOmitted))
+    return false;
+  if (!isJsonObject(settings) || Object.values(settings).some((each) => typeof each !== 'string')) return false;
   return isName(id) && isName(clusterId) && isWhole(timeMs) && isBlob(metadata) && isListOf(partitions, isPartition);
 }

@@ -55,11 +55,30 @@ export async function copyPartition(partition: CutPartition, chunks: Chunk[], po
   }
 }
 
+/** Reads a chunk's offsets again. Null if the log no longer has as many bytes there. The caller compares the digest. */
+export async function rereadChunk(
+  partition: CutPartition,
+  chunk: Chunk,
+  ports: Pick<CopyPorts, 'read'>,
+): Promise<Buffer | null> {
+  if (chunk.start < partition.logStart || chunk.end > partition.end) return null;
+  const parts: Buffer[] = [];
+  let size = 0;
+  for await (const batches of readBatches(partition, chunk.start, ports)) {
+    for (const { bytes, end } of batches) {
+      parts.push(bytes);
+      size += bytes.length;
+      if (end >= chunk.end || size >= chunk.bytes) return size === chunk.bytes ? Buffer.concat(parts) : null;
+    }
+  }
+  return null;
+}
+
 /** The checked batches of each read. */
 async function* readBatches(
   partition: CutPartition,
   start: number,
-  ports: CopyPorts,
+  ports: Pick<CopyPorts, 'read'>,
 ): AsyncGenerator<readonly PlacedBatch[]> {
   const name = `partition ${partition.index} of ${partition.topic}`;
   for (let from = start; from < partition.end;) {

@@ -1,6 +1,7 @@
 /** Deletes old backups, then the chunks that no remaining one needs. In that order, a kill leaves every listed backup whole. */
-import { BackupError } from './backup-error.ts';
-import { backupTime, blobsOf } from './manifest.ts';
+import { BackupError, DAMAGE, orFailure } from './backup-error.ts';
+import { markedDigests, markKey } from './damage-marks.ts';
+import { backupTime, blobsOf, isPartial } from './manifest.ts';
 import { blobKey } from './repository.ts';
 import type { Repository } from './repository.ts';
 import { LOCK_EXPIRY_MS, RepositoryLock } from './repository-lock.ts';
@@ -30,6 +31,7 @@ export interface PruneResult {
 
 const DAY_MS = 86_400_000;
 const PARALLEL_DELETES = 16;
+const PARALLEL_READS = 4;
 
 /** `ids` and the result are oldest first. */
 export function retainedIds(
@@ -48,11 +50,17 @@ export async function pruneBackups(repository: Repository, options: PruneOptions
   if (options.dryRun === true) return (await planPrune(repository, options)).result;
   const { store } = repository;
   return RepositoryLock.hold('prune', { ...options, store }, async (lock) => {
-    const { result, manifestKeys, chunkKeys } = await planPrune(repository, options);
+    const { result, spareKeys, manifestKeys, chunkKeys, markKeys } = await planPrune(repository, options);
     const abandoned = (await store.list(TEMPORARY_FOLDER)).filter(
       ({ key, modifiedMs }) => /^\w+\/[0-9a-f]{32}$/.test(key) && lock.acquiredMs - modifiedMs > LOCK_EXPIRY_MS,
     );
-    for (const keys of [manifestKeys, chunkKeys, [...abandoned, ...lock.expired].map(({ key }) => key)])
+    for (const keys of [
+      spareKeys,
+      manifestKeys,
+      chunkKeys,
+      markKeys,
+      [...abandoned, ...lock.expired].map(({ key }) => key),
+    ])
       await forEachLimited(keys, PARALLEL_DELETES, async (key) => {
         lock.check();
         await store.delete(key);
@@ -63,39 +71,61 @@ export async function pruneBackups(repository: Repository, options: PruneOptions
 
 interface PrunePlan {
   readonly result: PruneResult;
+  readonly spareKeys: readonly string[];
   readonly manifestKeys: readonly string[];
   readonly chunkKeys: readonly string[];
+  readonly markKeys: readonly string[];
 }
 
-async function planPrune(repository: Repository, policy: RetentionPolicy): Promise<PrunePlan> {
+async function completeIds(repository: Repository, ids: readonly string[]): Promise<readonly string[]> {
+  const partial = new Set<string>();
+  await forEachLimited(ids, PARALLEL_READS, async (id) => {
+    const manifest = await orFailure(repository.manifest(id), DAMAGE);
+    if (!(manifest instanceof BackupError) && isPartial(manifest)) partial.add(id);
+  });
+  return ids.filter((id) => !partial.has(id));
+}
+
+async function planPrune(repository: Repository, policy: PruneOptions): Promise<PrunePlan> {
   const [ids, partialIds] = [await repository.ids(), await repository.ids('partial')];
-  const kept = retainedIds(ids, policy);
+  // The policy also applies to the complete backups alone, so that partial ones displace none of them.
+  const keptSet = new Set([...retainedIds(ids, policy), ...retainedIds(await completeIds(repository, ids), policy)]);
+  const kept = ids.filter((id) => keptSet.has(id));
+  const marked = await markedDigests({ ...policy, store: repository.store });
   const unneeded = await repository.inventory();
   // The next backup resumes from this one.
   let resumable = partialIds.findLast((id) => id > (ids.at(-1) ?? ''));
   for (const id of kept.toReversed()) {
     const blobs = blobsOf(await repository.manifest(id).catch((error: unknown) => refuseDamaged(error, id)));
-    if (id === kept.at(-1) && blobs.some(({ digest, bytes }) => unneeded.get(digest) !== bytes))
+    if (id === kept.at(-1) && blobs.some(({ digest, bytes }) => unneeded.get(digest) !== bytes || marked.has(digest)))
       throw new BackupError(
         'damaged',
-        `the newest backup, ${id}, is incomplete; nothing was deleted`,
+        `the newest backup, ${id}, is incomplete or damaged; nothing was deleted`,
         'run `flotilla backup create` first',
       );
-    for (const { digest } of blobs) unneeded.delete(digest);
+    for (const { digest } of blobs) {
+      unneeded.delete(digest);
+      marked.delete(digest);
+    }
   }
   const partial = resumable === undefined ? null : await repository.manifest(resumable, 'partial').catch(nullIfDamaged);
   if (partial === null) resumable = undefined;
-  else for (const { digest } of blobsOf(partial)) unneeded.delete(digest);
-  const keptSet = new Set(kept);
+  else
+    for (const { digest } of blobsOf(partial)) {
+      unneeded.delete(digest);
+      marked.delete(digest);
+    }
   const removed = ids.filter((id) => !keptSet.has(id));
   const freedBytes = [...unneeded.values()].reduce((sum, bytes) => sum + bytes + repository.envelope.overhead, 0);
   return {
     result: { kept, removed, removedChunks: unneeded.size, freedBytes },
+    spareKeys: (await repository.ids('spare')).filter((id) => !keptSet.has(id)).map((id) => `spare/${id}`),
     manifestKeys: [
       ...removed.map((id) => `backups/${id}`),
       ...partialIds.filter((id) => id !== resumable).map((id) => `partial/${id}`),
     ],
     chunkKeys: [...unneeded.keys()].map(blobKey),
+    markKeys: [...marked].map(markKey),
   };
 }
 

@@ -4,18 +4,20 @@
  * ```
  *  repository.json   format, cluster id, key id         backups/<id>   manifests, written last
  *  chunks/<xx>/<digest>   batches and metadata          partial/<id>   progress of unfinished backups
+ *  damaged/<digest>   marks left by verify              spare/<id>     second copy of a manifest and its metadata
  * ```
  */
 import { Buffer } from 'node:buffer';
 import { isJsonObject, isName, isWhole, readJson } from '../../storage/index.ts';
-import { BackupError } from './backup-error.ts';
+import { BackupError, DAMAGE, orFailure } from './backup-error.ts';
 import { envelopeFor, openWithChecksum, sealWithChecksum } from './envelope.ts';
 import type { BackupCrypto, Encryption, Envelope } from './envelope.ts';
-import { isBackupId, isManifest } from './manifest.ts';
+import { isBackupId, isManifest, isPartial, MANIFEST_VERSION } from './manifest.ts';
 import type { Blob, Manifest } from './manifest.ts';
 import type { BackupStore } from './store.ts';
 
-export const REPOSITORY_FORMAT = 1;
+/** A repository stays at format 1, which older releases read, until it gets a backup that lacks topics or partitions. */
+export const REPOSITORY_FORMAT = 2;
 export const MANIFEST_BYTES_MAX = 256 * 1024 * 1024;
 const DESCRIPTOR = 'repository.json';
 
@@ -25,7 +27,13 @@ export interface RepositoryOptions {
   readonly encryption: Encryption | null;
 }
 
-export type ManifestFolder = 'backups' | 'partial';
+export type ManifestFolder = 'backups' | 'partial' | 'spare';
+
+/** What a restore needs before it reads any log. */
+export interface BackupHead {
+  readonly manifest: Manifest;
+  readonly metadata: Buffer;
+}
 
 export const blobKey = (digest: string): string => `chunks/${digest.slice(0, 2)}/${digest}`;
 
@@ -53,12 +61,31 @@ export class Repository {
       throw new BackupError(
         'missing',
         `${store.location} is not a backup repository: it has no ${DESCRIPTOR}`,
-        'check the location',
+        'check the location; if only that file is lost, restore with --salvage',
       );
     const { clusterId, keyId } = parseDescriptor(store, stored);
     const envelope = envelopeFor(crypto, encryption);
     if (keyId !== envelope.keyId) throw keyMismatch(store, keyId, envelope.keyId);
     return new Repository(store, clusterId, envelope);
+  }
+
+  /** Like `open`, but trusts the newest readable manifest over the descriptor, which has no checksum. */
+  static async salvage(options: RepositoryOptions, notice: (text: string) => void): Promise<Repository> {
+    const { store, crypto, encryption } = options;
+    const opened = await orFailure(Repository.open(options), [...DAMAGE, 'refused', 'denied']);
+    const probe = new Repository(store, '', envelopeFor(crypto, encryption));
+    for (const folder of ['backups', 'spare'] as const) {
+      for (const id of (await probe.ids(folder)).toReversed()) {
+        const head = await orFailure(probe.#readHead(id, folder), DAMAGE);
+        if (head instanceof BackupError) continue;
+        const { clusterId } = head.manifest;
+        if (opened instanceof BackupError || opened.clusterId !== clusterId)
+          notice(`${DESCRIPTOR} in ${store.location} is missing or damaged; nothing is lost`);
+        return new Repository(store, clusterId, probe.envelope);
+      }
+    }
+    if (opened instanceof BackupError) throw opened;
+    return opened;
   }
 
   /** Creates the repository if there is none. Refuses one that belongs to another cluster. */
@@ -71,8 +98,7 @@ export class Repository {
           `${store.location} holds backups/ or chunks/, but no ${DESCRIPTOR}`,
           'use an empty location',
         );
-      const descriptor = { format: REPOSITORY_FORMAT, clusterId, keyId: envelopeFor(crypto, encryption).keyId };
-      await store.put(DESCRIPTOR, Buffer.from(`${JSON.stringify(descriptor)}\n`));
+      await new Repository(store, clusterId, envelopeFor(crypto, encryption)).#writeDescriptor(1);
     }
     const repository = await Repository.open(options);
     if (repository.clusterId === clusterId) return repository;
@@ -89,26 +115,56 @@ export class Repository {
   }
 
   async manifest(id: string, folder: ManifestFolder = 'backups'): Promise<Manifest> {
+    const { manifest } = await this.#readHead(id, folder);
+    if (manifest.clusterId === this.clusterId) return manifest;
+    throw this.#damaged(`${folder}/${id}`, `belongs to another cluster, ${manifest.clusterId}`);
+  }
+
+  spare(id: string): Promise<BackupHead> {
+    return this.#readHead(id, 'spare');
+  }
+
+  /** The metadata is empty except in a spare, where it follows the manifest and a newline. */
+  async #readHead(id: string, folder: ManifestFolder): Promise<BackupHead> {
     const key = `${folder}/${id}`;
     const stored = await this.store.get(key);
     if (stored === null)
       throw new BackupError('missing', `${this.store.location} has no backup ${id}`, 'see `flotilla backup list`');
     const contents = openWithChecksum(this.envelope, key, stored);
     if (contents === null) throw this.#damaged(key, 'fails its checksum');
-    const manifest = contents.length > MANIFEST_BYTES_MAX ? undefined : readJson(contents);
+    const length = folder === 'spare' ? contents.indexOf('\n') : contents.length;
+    const manifest = length < 0 || length > MANIFEST_BYTES_MAX ? undefined : readJson(contents.subarray(0, length));
+    const version = isJsonObject(manifest) ? manifest['version'] : undefined;
+    if (isWhole(version) && version > MANIFEST_VERSION)
+      throw new BackupError(
+        'refused',
+        `${key} has manifest version ${version}; this version reads ${MANIFEST_VERSION}`,
+        'upgrade Flotilla',
+      );
     if (!isManifest(manifest) || manifest.id !== id) throw this.#damaged(key, `is not the manifest of backup ${id}`);
-    if (manifest.clusterId !== this.clusterId)
-      throw this.#damaged(key, `belongs to another cluster, ${manifest.clusterId}`);
-    return manifest;
+    return { manifest, metadata: contents.subarray(length + 1) };
+  }
+
+  #writeDescriptor(format: number): Promise<void> {
+    const descriptor = { format, clusterId: this.clusterId, keyId: this.envelope.keyId };
+    return this.store.put(DESCRIPTOR, Buffer.from(`${JSON.stringify(descriptor)}\n`));
+  }
+
+  /** Makes the backup exist. Returns the bytes written. */
+  async commit({ manifest, metadata }: BackupHead): Promise<number> {
+    // An older release would take it for complete, and prune the backups that are.
+    if (isPartial(manifest) || manifest.excludedTopics?.length) await this.#writeDescriptor(REPOSITORY_FORMAT);
+    const spareBytes = await this.writeManifest(manifest, 'spare', [Buffer.from('\n'), metadata]);
+    return spareBytes + (await this.writeManifest(manifest, 'backups'));
   }
 
   /** Returns the size of the stored object. */
-  async writeManifest(manifest: Manifest, folder: ManifestFolder): Promise<number> {
+  async writeManifest(manifest: Manifest, folder: ManifestFolder, suffix: readonly Buffer[] = []): Promise<number> {
     const key = `${folder}/${manifest.id}`;
     const contents = Buffer.from(JSON.stringify(manifest));
     if (contents.length > MANIFEST_BYTES_MAX)
       throw new BackupError('refused', `the manifest has ${contents.length} bytes; the limit is ${MANIFEST_BYTES_MAX}`);
-    const stored = sealWithChecksum(this.envelope, key, contents);
+    const stored = sealWithChecksum(this.envelope, key, Buffer.concat([contents, ...suffix]));
     await this.store.put(key, stored);
     return stored.length;
   }
@@ -153,7 +209,7 @@ export class Repository {
     return new BackupError(
       'damaged',
       `${key} in ${this.store.location} ${problem}`,
-      'run `flotilla backup verify` to find an intact backup',
+      'restore with --salvage to get everything else, or run `flotilla backup verify` to find an intact backup',
     );
   }
 }
@@ -170,12 +226,12 @@ function parseDescriptor(
       `${location} has repository format ${format}; this version reads ${REPOSITORY_FORMAT}`,
       'upgrade Flotilla',
     );
-  if (format === REPOSITORY_FORMAT && isName(clusterId) && (keyId === null || isName(keyId)))
+  if ((format === 1 || format === REPOSITORY_FORMAT) && isName(clusterId) && (keyId === null || isName(keyId)))
     return { clusterId, keyId };
   throw new BackupError(
     'damaged',
     `${DESCRIPTOR} in ${location} is damaged`,
-    'docs/internals/backup.md shows how to write it again',
+    'restore with --salvage; docs/internals/backup.md shows how to write it again',
   );
 }
 

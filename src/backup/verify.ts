@@ -1,19 +1,23 @@
-/** Reads every object of some backups and checks it down to the CRC of each batch. A shared chunk is read once. Writes nothing. */
+/** Reads every object of some backups and checks it down to the CRC of each batch. A shared chunk is read once. */
+import { Buffer } from 'node:buffer';
 import { batchCrc } from '../../storage/batch/index.ts';
-import { BackupError } from './backup-error.ts';
-import type { BackupErrorKind } from './backup-error.ts';
+import { BackupError, DAMAGE, orFailure } from './backup-error.ts';
 import { batchesIn } from './batch-runs.ts';
 import type { PlacedBatch } from './batch-runs.ts';
+import { markedDigests, markKey } from './damage-marks.ts';
 import { blobsOf, totalBytes } from './manifest.ts';
 import type { Blob, Chunk, Manifest } from './manifest.ts';
 import { isSameMark, markOf } from './partition-copy.ts';
 import type { Repository } from './repository.ts';
+import { warnOnFailure } from './repository-lock.ts';
 import { forEachLimited } from './workers.ts';
 
 export interface VerifyOptions {
   /** Default: all. */
   readonly ids?: readonly string[];
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+  /** Receives findings that cost no data. */
+  readonly notice?: (text: string) => void;
 }
 
 export interface Verification {
@@ -23,21 +27,14 @@ export interface Verification {
 }
 
 const PARALLEL_READS = 4;
-const DAMAGE: ReadonlySet<BackupErrorKind> = new Set(['damaged', 'missing', 'store', 'denied']);
 
 /** An object that is damaged or cannot be read is a result. Other failures, such as an unreachable store, are thrown. */
-async function orDamage<T>(work: Promise<T>): Promise<T | BackupError> {
-  try {
-    return await work;
-  } catch (error) {
-    if (error instanceof BackupError && DAMAGE.has(error.kind)) return error;
-    throw error;
-  }
-}
+const orDamage = <T>(work: Promise<T>): Promise<T | BackupError> => orFailure(work, [...DAMAGE, 'denied']);
 
+/** Marks the damaged chunks, so that the next backup replaces them. */
 export async function verifyBackups(
   repository: Repository,
-  { ids, onProgress }: VerifyOptions = {},
+  { ids, onProgress, notice = () => undefined }: VerifyOptions = {},
 ): Promise<Verification> {
   const chosen = ids ?? (await repository.ids());
   const blobs = new Map<string, Blob | Chunk>();
@@ -46,12 +43,15 @@ export async function verifyBackups(
     const manifest = await orDamage(repository.manifest(id));
     if (manifest instanceof BackupError) problems.set(id, [manifest.message]);
     else for (const blob of blobsOf(manifest)) blobs.set(blob.digest, blob);
+    if (manifest instanceof BackupError || manifest.version === undefined) continue;
+    const spare = await orDamage(repository.spare(id));
+    if (spare instanceof BackupError) notice(`spare/${id} is missing or damaged; only --salvage would use it`);
   }
   const damage = new Map<string, string>();
   const total = totalBytes([...blobs.values()]);
   let readBytes = 0;
   await forEachLimited([...blobs.values()], PARALLEL_READS, async (blob) => {
-    const result = await orDamage(checkBlob(repository, blob));
+    const result = await orDamage(readChecked(repository, blob));
     if (result instanceof BackupError) damage.set(blob.digest, result.message);
     readBytes += blob.bytes;
     onProgress?.(readBytes, total);
@@ -65,15 +65,31 @@ export async function verifyBackups(
   }
   // This throws if the whole store has failed, and not just some objects.
   const remaining = new Set(await repository.ids());
+  for (const id of await repository.ids('spare')) if (!remaining.has(id)) notice(lostManifestText(id));
+  const { store } = repository;
+  const marked = await markedDigests({ store, notice });
+  const changed = [...blobs.keys()].filter((digest) => damage.has(digest) !== marked.has(digest));
+  const marking = forEachLimited(changed, PARALLEL_READS, (digest) =>
+    damage.has(digest) ? store.put(markKey(digest), Buffer.alloc(0)) : store.delete(markKey(digest)),
+  );
+  await warnOnFailure(
+    { notice },
+    'cannot mark the damaged chunks, so only `backup create --full` replaces them',
+    marking,
+  );
   return {
     backups: chosen.filter((id) => remaining.has(id)).map((id) => ({ id, problems: problems.get(id) ?? [] })),
     readBytes,
   };
 }
 
-async function checkBlob(repository: Repository, blob: Blob | Chunk): Promise<void> {
+export const lostManifestText = (id: string): string =>
+  `backups/${id} is missing; --salvage can restore that backup until the next prune`;
+
+/** The contents, checked down to the CRC of each batch. */
+export async function readChecked(repository: Repository, blob: Blob | Chunk): Promise<Buffer> {
   const contents = await repository.read(blob);
-  if (!('last' in blob)) return;
+  if (!('last' in blob)) return contents;
   const what = `chunk ${blob.digest}`;
   let previous: PlacedBatch | null = null;
   for (const batch of batchesIn(contents, what)) {
@@ -84,6 +100,7 @@ async function checkBlob(repository: Repository, blob: Blob | Chunk): Promise<vo
   }
   if (previous === null || previous.end !== blob.end || !isSameMark(markOf(previous), blob.last))
     throw new BackupError('damaged', `${what} does not end with the batch that the manifest names`);
+  return contents;
 }
 
 function problemsOf({ metadata, partitions }: Manifest, damage: ReadonlyMap<string, string>): readonly string[] {

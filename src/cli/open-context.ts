@@ -4,7 +4,7 @@ import { NodeClock, NodeNetwork } from '../platform/runtime/index.ts';
 import { adminClient } from './admin-get.ts';
 import { ClusterAccess, parseBootstrap } from './cluster-access.ts';
 import type { CliContext } from './context.ts';
-import { EXIT } from './exit-code.ts';
+import { CliError, EXIT } from './exit-code.ts';
 import { adminAddress, findStarted, kafkaAddress } from './local-cluster.ts';
 import type { Format } from './output.ts';
 import { clientAccess, securityDirectoryOf } from './certificates/secure-settings.ts';
@@ -15,6 +15,7 @@ import type { SecurityOptions } from './connection-security.ts';
 export interface CommonOptions extends SecurityOptions {
   readonly bootstrap?: string;
   readonly admin?: string;
+  readonly nodeConfig?: string;
   readonly output: Format;
   /** Milliseconds. */
   readonly timeout: number;
@@ -42,9 +43,16 @@ function clusterMeant(given: string | undefined): Meant {
   };
 }
 
+async function configuredNode({ nodeConfig }: CommonOptions): Promise<string | undefined> {
+  if (nodeConfig === undefined || process.env['FLOTILLA_BOOTSTRAP']) return undefined;
+  const address = await (await import('./commands/tools.ts')).nodeAddress(nodeConfig);
+  if (typeof address === 'string') return address;
+  throw new CliError(EXIT.config, address.problem, 'name the brokers with FLOTILLA_BOOTSTRAP or --bootstrap');
+}
+
 /** The caller closes `access`. */
 export async function openContext(options: CommonOptions): Promise<CliContext> {
-  const { local, ...addresses } = clusterMeant(options.bootstrap);
+  const { local, ...addresses } = clusterMeant(options.bootstrap ?? (await configuredNode(options)));
   const { sockets, sasl, admin } = await connectionSecurity(
     local === undefined ? options : asLocalAdmin(local, options),
   );

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { durationOrNull } from '../platform/units/index.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import type { Terminal } from './open-context.ts';
-import { gather, parseRate, wholeNumber } from './option-values.ts';
+import { choice, duration, gather, parseRate, wholeNumber } from './option-values.ts';
 import type { Format } from './output.ts';
 import { common, examples, withOutput } from './program-shared.ts';
 import type { On, Options } from './program-shared.ts';
@@ -18,6 +18,28 @@ function repositoryOptions(command: Command, flag: '--to' | '--from'): Command {
     .option(
       '--s3-region <name>',
       'region to sign for (default: that of an AWS endpoint, then AWS_REGION, then us-east-1)',
+    )
+    .option(
+      '--s3-addressing <style>',
+      'path (default), or virtual for the bucket in the host name',
+      choice('--s3-addressing', ['path', 'virtual']),
+    )
+    .option(
+      '--s3-credentials <source>',
+      'env (default), or aws for the roles and profiles of the AWS SDK',
+      choice('--s3-credentials', ['env', 'aws']),
+    )
+    .option(
+      '--s3-sse <algorithm>',
+      'server-side encryption: AES256, aws:kms or aws:kms:dsse',
+      choice('--s3-sse', ['AES256', 'aws:kms', 'aws:kms:dsse']),
+    )
+    .option('--s3-sse-kms-key-id <key>', 'KMS key for server-side encryption; implies aws:kms')
+    .option('--s3-proxy <url>', 'HTTP proxy, or env for the one in HTTPS_PROXY or HTTP_PROXY')
+    .option(
+      '--s3-retry-for <duration>',
+      'how long to retry a request in an outage (default: 10m)',
+      duration('--s3-retry-for', 's', 0, 86_400),
     );
 }
 
@@ -53,7 +75,13 @@ export function addBackupCommands(program: Command, on: On): void {
       'bytes per second to read from the cluster, such as 50MB (default: no limit)',
       parseRate,
     )
-    .option('--full', 'upload everything again, which also replaces damaged chunks');
+    .option('--full', 'upload everything again, which also replaces damaged chunks')
+    .option('--exclude <names>', 'comma-separated topics to leave out, in which * matches any text', gather)
+    .option('--allow-partial', 'leave out partitions without a leader, and mark the backup as partial')
+    .option(
+      '--node-config <file>',
+      'connect to the node with this configuration file, unless another option or FLOTILLA_BOOTSTRAP names brokers',
+    );
   examples(common(create), [
     'backup create --to /var/backups/flotilla',
     'backup create --to s3://backups/prod --s3-endpoint https://s3.eu-west-1.amazonaws.com --key-file backup.key',
@@ -99,6 +127,8 @@ function addRestoreCommand(backup: Command, on: On): void {
       wholeNumber('--replication-factor', 1, 32_767),
     )
     .option('-c, --config <key=value>', 'replace a config of the restored topics; repeatable', gather)
+    .option('--only <parts>', 'restore no records, but only definitions, users, or definitions,users', gather)
+    .option('--salvage', 'restore what is intact in a damaged or partial backup, and list the losses')
     .option('--dry-run', 'check and report, but write nothing');
   examples(common(restore), [
     'backup restore --from /var/backups/flotilla',

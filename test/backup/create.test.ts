@@ -93,7 +93,7 @@ describe('an incremental backup', () => {
     expect(counts.slice(-2)).toEqual([SMALL_CHUNKS_MAX, 4]);
   });
 
-  it('replaces a missing chunk by itself, and a damaged one with `full`', async () => {
+  it('replaces a missing chunk by itself, and a damaged one with `full` or after verify has found it', async () => {
     const rig = new Rig();
     rig.topic('orders', 50);
     await rig.create();
@@ -102,11 +102,14 @@ describe('an incremental backup', () => {
     rig.store.objects.get(damaged)?.contents.fill(0, 70, 80);
     const problems = async () =>
       (await verifyBackups(await rig.open())).backups.map((backup) => backup.problems.length);
-    expect(await problems()).toEqual([2]);
     await rig.create();
     expect(await problems()).toEqual([1, 1]);
+    await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('nothing was deleted');
+    expect((await rig.create()).readBytes).toBeLessThan(2000);
+    expect([rig.keys('damaged'), await problems()]).toEqual([[], [0, 0, 0]]);
+    rig.store.objects.get(damaged)?.contents.fill(0, 70, 80);
     await rig.create({ full: true });
-    expect(await problems()).toEqual([0, 0, 0]);
+    expect(await problems()).toEqual([0, 0, 0, 0]);
   });
 
   it('builds on an older backup when the newest manifest is damaged', async () => {

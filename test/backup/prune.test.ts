@@ -65,7 +65,7 @@ it('deletes nothing when the newest backup is incomplete or a retained manifest 
   const { rig, newest } = await twoBackups();
   rig.store.objects.delete(rig.keys('chunks').at(-1) ?? '');
   const before = rig.store.objects.size;
-  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('is incomplete; nothing was deleted');
+  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('is incomplete or damaged; nothing was deleted');
   await rig.store.put(`backups/${newest.id}`, Buffer.from('{}'));
   await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('fails its checksum; nothing was deleted');
   expect(rig.store.objects.size).toBe(before);
@@ -143,4 +143,30 @@ it('fails a backup whose lock could not be renewed', async () => {
   });
   await expect(rig.create({ store, bytesPerSecond: 20 })).rejects.toThrow('was not renewed for 75 s: unplugged');
   expect(rig.keys('backups')).toEqual([]);
+});
+
+it('continues a backup after the store was down for five minutes', async () => {
+  const rig = new Rig();
+  const log = rig.topic('orders', 100);
+  const store = rig.store.view(() =>
+    rig.world.now() > 5000 ? sleep(rig.clock, Math.max(0, 305_000 - rig.world.now())) : undefined,
+  );
+  const { manifest, readBytes } = await rig.create({ store, bytesPerSecond: 1000, restarts: 1 });
+  expect(rig.outcomes).toEqual(['failed', 'completed']);
+  expect(readBytes).toBeLessThan(bytesOf(log).length);
+  expect(await rig.contents(manifest, 'orders')).toEqual(bytesOf(log));
+});
+
+it('lets no partial backup displace a complete one, also in an older release', async () => {
+  const rig = new Rig();
+  rig.topic('orders', 5);
+  const create = async () => (await rig.create()).manifest.id;
+  const format = async () => JSON.parse(String(await rig.store.get('repository.json'))).format;
+  const [, complete] = [await create(), await create()];
+  expect(await format()).toBe(1);
+  rig.omitted = [{ topic: 'orders', index: 1, reason: 'has no leader' }];
+  const [, partial] = [await create(), await create()];
+  expect(await format()).toBe(2);
+  expect((await rig.prune({ keepLast: 1 })).kept).toEqual([complete, partial]);
+  expect(rig.keys('spare')).toEqual([`spare/${complete}`, `spare/${partial}`]);
 });

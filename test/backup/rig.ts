@@ -101,6 +101,7 @@ export class Rig {
   clusterId = 'cluster-a';
   /** Of the broker's clock. */
   skewMs = 0;
+  omitted: NonNullable<Manifest['omitted']> = [];
   encryption: Encryption | null = null;
   /** Changes what the leader sends. */
   onRead = (records: Buffer): Buffer => records;
@@ -201,6 +202,7 @@ export class Rig {
         clusterId: this.clusterId,
         time: this.clock.wallNow() + this.skewMs,
         metadata: Buffer.from('secret metadata'),
+        omitted: this.omitted,
         partitions,
       },
       read: async ({ topic, end }, from, bytesMax) => {

@@ -73,8 +73,22 @@ it('blames the backups that need an unreadable object, but fails if the whole st
 it('refuses a newer format, a damaged descriptor and a location without a repository', async () => {
   const rig = new Rig();
   await expect(rig.open()).rejects.toThrow('memory is not a backup repository');
-  await rig.store.put('repository.json', Buffer.from('{"format":2}'));
-  await expect(rig.open()).rejects.toThrow('has repository format 2; this version reads 1');
+  await rig.store.put('repository.json', Buffer.from('{"format":3}'));
+  await expect(rig.open()).rejects.toThrow('has repository format 3; this version reads 2');
   await rig.store.put('repository.json', Buffer.from('{"form'));
   await expect(rig.open()).rejects.toThrow('repository.json in memory is damaged');
+});
+
+it('has the next backup heal the older ones that share a small chunk', async () => {
+  const rig = new Rig();
+  const log = rig.topic('orders');
+  for (let round = 0; round < 3; round += 1) {
+    log.fill(2);
+    await rig.create();
+  }
+  rig.store.objects.get(rig.keys('chunks')[1] ?? '')?.contents.fill(0, 70, 80);
+  const problems = async () => (await verifyBackups(await rig.open())).backups.map((each) => each.problems.length);
+  expect(await problems()).toEqual([1, 1, 1]);
+  await rig.create();
+  expect(await problems()).toEqual([0, 0, 0, 0]);
 });

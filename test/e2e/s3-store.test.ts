@@ -31,7 +31,9 @@ describe('the S3 store', () => {
       region: 'test-1',
       bucket: 'bucket',
       prefix: 'a&b c/',
-      credentials: { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' },
+      credentials: () => Promise.resolve({ accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' }),
+      retryForMs: 600_000,
+      now: () => pauses.reduce((sum, ms) => sum + ms, 0),
       idleTimeoutMs: 20_000,
       sleep: (ms) => Promise.resolve(void pauses.push(ms)),
     });
@@ -44,6 +46,7 @@ describe('the S3 store', () => {
     expect(requests.map(({ url }) => url)).toEqual(Array(3).fill('/bucket/a%26b%20c/chunks/one'));
     expect(requests[2]?.headers).toMatchObject({
       'content-length': '3',
+      'content-md5': 'kAFQmDzST7DWlj99KOF/cg==',
       'x-amz-content-sha256': 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad',
       'x-amz-security-token': 'token',
       authorization: expect.stringMatching(/^AWS4-HMAC-SHA256 Credential=id\/\d{8}\/test-1\/s3\//),
@@ -56,9 +59,21 @@ describe('the S3 store', () => {
     expect(String(await (await scripted(cut, reply(200, 'whole'))).store.get('one'))).toBe('whole');
   });
 
-  it('backs off, and gives up with the cause', async () => {
+  it('outlasts minutes of 503s', async () => {
+    const { store, pauses } = await scripted(...Array(50).fill(failure(503, 'SlowDown')), reply(200, 'back'));
+    expect(String(await store.get('one'))).toBe('back');
+    expect(pauses.reduce((sum, ms) => sum + ms)).toBeGreaterThan(120_000);
+  });
+
+  it('gives up in the end, and does not wait as long again', async () => {
+    const { store } = await scripted(failure(503, 'SlowDown'));
+    await expect(store.get('one')).rejects.toThrow(/after \d{2,3} attempts/);
+    await expect(store.get('one')).rejects.toThrow('after 8 attempts');
+  });
+
+  it('backs off, and gives up a delete before its lock can expire', async () => {
     const { store, pauses } = await scripted(failure(503, 'SlowDown'));
-    await expect(store.get('one')).rejects.toMatchObject({
+    await expect(store.delete('one')).rejects.toMatchObject({
       kind: 'temporary',
       message: expect.stringContaining('(SlowDown), after 8 attempts'),
     });

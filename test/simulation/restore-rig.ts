@@ -27,11 +27,15 @@ export class Backup {
     this.manifest = manifest;
   }
 
-  static async of(source: Pick<Stage, 'cluster'>, client = clientOf(source)): Promise<Backup> {
+  static async of(
+    source: Pick<Stage, 'cluster'>,
+    client = clientOf(source),
+    cut: Parameters<typeof beginBackup>[1] = {},
+    store = new MemoryStore(client.ports.clock),
+  ): Promise<Backup> {
     const { clock } = client.ports;
-    const store = new MemoryStore(clock);
-    const options = { store, clock, crypto, encryption: null, chunkBytes: 300, begin: () => beginBackup(client) };
-    return new Backup(source, store, (await source.cluster.wait(createBackup(options))).manifest);
+    const options = { store, clock, crypto, encryption: null, chunkBytes: 300, begin: () => beginBackup(client, cut) };
+    return new Backup(source, store, (await source.cluster.wait(createBackup(options), 60_000)).manifest);
   }
 
   /** Stops the source, and starts an empty cluster beside it. */

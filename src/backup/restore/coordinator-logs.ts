@@ -12,15 +12,19 @@ import type { Transaction } from '../../coordinators/transactions/index.ts';
 import { WireCodec } from '../../kafka-wire/index.ts';
 import type { RestoreGroupRequest } from '../../kafka-wire/index.ts';
 import { BackupError } from '../backup-error.ts';
-import { batchesIn, readPartition } from '../batch-runs.ts';
+import { batchesIn } from '../batch-runs.ts';
 import type { PlacedBatch } from '../batch-runs.ts';
 import type { Manifest, PartitionBackup } from '../manifest.ts';
-import type { Repository } from '../repository.ts';
+import type { LogSource } from './log-source.ts';
 import type { PlannedTopic } from './plan.ts';
 
 export interface CoordinatorState {
   /** The producers whose open transaction in this partition was decided to commit. All others are aborted. */
   committing(partition: PartitionBackup): readonly number[];
+  /** Whether the decision on this producer's open transaction may be in a lost part of the transaction log. */
+  isUndecided(producerId: number): boolean;
+  /** The groups of `groups`, by the log that holds them. */
+  readonly groupIds: ReadonlyMap<PartitionBackup, readonly string[]>;
   /** Only positions in the planned topics, under the ids that those get. */
   readonly groups: readonly RestoreGroupRequest[];
   /** Records that could not be decoded. The coordinator ignores them too. */
@@ -30,46 +34,65 @@ export interface CoordinatorState {
 type GroupPositions = { -readonly [Field in 'offsets' | 'shares']: RestoreGroupRequest[Field][number][] };
 
 export async function readCoordinators(
-  repository: Repository,
+  source: LogSource,
   manifest: Manifest,
   topics: readonly PlannedTopic[],
 ): Promise<CoordinatorState> {
-  const replay = new Replay(repository);
+  const replay = new Replay(source);
   const logsOf = (name: string): PartitionBackup[] => manifest.partitions.filter(({ topic }) => topic === name);
   for (const partition of logsOf(TRANSACTIONS_TOPIC)) await replay.transactions(partition);
   const planned = new Map(
     topics.flatMap((topic) => [topic.source.name, `id ${topic.source.id}`].map((key) => [key, topic])),
   );
   const groups: RestoreGroupRequest[] = [];
+  const groupIds = new Map<PartitionBackup, readonly string[]>();
   for (const partition of logsOf(OFFSETS_TOPIC)) {
     const image = await replay.groups(partition);
-    for (const [groupId, positions] of positionsIn(image, replay.codec, planned))
-      groups.push({ groupId, ...positions });
+    const found = positionsIn(image, replay.codec, planned);
+    groupIds.set(partition, [...found.keys()].sort());
+    for (const [groupId, positions] of found) groups.push({ groupId, ...positions });
   }
-  return { committing: (partition) => replay.committing(partition), groups, unreadable: replay.unreadable };
+  const hasLostDecisions =
+    logsOf(TRANSACTIONS_TOPIC).some((log) => source.gaps(log).length > 0) ||
+    manifest.omitted?.some(({ topic }) => topic === TRANSACTIONS_TOPIC) === true;
+  return {
+    committing: (partition) => replay.committing(partition),
+    groups,
+    groupIds,
+    isUndecided: (producerId) => hasLostDecisions && !replay.known.has(producerId),
+    unreadable: replay.unreadable,
+  };
 }
 
 class Replay {
   readonly codec = new WireCodec();
   unreadable = 0;
-  readonly #repository: Repository;
+  /** The producers whose latest state was read. */
+  readonly known = new Set<number>();
+  readonly #source: LogSource;
   /** By transactional id. A consistent cut has all markers of a transaction that is complete. */
   readonly #prepared = new Map<string, Transaction>();
 
-  constructor(repository: Repository) {
-    this.#repository = repository;
+  constructor(source: LogSource) {
+    this.#source = source;
   }
 
-  committing({ topic, index }: PartitionBackup): readonly number[] {
-    return [...this.#prepared.values()].flatMap((each) =>
+  committing(log: PartitionBackup): readonly number[] {
+    const { topic, index } = log;
+    const decided = [...this.#prepared.values()].flatMap((each) =>
       each.partitions.get(topic)?.has(index) ? each.producerId : [],
     );
+    return this.#source.committable(log, decided);
   }
 
   async transactions(partition: PartitionBackup): Promise<void> {
+    // A decision before a gap may be that of an earlier transaction.
+    const lastLost = this.#source.gaps(partition).at(-1)?.last ?? -1;
     for await (const batch of this.#batches(partition)) {
+      if (batch.header.baseOffset <= lastLost) continue;
       for (const record of recordsOf(batch, partition)) {
         const decoded = decodeTransactionRecord(this.codec, record);
+        if (decoded.kind !== 'other' && decoded.value !== null) this.known.add(decoded.value.producerId);
         if (decoded.kind === 'other') this.unreadable += Number(decoded.reason !== null);
         else if (decoded.value?.status === 'PrepareCommit') this.#prepared.set(decoded.transactionalId, decoded.value);
         else this.#prepared.delete(decoded.transactionalId);
@@ -92,7 +115,7 @@ class Replay {
   }
 
   async *#batches(partition: PartitionBackup): AsyncGenerator<PlacedBatch> {
-    for await (const run of readPartition(this.#repository, partition))
+    for await (const run of this.#source.read(partition))
       yield* batchesIn(run.batches, `${partition.topic}-${partition.index}`);
   }
 }
@@ -123,7 +146,7 @@ function positionsIn(
     for (const { topic: name, topicId, partition, offset: committed, metadata } of image.offsets(groupId)) {
       // An offset with another id is left over from a deleted topic of the same name.
       const topic = planned.get(topicId === null ? name : `id ${topicId}`);
-      if (topic?.partitions[partition] !== undefined)
+      if (topic?.partitions[partition] !== undefined && !topic.emptied.has(partition))
         positionsOf(groupId).offsets.push({ topicId: topic.id, partition, offset: committed, metadata });
     }
   }
@@ -132,7 +155,7 @@ function positionsIn(
     if (decoded.kind !== 'share' || decoded.record.kind !== 'state') continue;
     const { topicId, partition, value } = decoded.record;
     const topic = planned.get(`id ${topicId}`);
-    if (value === null || topic?.partitions[partition] === undefined) continue;
+    if (value === null || topic?.partitions[partition] === undefined || topic.emptied.has(partition)) continue;
     const { end, unfinished } = value.progress;
     positionsOf(decoded.groupId).shares.push({ topicId: topic.id, partition, end, unfinished });
   }

@@ -1,16 +1,16 @@
 /** Copies the logs of a backup into the importing topics. It continues at each partition's log end, so it can be repeated. */
 import type { ImportAdmin } from '../../client/index.ts';
 import { isForwardedBatch, removeMark } from '../../message/index.ts';
-import { batchesIn, readPartition } from '../batch-runs.ts';
+import { batchesIn } from '../batch-runs.ts';
 import { totalBytes } from '../manifest.ts';
 import type { PartitionBackup } from '../manifest.ts';
-import type { Repository } from '../repository.ts';
 import { forEachLimited } from '../workers.ts';
 import type { CoordinatorState } from './coordinator-logs.ts';
+import type { LogSource } from './log-source.ts';
 import type { PlannedTopic } from './plan.ts';
 
 export interface CopyContext {
-  readonly repository: Repository;
+  readonly source: LogSource;
   readonly admin: ImportAdmin;
   readonly committing: CoordinatorState['committing'];
   /** Throws if the restore is to stop. */
@@ -44,7 +44,7 @@ async function copyLog(
   log: PartitionBackup,
   hasFailed: () => boolean,
 ): Promise<void> {
-  const { admin, repository, onBytes } = context;
+  const { admin, source, onBytes } = context;
   const place = { topic: topic.name, topicId: topic.id, partition: log.index };
   const logStart = log.start;
   context.checkpoint();
@@ -53,7 +53,7 @@ async function copyLog(
   const chunks = log.chunks.filter(({ end }) => end > resumeAt);
   onBytes(totalBytes(log.chunks) - totalBytes(chunks), false);
   const inFlight: Promise<void>[] = [];
-  for await (const { batches, end } of readPartition(repository, log, resumeAt)) {
+  for await (const { batches, end } of source.read(log, resumeAt)) {
     if (hasFailed()) return;
     context.checkpoint();
     if (inFlight.length === APPENDS_IN_FLIGHT) await inFlight.shift();
@@ -67,6 +67,8 @@ async function copyLog(
   }
   await Promise.all(inFlight);
   if (from < log.end) await admin.append({ ...place, from, end: log.end, logStart });
+  const repair = source.repairs.get(log);
+  if (repair !== undefined) await admin.append({ ...place, from: log.end, records: repair, logStart });
   if (log.end > 0) await admin.endPartition({ ...place, commit: context.committing(log), logStart });
 }
 

@@ -85,7 +85,7 @@ export function schemaEntries({ schemas }: MetadataImage): readonly Entry[] {
   return mergeSchemas(emptySchemas(), schemas).records.map(alone);
 }
 
-export function aclEntries({ security }: MetadataImage): readonly Entry[] {
+function aclEntries({ security }: MetadataImage): readonly Entry[] {
   return [...security.acls.values()].map((acl) => alone({ kind: 'acl-added', acl }));
 }
 
@@ -107,5 +107,24 @@ export function securityEntries(image: MetadataImage): readonly Entry[] {
     ),
     ...aclEntries(image),
     ...[...security.quotas.values()].map((quota) => alone({ kind: 'quota-set', ...quota })),
+  ];
+}
+
+/** Those that the target can judge before any topic exists. Requests that only validate do not see each other's virtual hosts. */
+export function checkedEntries(plan: RestorePlan): readonly Entry[] {
+  const { image, full, users } = plan;
+  const vhosts = new Map<string, Entry>();
+  const routing = routingEntries(plan).flatMap(([record]): readonly Entry[] => {
+    if (record?.kind !== 'routing-changed') return [];
+    const { change } = record;
+    if (change.kind === 'create-vhost') vhosts.set(change.vhost, [record]);
+    const vhost =
+      change.kind === 'declare-exchange' ? change.exchange.vhost : change.kind === 'set-policy' ? change.vhost : null;
+    return vhost === null ? [] : [[...(vhosts.get(vhost) ?? []), record]];
+  });
+  return [
+    ...(full ? [...clusterConfigEntries(plan), ...schemaEntries(image)] : []),
+    ...routing,
+    ...(users ? securityEntries(image) : []),
   ];
 }

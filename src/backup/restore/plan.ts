@@ -5,7 +5,6 @@ import {
   invalidTopicConfig,
   invalidTopicName,
   queueMode,
-  queueNameOfTopic,
   queueNumber,
   successorId,
   topicOfQueueName,
@@ -16,8 +15,15 @@ import { OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transactions/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest, PartitionBackup } from '../manifest.ts';
+import { matchesTopic } from '../topic-patterns.ts';
+import { SettingsComparison } from './settings.ts';
+import type { TargetSetting } from './settings.ts';
+
+export type RestorePart = 'definitions' | 'users';
 
 export interface RestoreSelection {
+  /** Restores these and no records. Absent: everything. */
+  readonly only?: readonly RestorePart[] | undefined;
   /** Names, in which `*` stands for any text. Absent: the whole cluster. */
   readonly topics?: readonly string[] | undefined;
   /** The new name of the one selected topic. */
@@ -35,7 +41,10 @@ export interface TargetTopic {
 }
 
 export interface Target {
-  readonly clusterId: string | null;
+  /** It is the cluster that was backed up. */
+  readonly sameCluster: boolean;
+  readonly metadataEnd: number;
+  readonly settings: readonly TargetSetting[];
   /** Those that are available. */
   readonly nodes: number;
   readonly topics: ReadonlyMap<string, TargetTopic>;
@@ -51,6 +60,8 @@ export interface PlannedTopic {
   readonly configs: ReadonlyMap<string, string>;
   /** By index. */
   readonly partitions: readonly PartitionBackup[];
+  /** Partitions that start again at offset 0, so that no group's position applies. */
+  readonly emptied: ReadonlySet<number>;
   /** An interrupted run of the same restore has created it. */
   readonly exists: boolean;
 }
@@ -59,7 +70,13 @@ export interface RestorePlan {
   /** Owns the topics until they are complete. It is the same for each run of one command on one backup. */
   readonly name: string;
   readonly image: MetadataImage;
+  /** It covers all topics, and the definitions of the cluster itself. */
   readonly full: boolean;
+  readonly users: boolean;
+  readonly records: boolean;
+  /** Topics whose definitions are not restored, because they exist. */
+  readonly existing: readonly string[];
+  readonly settings: SettingsComparison;
   readonly nodes: number;
   readonly topics: readonly PlannedTopic[];
 }
@@ -87,16 +104,27 @@ export function someOf(names: readonly string[]): string {
 
 export function planRestore(input: PlanInput): RestorePlan {
   const { manifest, image, selection, target } = input;
-  const { replicationFactor = 1, renameTo } = selection;
+  const { replicationFactor = 1, renameTo, only } = selection;
   if (replicationFactor > target.nodes)
     throw new BackupError(
       'refused',
       `replication factor ${replicationFactor} exceeds the ${target.nodes} available nodes`,
     );
-  const full = selection.topics === undefined;
-  const chosen = chooseTopics(image, selection);
+  const has = (part: RestorePart): boolean => only?.includes(part) ?? true;
+  const full = selection.topics === undefined && has('definitions');
+  const [users, records] = [selection.topics === undefined && has('users'), only === undefined];
+  const chosen = has('definitions') ? chooseTopics(image, selection) : new Map<string, Topic>();
   const names = [...chosen].map(([name, { id }]) => `${name} ${id}`).sort();
-  const name = `${manifest.id}.${input.digest(JSON.stringify([full, names, selection.replicationFactor, [...(selection.configs ?? [])]]))}`;
+  const options = [
+    full,
+    names,
+    selection.replicationFactor,
+    [...(selection.configs ?? [])],
+    ...(only?.toSorted() ?? []),
+  ];
+  const name = `${manifest.id}.${input.digest(JSON.stringify(options))}`;
+  const existing = records ? [] : [...chosen.keys()].filter((each) => target.topics.get(each)?.restoredBy === null);
+  for (const each of existing) chosen.delete(each);
   // It has outlived its topic, and is in use.
   for (const each of full || renameTo !== undefined ? [] : chosen.keys())
     if (
@@ -105,18 +133,19 @@ export function planRestore(input: PlanInput): RestorePlan {
       !selection.topics?.includes(each)
     )
       chosen.delete(each);
-  const needsEmpty = full && ![...target.topics.values()].some(({ restoredBy }) => restoredBy === name);
+  const needsEmpty = full && records && ![...target.topics.values()].some(({ restoredBy }) => restoredBy === name);
   refuseExisting(target, name, [...(needsEmpty ? target.topics : chosen).keys()], needsEmpty);
   refuseQuorum(chosen, selection);
   const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
   // Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice.
-  const keepsIds = full && target.clusterId !== manifest.clusterId && !target.mayHaveUsedIds;
+  const keepsIds = full && records && !target.mayHaveUsedIds;
   const numbers = new Set([...target.topics.values()].map(({ id }) => queueNumber(id)));
+  const settings = new SettingsComparison(image, manifest.settings ?? {}, target.settings, full);
   const topics = [...chosen].map(([topic, source]) => {
     const id = target.topics.get(topic)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, topic));
-    return planTopic(input, logs, source, { name: topic, id });
+    return planTopic(input, logs, settings, source, { name: topic, id });
   });
-  return { name, image, full, nodes: target.nodes, topics };
+  return { name, image, full, users, records, existing, settings, nodes: target.nodes, topics };
 }
 
 /** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */
@@ -144,29 +173,11 @@ function chooseTopics(image: MetadataImage, { topics: patterns, renameTo }: Rest
   return chosen;
 }
 
-/** A pattern matches a queue by its own name too, and an internal topic only if it starts as the topic does. */
 function matching(topics: readonly Topic[], pattern: string): readonly Topic[] {
-  const found = topics.filter(
-    ({ name, internal }) =>
-      (!internal || pattern.startsWith('__')) &&
-      [name, queueNameOfTopic(name) ?? name].some((each) => matchesGlob(each, pattern)),
-  );
+  const found = topics.filter(({ name, internal }) => matchesTopic(pattern, name, internal));
   if (found.length > 0) return found;
   const known = someOf(topics.flatMap(({ name, internal }) => (internal ? [] : name)));
   throw new BackupError('missing', `the backup has no topic that matches ${pattern}`, `its topics: ${known || 'none'}`);
-}
-
-function matchesGlob(name: string, pattern: string): boolean {
-  const [first = '', ...rest] = pattern.split('*');
-  const last = rest.pop();
-  if (last === undefined || !name.startsWith(first)) return name === pattern;
-  let at = first.length;
-  for (const part of rest) {
-    const found = name.indexOf(part, at);
-    if (found < 0) return false;
-    at = found + part.length;
-  }
-  return name.length - last.length >= at && name.endsWith(last);
 }
 
 function newName([topic, ...others]: readonly Topic[], wanted: string): string {
@@ -223,19 +234,28 @@ function refuseQuorum(chosen: ReadonlyMap<string, Topic>, selection: RestoreSele
 function planTopic(
   input: PlanInput,
   logs: ReadonlyMap<string, PartitionBackup>,
+  settings: SettingsComparison,
   source: Topic,
   { name, id }: Pick<PlannedTopic, 'name' | 'id'>,
 ): PlannedTopic {
-  const { selection, target } = input;
+  const { manifest, selection, target } = input;
+  const omitted =
+    selection.only === undefined
+      ? (manifest.omitted ?? []).filter(({ topic }) => topic === source.name)
+      : source.partitions;
+  const emptied = new Set(omitted.map(({ index }) => index));
   const partitions = source.partitions.map(({ index }) => {
+    if (emptied.has(index))
+      return { topicId: source.id, topic: source.name, index, term: 0, start: 0, end: 0, chunks: [] };
     const log = logs.get(`${source.id} ${index}`);
     if (log === undefined)
       throw new BackupError('damaged', `the backup is incomplete: it lacks ${source.name}-${index}`);
     return log;
   });
   const replicationFactor = selection.replicationFactor ?? Math.min(topicReplicationFactor(source), target.nodes);
-  const configs = fitConfigs(source, name, replicationFactor, selection);
-  return { source, name, id, replicationFactor, configs, partitions, exists: target.topics.has(name) };
+  const pinned = { ...source, configs: new Map([...source.configs, ...settings.pins(source)]) };
+  const configs = fitConfigs(pinned, name, replicationFactor, selection);
+  return { source, name, id, replicationFactor, configs, partitions, emptied, exists: target.topics.has(name) };
 }
 
 function fitConfigs(

@@ -3,7 +3,7 @@ import { findCoordinator, refuseUnlessOk } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { encodeRecord } from '../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode, RESTORE_LIMITS } from '../../kafka-wire/index.ts';
-import type { RestoreGroupRequest } from '../../kafka-wire/index.ts';
+import type { Decoded, RestoreGroupRequest } from '../../kafka-wire/index.ts';
 import type { Entry } from './definitions.ts';
 
 /** Keeps the controller's turns short. A larger entry travels alone. */
@@ -15,11 +15,10 @@ interface MetadataOptions {
   readonly validateOnly?: boolean;
 }
 
-export interface MetadataResult {
-  readonly skipped: readonly string[];
-  readonly metadataEnd: number;
-  readonly nextProducerId: number;
-}
+export type MetadataResult = Omit<
+  Decoded<typeof API_TABLE.restoreMetadata.schema.response>,
+  'errorCode' | 'errorMessage' | 'throttleTimeMs'
+>;
 
 /** Sends at least one request. */
 export async function sendMetadata(
@@ -28,7 +27,7 @@ export async function sendMetadata(
   options: MetadataOptions = {},
 ): Promise<MetadataResult> {
   const skipped = new Set<string>();
-  let [metadataEnd, nextProducerId] = [0, 0];
+  let last: MetadataResult = { skipped: [], metadataEnd: 0, nextProducerId: 0, settings: [], directories: [] };
   for (const records of inRequests(entries)) {
     const response = await client.retry(async () => {
       const answer = await client.any(API_TABLE.restoreMetadata.schema, { ...options, records }, REQUEST_TIMEOUT_MS);
@@ -37,9 +36,9 @@ export async function sendMetadata(
       return answer;
     });
     for (const each of response.skipped) skipped.add(each);
-    ({ metadataEnd, nextProducerId } = response);
+    last = response;
   }
-  return { skipped: [...skipped], metadataEnd, nextProducerId };
+  return { ...last, skipped: [...skipped] };
 }
 
 function* inRequests(entries: readonly Entry[]): Generator<readonly { readonly record: Uint8Array }[]> {

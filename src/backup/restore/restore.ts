@@ -6,46 +6,19 @@
  * ```
  * Every step can be repeated, and the cluster itself records how far it has come.
  */
-import { Buffer } from 'node:buffer';
-import { AdminClient, ClientError, findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
-import type { KafkaClient } from '../../client/index.ts';
-import { randomId } from '../../cluster/controller/index.ts';
-import {
-  applyRecords,
-  collisionKey,
-  decodeImage,
-  ID_MARGINS,
-  metadataClock,
-  queueMode,
-  skipSchemaIds,
-} from '../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { ClientError, findCoordinator, ImportAdmin } from '../../client/index.ts';
+import { collisionKey, ID_MARGINS, metadataClock, queueMode, skipSchemaIds } from '../../cluster/metadata/index.ts';
 import { BackupError } from '../backup-error.ts';
-import type { BackupCrypto } from '../envelope.ts';
 import { totalBytes } from '../manifest.ts';
 import type { Manifest } from '../manifest.ts';
-import type { Repository } from '../repository.ts';
 import { forEachLimited } from '../workers.ts';
-import { readCoordinators } from './coordinator-logs.ts';
-import type { CoordinatorState } from './coordinator-logs.ts';
 import { copyLogs } from './copy.ts';
 import * as definitions from './definitions.ts';
-import { planRestore, someOf } from './plan.ts';
-import type { PlannedTopic, RestorePlan, RestoreSelection, Target } from './plan.ts';
+import type { Loss } from './losses.ts';
+import type { PlannedTopic } from './plan.ts';
+import { checkInterrupt, prepare, PRODUCER_ID_MARGIN } from './prepare.ts';
+import type { Prepared, RestoreOptions } from './prepare.ts';
 import { sendGroup, sendMetadata } from './requests.ts';
-import { warningsOf } from './warnings.ts';
-
-export interface RestoreOptions extends RestoreSelection {
-  /** Of the target cluster. */
-  readonly client: KafkaClient;
-  readonly repository: Repository;
-  readonly manifest: Manifest;
-  readonly crypto: Pick<BackupCrypto, 'hash'>;
-  /** Checks and reports, but writes nothing. */
-  readonly dryRun?: boolean | undefined;
-  readonly isInterrupted?: (() => boolean) | undefined;
-  readonly onProgress?: ((doneBytes: number, totalBytes: number) => void) | undefined;
-}
 
 export interface RestoredTopic {
   readonly name: string;
@@ -65,38 +38,33 @@ export interface RestoreReport {
   /** Less than the topics' sum if it continued an interrupted run. */
   readonly writtenBytes: number;
   readonly warnings: readonly string[];
+  /** Empty unless it is a salvage. */
+  readonly losses: readonly Loss[];
 }
 
-/** Clients of the lost cluster may still use ids that it gave out after the backup. It also marks a cluster as restored into. */
-const PRODUCER_ID_MARGIN = 2 ** 30;
 const GROUPS_AT_ONCE = 16;
 
-interface Prepared {
-  readonly plan: RestorePlan;
-  readonly coordinators: CoordinatorState;
-  readonly sameCluster: boolean;
-  /** Of the target's metadata log. */
-  readonly metadataEnd: number;
-}
-
+/** `onWarning` gets each warning once. All but those of entries that the cluster refuses later come before the first write. */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoreReport> {
-  const { client, manifest } = options;
-  const prepared = await prepare(options);
-  const { plan, coordinators, sameCluster } = prepared;
-  const backupAgeMs = client.ports.clock.wallNow() - manifest.timeMs;
-  const warnings = [...warningsOf(plan, { backupAgeMs, sameCluster })];
-  if (manifest.deletedTopics.length > 0)
-    warnings.push(`not restored: ${someOf(manifest.deletedTopics)}, deleted while the backup ran`);
-  if (coordinators.unreadable > 0)
-    warnings.push(`${coordinators.unreadable} records of groups or transactions are unreadable`);
-  const { skipped, writtenBytes } = options.dryRun ? { skipped: [], writtenBytes: 0 } : await write(options, prepared);
+  const { manifest } = options;
+  const warnings = new Set<string>();
+  const onWarning = (text: string): void => {
+    if (!warnings.has(text)) options.onWarning?.(text);
+    warnings.add(text);
+  };
+  const prepared = await prepare({ ...options, onWarning });
+  const { plan, coordinators, losses } = prepared;
+  const writtenBytes = options.dryRun
+    ? 0
+    : await write(options, prepared, (text) => onWarning(`not restored: ${text}`));
   return {
     backup: manifest.id,
     timeMs: manifest.timeMs,
     topics: plan.topics.map(describeTopic),
     groups: coordinators.groups.length,
     writtenBytes,
-    warnings: [...warnings, ...skipped.map((text) => `not restored: ${text}`)],
+    warnings: [...warnings],
+    losses,
   };
 }
 
@@ -105,78 +73,23 @@ function describeTopic({ name, source, partitions, replicationFactor }: PlannedT
   return { name, from: source.name, partitions: partitions.length, replicationFactor, bytes };
 }
 
-/** Everything that can be checked without writing. */
-async function prepare(options: RestoreOptions): Promise<Prepared> {
-  const { client, repository, manifest, crypto } = options;
-  const image = await readImage(repository, manifest);
-  const checked =
-    options.topics === undefined
-      ? [...definitions.aclEntries(image).slice(0, 1), ...definitions.schemaEntries(image)]
-      : [];
-  const { metadataEnd, nextProducerId } = await sendMetadata(client, checked, { validateOnly: true });
-  // The backup of a restored cluster has the ids of an earlier one, which may be any target that is not new.
-  const mayBeOrigin = image.nextProducerId >= PRODUCER_ID_MARGIN && nextProducerId > 0;
-  const target = await describeTarget(client, mayBeOrigin || nextProducerId >= PRODUCER_ID_MARGIN);
-  const plan = planRestore({
-    manifest,
-    image,
-    selection: options,
-    target,
-    newTopicId: () => randomId(client.ports.random),
-    digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
-  });
-  // Finding their leaders needs the permission to describe them.
-  await client.retry(() => client.refresh(plan.topics.map(({ name }) => name)));
-  await repository.requireStored(plan.topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks)));
-  const coordinators = await readCoordinators(repository, manifest, plan.topics);
-  return { plan, coordinators, metadataEnd, sameCluster: target.clusterId === manifest.clusterId };
-}
-
-/** Without the topics that were deleted before the backup could copy them. */
-async function readImage(repository: Repository, manifest: Manifest): Promise<MetadataImage> {
-  const decoded = decodeImage(await repository.read(manifest.metadata));
-  if (decoded.kind === 'invalid')
-    throw new BackupError(
-      'refused',
-      `cannot read the metadata of backup ${manifest.id}: ${decoded.reason}`,
-      'use a newer Flotilla',
-    );
-  const { image } = decoded;
-  const removals = manifest.deletedTopics.flatMap((name) => image.topicsByName.get(name)?.id ?? []);
-  const records = removals.map((topicId) => ({ kind: 'topic-removed', topicId }) as const);
-  return applyRecords(image, records, image.end, image.term);
-}
-
-async function describeTarget(client: KafkaClient, mayHaveUsedIds: boolean): Promise<Target> {
-  await client.refresh([]);
-  const importing = await importingTopics(client);
-  const { clusterId, topics: known } = await client.retry(() => client.refresh(null));
-  const topics = new Map([...known].map(([name, { id }]) => [name, { id, restoredBy: null as string | null }]));
-  for (const { topic, topicId, owner } of importing)
-    topics.set(topic, { id: topicId, restoredBy: owner.kind === 'restore' ? owner.name : null });
-  const { brokers } = await new AdminClient(client).describeCluster();
-  // Only one worker of a machine can hold a replica.
-  const nodes = new Set(brokers.map(({ node, machine = node }) => machine)).size;
-  return { clusterId, nodes, topics, mayHaveUsedIds };
-}
-
-async function write(
-  options: RestoreOptions,
-  prepared: Prepared,
-): Promise<{ readonly skipped: readonly string[]; readonly writtenBytes: number }> {
-  const { client, repository, isInterrupted, onProgress } = options;
-  const { plan, coordinators, sameCluster } = prepared;
+/** Returns the bytes written. */
+async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (text: string) => void): Promise<number> {
+  const { client, onProgress } = options;
+  const { plan, coordinators, source } = prepared;
+  const { sameCluster } = prepared.target;
   const { image, topics, full } = plan;
   const admin = new ImportAdmin(client, plan.name);
-  const skipped: string[] = [];
-  const checkpoint = (): void => {
-    if (isInterrupted?.())
-      throw new BackupError('interrupted', 'the restore was interrupted', 'run the same command to continue');
-  };
+  const checkpoint = (): void => checkInterrupt(options);
   const send = async (entries: readonly definitions.Entry[], nextProducerId = 0): Promise<void> => {
     checkpoint();
-    for (const text of (await sendMetadata(client, entries, { nextProducerId })).skipped) skipped.push(text);
+    for (const text of (await sendMetadata(client, entries, { nextProducerId })).skipped) onSkipped(text);
   };
+  const security = plan.users ? definitions.securityEntries(image) : [];
+  if (!full && topics.length === 0) {
+    await send(security);
+    return 0;
+  }
   if (full) await send([...definitions.clusterConfigEntries(plan), ...definitions.schemaEntries(image)]);
   // Producers of the lost cluster may have cached schema ids that it gave out after the backup.
   if (full && !sameCluster) await send([[skipSchemaIds(image.schemas)]]);
@@ -194,7 +107,7 @@ async function write(
   await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async (group) => {
     checkpoint();
     const refused = await sendGroup(client, group);
-    if (refused !== null) skipped.push(refused);
+    if (refused !== null) onSkipped(refused);
   });
   const total = topics.reduce((sum, topic) => sum + describeTopic(topic).bytes, 0);
   let [doneBytes, writtenBytes] = [0, 0];
@@ -203,11 +116,11 @@ async function write(
     if (written) writtenBytes += bytes;
     onProgress?.(doneBytes, total);
   };
-  await copyLogs({ repository, admin, committing: coordinators.committing, checkpoint, onBytes }, topics);
-  await send([...definitions.routingEntries(plan), ...(full ? definitions.securityEntries(image) : [])]);
+  await copyLogs({ source, admin, committing: coordinators.committing, checkpoint, onBytes }, topics);
+  await send([...definitions.routingEntries(plan), ...security]);
   checkpoint();
   await finish(admin, topics);
-  return { skipped, writtenBytes };
+  return writtenBytes;
 }
 
 async function finish(admin: ImportAdmin, topics: readonly PlannedTopic[]): Promise<void> {
@@ -232,7 +145,7 @@ async function finish(admin: ImportAdmin, topics: readonly PlannedTopic[]): Prom
  * Forwarding sequences and receipts contain terms, so the new ones must be above the backup's. They are also above those of an
  * empty topic with the same id that a restore left before it raised the counter, because each term took a metadata record.
  */
-async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, metadataEnd }: Prepared): Promise<void> {
+async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, target }: Prepared): Promise<void> {
   const lastTerm = manifest.partitions.reduce((highest, { term }) => Math.max(highest, term), 0);
   for (const topics of inRounds(plan.topics.filter(({ exists }) => !exists)))
     await admin.create(
@@ -243,7 +156,7 @@ async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, meta
         configs: Object.fromEntries(configs),
         internal: source.internal,
         topicId: id,
-        termAbove: lastTerm + metadataEnd + ID_MARGINS.term,
+        termAbove: lastTerm + target.metadataEnd + ID_MARGINS.term,
       })),
     );
 }

@@ -4,8 +4,6 @@ import {
   isHalfTopic,
   queueMode,
   subscriptionsOf,
-  topicConfigList,
-  topicConfigNumber,
   topicReplicationFactor,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
@@ -32,12 +30,15 @@ export function warningsOf(plan: RestorePlan, circumstances: Circumstances): rea
   }
   return [
     ...[...byText].map(([text, names]) => `${someOf(names)}: ${text}`),
-    ...(plan.full ? clusterWarnings(plan) : partialWarnings(plan, circumstances)),
+    ...(plan.full ? clusterWarnings(plan) : plan.records ? partialWarnings(plan, circumstances) : []),
+    ...(plan.existing.length > 0 ? [`not restored: ${someOf(plan.existing)}, which the cluster already has`] : []),
+    ...plan.settings.nodeWarnings(),
+    ...accessWarnings(plan, circumstances),
   ];
 }
 
 function* topicWarnings(
-  { image }: RestorePlan,
+  { image, settings, records }: RestorePlan,
   topic: PlannedTopic,
   { backupAgeMs }: Circumstances,
 ): Generator<string> {
@@ -50,12 +51,14 @@ function* topicWarnings(
     yield `replication=quorum becomes replication=isr with flush=${configs.get('flush')}`;
   if (source.importing !== undefined)
     yield `it was still being written by a ${source.importing.kind}, and comes back as an ordinary topic with what it had`;
-  if (topic.id !== source.id && queueMode(source) !== null && !source.internal)
+  if (records && topic.id !== source.id && queueMode(source) !== null && !source.internal)
     yield 'it has a new id, so earlier deduplication ids, receipts and beanstalkd job ids are not recognized';
   if (topic.name !== source.name && image.routing.queues.has(source.name))
     yield 'under its new name it has neither the bindings nor the arguments of its AMQP declaration';
-  const retentionMs = topicConfigNumber(image, topic, 'retention.ms');
-  const expires = queueMode(source) !== 'queue' && topicConfigList(image, topic, 'cleanup.policy').includes('delete');
+  yield* settings.topicWarnings(source, configs);
+  const retentionMs = Number(settings.after(configs, 'retention.ms'));
+  const expires =
+    queueMode(source) !== 'queue' && settings.after(configs, 'cleanup.policy')?.includes('delete') === true;
   if (
     expires &&
     retentionMs >= 0 &&
@@ -65,8 +68,23 @@ function* topicWarnings(
     yield 'the backup is older than retention.ms, so the records will be deleted again; keep them with --config retention.ms=-1';
 }
 
-function* clusterWarnings({ image, topics, nodes: available }: RestorePlan): Generator<string> {
-  if (topics.some(({ id, source }) => id !== source.id))
+function* accessWarnings(
+  { image, topics, users, settings }: RestorePlan,
+  { sameCluster }: Circumstances,
+): Generator<string> {
+  const { acls, permissions } = image.security;
+  if (acls.size + permissions.size === 0) return;
+  if (users && settings.setting('authorizer') === 'false')
+    yield 'the backup has ACLs or permissions, but the authorizer is off here, so they are not enforced';
+  if (!users && !sameCluster)
+    yield "users and ACLs are not restored, so this cluster's own decide who has access; --only users adds the backup's";
+  for (const { name, source } of topics)
+    if (name !== source.name && !source.internal)
+      yield `${name}: ACLs and permissions go by name, so those of ${source.name} do not carry over`;
+}
+
+function* clusterWarnings({ image, topics, records, nodes: available }: RestorePlan): Generator<string> {
+  if (records && topics.some(({ id, source }) => id !== source.id))
     yield 'the topics get new ids, because this cluster may have had them: forwarded messages may arrive twice; a new cluster avoids that';
   const { brokerConfigs, clusterConfigs, routing, mirrors } = image;
   const replicas = Number(clusterConfigs.get('default.replication.factor'));

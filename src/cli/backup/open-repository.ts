@@ -5,25 +5,22 @@ import { absolutePath, NodeCrypto } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { DirectoryStore } from './directory-store.ts';
 import { readKeyFile } from './encryption.ts';
-import { S3Store } from './s3-store.ts';
+import { s3StoreAt } from './s3-location.ts';
+import type { Environment, S3Flags } from './s3-location.ts';
+import type { StoreControls } from './s3-store.ts';
 
-export interface RepositoryFlags {
+export interface RepositoryFlags extends S3Flags {
   readonly to?: string;
   readonly from?: string;
   readonly keyFile?: string;
-  readonly s3Endpoint?: string;
-  readonly s3Region?: string;
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
-
-const S3_IDLE_TIMEOUT_MS = 30_000;
 
 export async function repositoryPorts(
   flags: RepositoryFlags,
   environment: Environment = process.env,
+  controls: StoreControls = {},
 ): Promise<RepositoryOptions> {
-  const store = storeAt(flags.to ?? flags.from ?? '', flags, environment);
+  const store = storeAt(flags.to ?? flags.from ?? '', flags, environment, controls);
   return {
     store,
     crypto: new NodeCrypto(),
@@ -31,71 +28,33 @@ export async function repositoryPorts(
   };
 }
 
-export async function openRepository(flags: RepositoryFlags): Promise<Repository> {
-  return Repository.open(await repositoryPorts(flags));
+export async function openRepository(flags: RepositoryFlags, controls?: StoreControls): Promise<Repository> {
+  return Repository.open(await repositoryPorts(flags, process.env, controls));
 }
 
-function storeAt(location: string, flags: RepositoryFlags, environment: Environment): BackupStore {
-  if (location.startsWith('s3://')) return s3StoreAt(location, flags, environment);
+function storeAt(
+  location: string,
+  flags: RepositoryFlags,
+  environment: Environment,
+  controls: StoreControls,
+): BackupStore {
+  if (location.startsWith('s3://')) return s3StoreAt(location, flags, environment, controls);
   if (location === '' || /^([a-z][a-z\d+.-]*:\/\/|s3:)/i.test(location))
     throw new CliError(EXIT.usage, 'the location must be a directory or s3://BUCKET/PREFIX');
-  if (flags.s3Endpoint !== undefined || flags.s3Region !== undefined)
-    throw new CliError(
-      EXIT.usage,
-      `--s3-endpoint and --s3-region need an s3:// location, but ${location} is a directory`,
-    );
+  if (Object.keys(flags).some((name) => name.startsWith('s3')))
+    throw new CliError(EXIT.usage, `the --s3 options need an s3:// location, but ${location} is a directory`);
   return new DirectoryStore(absolutePath(location));
-}
-
-function s3StoreAt(location: string, flags: RepositoryFlags, environment: Environment): BackupStore {
-  const variable = (name: string): string | undefined => environment[name] || undefined;
-  const [bucket = '', ...path] = location.slice('s3://'.length).replace(/\/$/, '').split('/');
-  if (
-    !/^[a-z\d][\w.-]{1,254}$/i.test(bucket) ||
-    path.some((part) => /^\.{0,2}$|\p{Cc}/u.test(part)) ||
-    Buffer.byteLength(location) > 900
-  )
-    throw new CliError(
-      EXIT.usage,
-      'the location must be s3://BUCKET/PREFIX, of at most 900 bytes and without empty, . or .. parts',
-    );
-  const address = flags.s3Endpoint ?? variable('AWS_ENDPOINT_URL_S3') ?? variable('AWS_ENDPOINT_URL');
-  const example = 'for example --s3-endpoint https://s3.eu-west-1.amazonaws.com';
-  if (address === undefined)
-    throw new CliError(EXIT.usage, `${location} needs --s3-endpoint or AWS_ENDPOINT_URL`, example);
-  const endpoint = URL.canParse(address) ? new URL(address) : null;
-  if (endpoint === null || !/^https?:$/.test(endpoint.protocol) || endpoint.href !== `${endpoint.origin}/`)
-    throw new CliError(
-      EXIT.usage,
-      'the S3 endpoint must be an http or https URL without a path or credentials',
-      example,
-    );
-  const regionInHost = /^s3\.(?:dualstack\.)?([a-z\d-]+)\.amazonaws\.com/.exec(endpoint.hostname)?.[1];
-  const region = flags.s3Region ?? regionInHost ?? variable('AWS_REGION') ?? 'us-east-1';
-  if (!/^[\w-]{1,64}$/.test(region)) throw new CliError(EXIT.usage, `"${region}" is not an S3 region`);
-  const [accessKeyId, secretAccessKey, sessionToken] = [
-    'AWS_ACCESS_KEY_ID',
-    'AWS_SECRET_ACCESS_KEY',
-    'AWS_SESSION_TOKEN',
-  ].map((name) => variable(name)?.trim());
-  if (!accessKeyId || !secretAccessKey)
-    throw new CliError(EXIT.config, `${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`);
-  return new S3Store({
-    endpoint,
-    region,
-    bucket,
-    prefix: path.map((part) => `${part}/`).join(''),
-    credentials: { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) },
-    idleTimeoutMs: S3_IDLE_TIMEOUT_MS,
-    sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
-  });
 }
 
 export const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
 
 /** The id of the newest backup, or of the one that `at` names by its id or time. The milliseconds may be omitted. */
-export async function selectBackup(repository: Repository, at: string | undefined): Promise<string> {
-  const ids = await repository.ids();
+export async function selectBackup(
+  repository: Repository,
+  at: string | undefined,
+  alsoIds: readonly string[] = [],
+): Promise<string> {
+  const ids = [...new Set([...(await repository.ids()), ...alsoIds])].sort();
   const newest = ids.at(-1);
   if (newest === undefined) throw new BackupError('missing', `${repository.store.location} has no complete backup`);
   if (at === undefined) return newest;

@@ -12,9 +12,13 @@ export function runControls(terminal: Terminal): {
   process.once('SIGTERM', () => (isInterrupted = true));
   return {
     isInterrupted: () => isInterrupted,
-    notice(text) {
-      terminal.progress?.('');
-      terminal.note(printable(text));
-    },
+    notice: noticeOn(terminal),
+  };
+}
+
+export function noticeOn(terminal: Terminal): (text: string) => void {
+  return (text) => {
+    terminal.progress?.('');
+    terminal.note(printable(text));
   };
 }

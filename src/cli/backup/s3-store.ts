@@ -1,23 +1,32 @@
-/** A `BackupStore` in an S3 bucket: path-style addresses, plain signed bodies, no multipart uploads and no conditional writes. */
-import { request as httpRequest } from 'node:http';
+/** A `BackupStore` in an S3 bucket: plain signed bodies, no multipart uploads and no conditional writes. */
 import type { OutgoingHttpHeaders } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { createHash, randomInt } from 'node:crypto';
+import { createHash, getFips, randomInt } from 'node:crypto';
 import aws4 from 'aws4';
 import { BackupError, OBJECT_BYTES_MAX } from '../../backup/index.ts';
 import type { BackupStore, StoredObject } from '../../backup/index.ts';
+import { PROXY_REFUSED, senderTo } from './proxy.ts';
+import type { Send } from './proxy.ts';
+import type { CredentialSource, S3Credentials } from './s3-credentials.ts';
 
-export interface S3Options {
+export interface StoreControls {
+  readonly notice?: (text: string) => void;
+  readonly isInterrupted?: () => boolean;
+}
+
+export interface S3Options extends StoreControls {
   readonly endpoint: URL;
   readonly region: string;
   readonly bucket: string;
   /** Empty, or ends with a slash. */
   readonly prefix: string;
-  readonly credentials: {
-    readonly accessKeyId: string;
-    readonly secretAccessKey: string;
-    readonly sessionToken?: string;
-  };
+  /** The endpoint's host names the bucket, so paths do not. */
+  readonly virtualHost?: boolean;
+  readonly proxy?: URL | undefined;
+  readonly putHeaders?: Readonly<Record<string, string>>;
+  readonly credentials: CredentialSource;
+  /** How long a request is retried once the endpoint is known to be a server. */
+  readonly retryForMs: number;
+  readonly now: () => number;
   /** An attempt fails when its connection is silent for this long. */
   readonly idleTimeoutMs: number;
   /** Waits between attempts. */
@@ -29,7 +38,7 @@ interface Reply {
   readonly body: Buffer;
 }
 
-/** The pauses between attempts, before jitter. */
+/** The pauses between attempts, before jitter. In a long outage the last one repeats. */
 const BACKOFF_MS = [100, 200, 400, 800, 1600, 3200, 6400];
 const RETRIABLE_CODES = new Set([
   'RequestTimeout',
@@ -50,9 +59,14 @@ const ADVICE: Readonly<Record<string, string>> = {
 export class S3Store implements BackupStore {
   readonly location: string;
   readonly #options: S3Options;
+  readonly #request: Send;
+  #hasAnswered = false;
+  /** `lasting`: a request has given up, so the clean-up after it does not wait as long again. */
+  #outage: 'none' | 'reported' | 'lasting' = 'none';
 
   constructor(options: S3Options) {
     this.#options = options;
+    this.#request = senderTo(options.endpoint, options.proxy, options.idleTimeoutMs);
     this.location = `s3://${options.bucket}/${options.prefix}`.replace(/\/$/, '');
   }
 
@@ -72,9 +86,9 @@ export class S3Store implements BackupStore {
   }
 
   async list(folder: string): Promise<readonly StoredObject[]> {
-    const { bucket, prefix } = this.#options;
+    const { bucket, prefix, virtualHost } = this.#options;
     const [objects, what] = [[] as StoredObject[], `list ${folder}`];
-    const query = `/${encode(bucket)}?list-type=2&prefix=${encode(`${prefix}${folder}/`)}`;
+    const query = `/${virtualHost === true ? '' : encode(bucket)}?list-type=2&prefix=${encode(`${prefix}${folder}/`)}`;
     const tokens = new Set<string>();
     for (let path = query; ;) {
       const page = this.#bodyOf(await this.#send('GET', path, what), what).toString();
@@ -95,19 +109,26 @@ export class S3Store implements BackupStore {
   }
 
   #path(key: string): string {
-    return `/${`${this.#options.bucket}/${this.#options.prefix}${key}`.split('/').map(encode).join('/')}`;
+    const { bucket, prefix, virtualHost } = this.#options;
+    return `/${`${virtualHost === true ? '' : `${bucket}/`}${prefix}${key}`.split('/').map(encode).join('/')}`;
   }
 
   /** Retries network errors and overload. Every request here is idempotent. */
   async #send(method: string, path: string, what: string, body?: Buffer): Promise<Reply> {
+    const { credentials, putHeaders, retryForMs, now, sleep, notice, isInterrupted } = this.#options;
+    const sha256 = createHash('sha256')
+      .update(body ?? '')
+      .digest();
     const headers = {
-      'X-Amz-Content-Sha256': createHash('sha256')
-        .update(body ?? '')
-        .digest('hex'),
-      ...(body !== undefined && { 'Content-Type': 'application/octet-stream', 'Content-Length': body.length }),
+      'X-Amz-Content-Sha256': sha256.toString('hex'),
+      ...(body !== undefined && { ...bodyHeaders(body, sha256), ...putHeaders }),
     };
+    const deadline = now() + retryForMs;
     for (let attempt = 0; ; attempt++) {
-      const reply = await this.#exchange(method, path, headers, body).catch((error: NodeJS.ErrnoException) => error);
+      const reply = await this.#exchange({ method, path, headers }, await credentials(), body).catch(
+        (error: NodeJS.ErrnoException) => error,
+      );
+      if (reply instanceof BackupError) throw reply;
       if (reply instanceof Error && /CERT|TLS|SSL|EPROTO|UNABLE_TO_/.test(reply.code ?? ''))
         throw this.#failure(
           'store',
@@ -115,45 +136,65 @@ export class S3Store implements BackupStore {
           reply.message,
           'check --s3-endpoint; name a private CA in NODE_EXTRA_CA_CERTS',
         );
-      if (!(reply instanceof Error) && !isRetriable(reply)) return reply;
-      const pause = BACKOFF_MS[attempt];
-      if (pause === undefined) {
-        const cause = reply instanceof Error ? reply.message || String(reply.code) : describe(reply);
-        throw this.#failure(
-          'temporary',
-          what,
-          `${cause}, after ${attempt + 1} attempts`,
-          'check --s3-endpoint, then run the command again',
-        );
+      if (reply instanceof Error ? reply.code === PROXY_REFUSED : reply.status === 407)
+        throw this.#failure('denied', what, causeOf(reply), 'check --s3-proxy and its credentials');
+      this.#hasAnswered ||= !(reply instanceof Error);
+      if (!(reply instanceof Error) && !isRetriable(reply)) {
+        this.#outage = 'none';
+        return reply;
       }
-      await this.#options.sleep(pause / 2 + randomInt(pause));
+      if (isInterrupted?.() === true) throw this.#failure('interrupted', what, causeOf(reply), 'run the command again');
+      if (attempt >= BACKOFF_MS.length) {
+        if (now() >= deadline) this.#outage = 'lasting';
+        // A late delete could remove a chunk that a backup has reused since the lock of the prune expired.
+        if (method === 'DELETE' || !this.#hasAnswered || this.#outage === 'lasting')
+          throw this.#failure(
+            'temporary',
+            what,
+            `${causeOf(reply)}, after ${attempt + 1} attempts`,
+            'check --s3-endpoint and --s3-proxy, then run the command again',
+          );
+        if (this.#outage === 'none')
+          notice?.(`${this.location}: ${causeOf(reply)}; retrying for up to ${Math.ceil(retryForMs / 1000)} s`);
+        this.#outage = 'reported';
+      }
+      const pause = BACKOFF_MS[attempt] ?? Math.max(...BACKOFF_MS);
+      await sleep(pause / 2 + randomInt(pause));
     }
   }
 
-  #exchange(method: string, path: string, headers: OutgoingHttpHeaders, body: Buffer | undefined): Promise<Reply> {
-    const { endpoint, region, credentials, idleTimeoutMs } = this.#options;
+  #exchange(
+    {
+      method,
+      path,
+      headers,
+    }: { readonly method: string; readonly path: string; readonly headers: OutgoingHttpHeaders },
+    credentials: S3Credentials,
+    body: Buffer | undefined,
+  ): Promise<Reply> {
+    const { endpoint, region, idleTimeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
-      const signed = aws4.sign({ service: 's3', region, host: endpoint.host, method, path, headers }, credentials);
-      const send = endpoint.protocol === 'https:' ? httpsRequest : httpRequest;
-      const request = send(
-        endpoint,
-        { method, path: signed.path, headers: signed.headers, timeout: idleTimeoutMs },
-        (response) => {
-          const parts: Buffer[] = [];
-          let size = 0;
-          response.on('data', (part: Buffer) => {
-            parts.push(part);
-            size += part.length;
-            if (size > OBJECT_BYTES_MAX) request.destroy(new Error(`the response exceeds ${OBJECT_BYTES_MAX} bytes`));
-          });
-          response.on('error', reject);
-          response.on('end', () => {
-            resolve({ status: response.statusCode ?? 0, body: Buffer.concat(parts) });
-            // A refusal can arrive while the body is still being sent.
-            if (!request.writableFinished) request.destroy();
-          });
-        },
+      const signed = aws4.sign(
+        { service: 's3', region, host: endpoint.host, method, path, headers: { ...headers } },
+        credentials,
       );
+      const request = this.#request({ method, path: signed.path, headers: signed.headers as OutgoingHttpHeaders });
+      request.on('response', (response) => {
+        const parts: Buffer[] = [];
+        let size = 0;
+        response.on('data', (part: Buffer) => {
+          parts.push(part);
+          size += part.length;
+          if (size > OBJECT_BYTES_MAX)
+            request.destroy(this.#failure('store', `read ${path}`, `it exceeds ${OBJECT_BYTES_MAX} bytes`, ''));
+        });
+        response.on('error', reject);
+        response.on('end', () => {
+          resolve({ status: response.statusCode ?? 0, body: Buffer.concat(parts) });
+          // A refusal can arrive while the body is still being sent.
+          if (!request.writableFinished) request.destroy();
+        });
+      });
       request.on('timeout', () => request.destroy(new Error(`no response in ${idleTimeoutMs} ms`)));
       request.on('error', reject);
       request.end(body);
@@ -162,9 +203,12 @@ export class S3Store implements BackupStore {
 
   #bodyOf(reply: Reply, what: string): Buffer {
     if (reply.status === 200 || reply.status === 204) return reply.body;
-    const isDenied = reply.status === 401 || reply.status === 403;
+    const isDenied =
+      reply.status === 401 ||
+      reply.status === 403 ||
+      /^(ExpiredToken|InvalidToken|TokenRefreshRequired|KMS\..*)$/.test(codeOf(reply) ?? '');
     const fallback = isDenied
-      ? 'check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and their permissions'
+      ? 'check the credentials and their permissions; a bucket policy may require --s3-sse'
       : 'check --s3-endpoint and the bucket';
     const code = codeOf(reply) ?? '';
     throw this.#failure(
@@ -187,6 +231,18 @@ export class S3Store implements BackupStore {
     );
   }
 }
+
+/** A bucket with Object Lock requires a checksum. Every service knows Content-MD5, but Node has no MD5 in FIPS mode. */
+function bodyHeaders(body: Buffer, sha256: Buffer): OutgoingHttpHeaders {
+  const checksum =
+    getFips() === 1
+      ? { 'X-Amz-Checksum-Sha256': sha256.toString('base64') }
+      : { 'Content-MD5': createHash('md5').update(body).digest('base64') };
+  return { 'Content-Type': 'application/octet-stream', 'Content-Length': body.length, ...checksum };
+}
+
+const causeOf = (reply: Reply | NodeJS.ErrnoException): string =>
+  reply instanceof Error ? reply.message || String(reply.code) : describe(reply);
 
 /** RFC 3986, as Signature V4 requires. */
 function encode(text: string): string {

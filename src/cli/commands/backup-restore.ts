@@ -1,9 +1,10 @@
 /** `flotilla backup restore`: restores a whole backup, or some of its topics. `abort-restore` abandons one. */
-import { withRestoreLock } from '../../backup/index.ts';
-import { abortRestore, restoreBackup } from '../../backup/restore/index.ts';
-import type { RestoreReport } from '../../backup/restore/index.ts';
+import { lostManifestText, Repository, withRestoreLock } from '../../backup/index.ts';
+import { abortRestore, readManifest, restoreBackup } from '../../backup/restore/index.ts';
+import type { RestorePart, RestoreReport } from '../../backup/restore/index.ts';
 import { NodeCrypto } from '../../platform/runtime/index.ts';
-import { openRepository, selectBackup, timeText } from '../backup/open-repository.ts';
+import { nameList } from '../backup/name-list.ts';
+import { repositoryPorts, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
 import { progressBar } from '../backup/progress.ts';
 import { runControls } from '../backup/run-controls.ts';
@@ -20,24 +21,53 @@ export interface RestoreFlags extends RepositoryFlags {
   readonly replicationFactor?: number;
   readonly config?: readonly string[];
   readonly dryRun?: boolean;
+  readonly only?: readonly string[];
+  readonly salvage?: boolean;
+}
+
+function partsOf(flags: RestoreFlags): readonly RestorePart[] | undefined {
+  const parts = nameList('--only', flags.only)?.map((part) => {
+    if (part === 'definitions' || part === 'users') return part;
+    throw new CliError(EXIT.usage, `--only takes definitions and users, not "${printable(part)}"`);
+  });
+  if (parts?.includes('users') && flags.topics !== undefined)
+    throw new CliError(EXIT.usage, '--only users cannot be limited with --topics');
+  if (parts?.includes('definitions') === false && (flags.config ?? flags.replicationFactor) !== undefined)
+    throw new CliError(
+      EXIT.usage,
+      '--only users restores no topics, so it takes neither --config nor --replication-factor',
+    );
+  return parts && [...new Set(parts)];
 }
 
 export async function restoreCommand(context: CliContext, flags: RestoreFlags): Promise<void> {
-  const { replicationFactor, dryRun = false } = flags;
-  const topics = flags.topics?.flatMap((list) => list.split(',')).map((name) => name.trim());
-  if (topics?.includes('')) throw new CliError(EXIT.usage, '--topics has an empty name');
+  const { replicationFactor, dryRun = false, salvage = false } = flags;
+  const [topics, only] = [nameList('--topics', flags.topics), partsOf(flags)];
   if (flags.as !== undefined && topics?.length !== 1)
     throw new CliError(EXIT.usage, '--as needs --topics with one topic');
   const configs = new Map(keyValuePairs(flags.config ?? [], '--config'));
-  const repository = await openRepository(flags);
   const bar = progressBar(context);
   const client = context.access.kafka;
   const ports = { clock: client.ports.clock, crypto: new NodeCrypto(), ...runControls(context) };
+  const warnings: string[] = [];
+  const onWarning = (text: string): void => {
+    warnings.push(text);
+    ports.notice(`warning: ${text}`);
+  };
+  const location = await repositoryPorts(flags, process.env, ports);
+  const repository = await (salvage ? Repository.salvage(location, onWarning) : Repository.open(location));
+  const opening = { repository, salvage, onWarning };
+  const select = async (): Promise<string> => {
+    const [spares, newest = ''] = [await repository.ids('spare'), (await repository.ids()).at(-1)];
+    for (const id of salvage ? [] : spares) if (id > newest) onWarning(lostManifestText(id));
+    return selectBackup(repository, flags.at, salvage ? spares : []);
+  };
   const restore = async (): Promise<RestoreReport> =>
     restoreBackup({
+      ...opening,
       client,
-      repository,
-      manifest: await repository.manifest(await selectBackup(repository, flags.at)),
+      only,
+      manifest: await readManifest(opening, await select()),
       crypto: ports.crypto,
       topics,
       renameTo: flags.as,
@@ -50,11 +80,10 @@ export async function restoreCommand(context: CliContext, flags: RestoreFlags): 
   const report = await (dryRun ? restore() : withRestoreLock({ ...ports, store: repository.store }, restore));
   const { timeMs, ...rest } = report;
   await show(context, {
-    value: { ...rest, time: timeText(timeMs), dryRun },
+    value: { ...rest, warnings, time: timeText(timeMs), dryRun },
     items: report.topics,
-    table: () => describe(report, dryRun),
+    table: () => describe(report, dryRun, only),
   });
-  for (const warning of report.warnings) context.note(`warning: ${printable(warning)}`);
 }
 
 export async function abortRestoreCommand(context: CliContext, name: string | undefined): Promise<void> {
@@ -63,9 +92,15 @@ export async function abortRestoreCommand(context: CliContext, name: string | un
   await show(context, { value, table: () => summary });
 }
 
-function describe({ topics, groups, timeMs }: RestoreReport, dryRun: boolean): string {
+function describe(
+  { topics, groups, timeMs, losses }: RestoreReport,
+  dryRun: boolean,
+  only: readonly RestorePart[] | undefined,
+): string {
   const rows = topics.map((each) => [each.name, each.partitions, each.replicationFactor, bytesText(each.bytes)]);
-  const what = `${counted(topics.length, 'topic')} and ${counted(groups, 'group')} as of ${timeText(timeMs)}`;
+  const contents = only?.join(' and ') ?? `${counted(topics.length, 'topic')} and ${counted(groups, 'group')}`;
+  const lost = losses.length === 0 ? '' : `, with losses in ${counted(losses.length, 'partition')}`;
+  const what = `${contents} as of ${timeText(timeMs)}${lost}`;
   const summary = `${dryRun ? 'dry run: would restore' : 'restored'} ${what}`;
   return rows.length === 0 ? summary : `${table(['topic', 'partitions', 'replicas', 'size'], rows)}\n${summary}`;
 }

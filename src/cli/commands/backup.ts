@@ -5,23 +5,28 @@ import {
   blobsOf,
   createBackup,
   forEachLimited,
+  isPartial,
+  matchesTopic,
   pruneBackups,
   totalBytes,
   verifyBackups,
 } from '../../backup/index.ts';
 import type { Manifest } from '../../backup/index.ts';
-import { beginBackup } from '../../client/index.ts';
+import { isCoordinatorTopic } from '../../backup/restore/index.ts';
+import { beginBackup, ClientError } from '../../client/index.ts';
 import { NodeClock, NodeCrypto } from '../../platform/runtime/index.ts';
+import { nameList } from '../backup/name-list.ts';
 import { openRepository, repositoryPorts, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
 import { progressBar } from '../backup/progress.ts';
-import { runControls } from '../backup/run-controls.ts';
+import { noticeOn, runControls } from '../backup/run-controls.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import type { Terminal } from '../open-context.ts';
 import { bytesText, counted, facts, listing, printable, render } from '../output.ts';
 
 const PROBLEMS_SHOWN_MAX = 20;
+const RESTARTS_MAX = 3;
 
 const named = (id: string): { readonly id: string; readonly time: string } => ({ id, time: timeText(backupTime(id)) });
 
@@ -33,10 +38,13 @@ interface Summary {
   readonly partitions: number;
   readonly bytes: number;
   readonly deletedTopics: readonly string[];
+  readonly excludedTopics: readonly string[];
+  readonly partial: boolean;
+  readonly omitted: readonly { readonly topic: string; readonly partition: number; readonly reason: string }[];
 }
 
 function summaryOf(manifest: Manifest): Summary {
-  const { id, clusterId, partitions, deletedTopics } = manifest;
+  const { id, clusterId, partitions, deletedTopics, excludedTopics = [], omitted = [] } = manifest;
   const topics = new Set(partitions.map(({ topicId }) => topicId)).size;
   return {
     ...named(id),
@@ -45,20 +53,46 @@ function summaryOf(manifest: Manifest): Summary {
     partitions: partitions.length,
     bytes: totalBytes(blobsOf(manifest)),
     deletedTopics,
+    excludedTopics,
+    partial: isPartial(manifest),
+    omitted: omitted.map(({ topic, index, reason }) => ({ topic, partition: index, reason })),
   };
 }
 
-export async function backupCreate(
-  context: CliContext,
-  options: RepositoryFlags & { readonly throttle?: number; readonly full?: boolean },
-): Promise<void> {
+interface CreateFlags extends RepositoryFlags {
+  readonly throttle?: number;
+  readonly full?: boolean;
+  readonly exclude?: readonly string[];
+  readonly allowPartial?: boolean;
+}
+
+function suggestPartial(error: unknown): never {
+  if (!(error instanceof ClientError && error.code === 'LEADER_NOT_AVAILABLE')) throw error;
+  throw new CliError(
+    EXIT.temporary,
+    error.message,
+    'if partitions stay unavailable, back up the others with --allow-partial or --exclude',
+    { cause: error },
+  );
+}
+
+export async function backupCreate(context: CliContext, options: CreateFlags): Promise<void> {
   const { kafka } = context.access;
   const bar = progressBar(context);
+  const controls = runControls(context);
+  const patterns = nameList('--exclude', options.exclude);
+  if (patterns?.some(isCoordinatorTopic))
+    throw new CliError(EXIT.usage, '--exclude cannot leave out committed offsets or transactions');
+  const isExcluded =
+    patterns &&
+    ((topic: string): boolean => !isCoordinatorTopic(topic) && patterns.some((each) => matchesTopic(each, topic)));
   const { manifest, readBytes, uploadedBytes, futureId } = await createBackup({
-    ...(await repositoryPorts(options)),
-    ...runControls(context),
+    ...(await repositoryPorts(options, process.env, controls)),
+    ...controls,
+    restarts: RESTARTS_MAX,
     clock: kafka.ports.clock,
-    begin: (isAlive) => beginBackup(kafka, { isAlive }),
+    begin: (isAlive) =>
+      beginBackup(kafka, { isAlive, isExcluded, allowPartial: options.allowPartial }).catch(suggestPartial),
     full: options.full === true,
     bytesPerSecond: options.throttle ?? 0,
     onProgress: (now) =>
@@ -67,9 +101,14 @@ export async function backupCreate(
   const value = { ...summaryOf(manifest), readBytes, uploadedBytes };
   for (const topic of value.deletedTopics)
     context.note(`${printable(topic)} was deleted during the backup and is not included`);
+  for (const pattern of patterns ?? [])
+    if (!value.excludedTopics.some((topic) => matchesTopic(pattern, topic)))
+      controls.notice(`warning: --exclude ${pattern} matches no topic`);
+  for (const { topic, partition, reason } of value.omitted)
+    controls.notice(`warning: not included: ${topic}-${partition} ${reason}`);
   const table = (): string =>
     facts([
-      ['backup', value.time],
+      ['backup', value.partial ? `${value.time} (partial)` : value.time],
       [
         'contents',
         `${counted(value.topics, 'topic')}, ${counted(value.partitions, 'partition')}, ${bytesText(value.bytes)}`,
@@ -86,7 +125,7 @@ export async function backupCreate(
 }
 
 export async function backupList(terminal: Terminal, options: RepositoryFlags): Promise<void> {
-  const repository = await openRepository(options);
+  const repository = await openRepository(options, { notice: noticeOn(terminal) });
   const ids = await repository.ids();
   const summaries = new Map<string, Summary>();
   const damage: BackupError[] = [];
@@ -100,9 +139,19 @@ export async function backupList(terminal: Terminal, options: RepositoryFlags): 
     }
   });
   const items = ids.flatMap((id) => summaries.get(id) ?? []);
-  const rows = items.map(({ time, id, topics, partitions, bytes }) => [time, id, topics, partitions, bytesText(bytes)]);
+  const rows = items.map(({ time, id, topics, partitions, bytes, partial }) => [
+    time,
+    id,
+    topics,
+    partitions,
+    bytesText(bytes),
+    partial ? 'partial' : 'complete',
+  ]);
   terminal.write(
-    await render(listing(items, 'no backups', ['time', 'id', 'topics', 'partitions', 'size'], rows), terminal.format),
+    await render(
+      listing(items, 'no backups', ['time', 'id', 'topics', 'partitions', 'size', 'state'], rows),
+      terminal.format,
+    ),
   );
   if (damage.length > 0) throw new CliError(EXIT.data, damage.map(({ message }) => message).join('\n'));
 }
@@ -111,11 +160,13 @@ export async function backupVerify(
   terminal: Terminal,
   options: RepositoryFlags & { readonly at?: string },
 ): Promise<void> {
-  const repository = await openRepository(options);
+  const notice = noticeOn(terminal);
+  const repository = await openRepository(options, { notice });
   const selected = await selectBackup(repository, options.at);
   const bar = progressBar(terminal);
   const { backups } = await verifyBackups(repository, {
     ...(options.at !== undefined && { ids: [selected] }),
+    notice,
     onProgress: (done, total) => bar.update(done, total),
   }).finally(() => bar.clear());
   if (backups.length === 0) throw new CliError(EXIT.data, `backup ${selected} was pruned during the verification`);
@@ -128,7 +179,11 @@ export async function backupVerify(
     problems.length > PROBLEMS_SHOWN_MAX ? [`and ${problems.length - PROBLEMS_SHOWN_MAX} more; see -o json`] : [];
   const headline = `damage in ${items.filter(({ intact }) => !intact).length} of ${counted(items.length, 'backup')}`;
   const lines = [headline, ...problems.slice(0, PROBLEMS_SHOWN_MAX).map(printable), ...more];
-  throw new CliError(EXIT.data, lines.join('\n  '), 'make an intact backup with `flotilla backup create --full`');
+  throw new CliError(
+    EXIT.data,
+    lines.join('\n  '),
+    '`flotilla backup create` makes an intact backup; without the cluster, restore with --salvage',
+  );
 }
 
 interface PruneFlags extends RepositoryFlags {
@@ -144,7 +199,7 @@ export async function backupPrune(terminal: Terminal, options: PruneFlags): Prom
     throw new CliError(EXIT.usage, 'prune needs --keep-last, --keep-within or --keep-daily');
   const policy = { keepLast, keepWithinMs: keepWithin, keepDaily, dryRun };
   const ports = { clock: new NodeClock(), crypto: new NodeCrypto(), ...runControls(terminal) };
-  const { kept, removed, removedChunks, freedBytes } = await pruneBackups(await openRepository(options), {
+  const { kept, removed, removedChunks, freedBytes } = await pruneBackups(await openRepository(options, ports), {
     ...policy,
     ...ports,
   });

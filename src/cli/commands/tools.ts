@@ -47,3 +47,4 @@ export async function logDump(
   output.flush();
   return code;
 }
+export { nodeAddress } from '../backup/node-address.ts';

@@ -1,0 +1,101 @@
+/** Replays a queue's log across its gaps, to find what may be delivered again and to replace lost state that would strand messages. */
+import { queueMode, subscriptionsOf } from '../../cluster/metadata/index.ts';
+import type { Topic } from '../../cluster/metadata/index.ts';
+import { buildQueueControl, generationOf, PartitionState, QUEUE_GROUP, SEAL_NOTE } from '../../queue/engine/index.ts';
+import type { ControlEntry, StoredSubscription } from '../../queue/engine/index.ts';
+import { reroutingNotes } from '../../queue/forwarding/index.ts';
+import { batchesIn } from '../batch-runs.ts';
+import type { PartitionBackup } from '../manifest.ts';
+import { placed } from './bridge.ts';
+import type { OffsetRange } from './bridge.ts';
+import type { LogSource } from './log-source.ts';
+
+export interface Redelivery extends OffsetRange {
+  /** Empty in a queue without subscriptions. */
+  readonly group: string;
+}
+
+export interface SalvagedQueue {
+  readonly redeliveries: readonly Redelivery[];
+  /** A control batch for the offset `log.end`. */
+  readonly repair: Buffer | null;
+}
+
+export async function salvageQueue(
+  source: LogSource,
+  topic: Topic,
+  log: PartitionBackup,
+  timeMs: number,
+): Promise<SalvagedQueue> {
+  const state = new PartitionState({
+    readPage: () => null,
+    pageCells: undefined,
+    shapeOf: () => ({ keyed: false, ttlMs: null }),
+    logStart: () => log.start,
+    deduplicates: !topic.internal,
+  });
+  const isQueue = queueMode(topic) === 'queue';
+  if (isQueue) state.subscribe(0, QUEUE_GROUP, 0);
+  await replay(state, source, log);
+  const intact = new Set(state.subscriptions.keys());
+  const entries = [
+    ...[...state.subscriptions.values()].flatMap(noteRepairs),
+    ...(isQueue ? [] : subscriptionRepairs(state, topic, log)),
+  ];
+  const repair = entries.length === 0 ? null : placed(buildQueueControl(entries, timeMs), log.end);
+  if (repair !== null) state.apply(repair, null);
+  await replay(state, source, log);
+  // Whatever finished a later message is still in the log.
+  const lastGap = source.gaps(log).at(-1)?.first ?? 0;
+  const redeliveries = [...state.subscriptions.values()].flatMap((each) =>
+    unfinished(each, intact.has(each.id) ? lastGap : log.end),
+  );
+  return { redeliveries, repair };
+}
+
+/** A subscription that is added on the way may start further back, and then needs a pass of its own. */
+async function replay(state: PartitionState, source: LogSource, log: PartitionBackup): Promise<void> {
+  const pass = async (from: number, lagging: StoredSubscription | null): Promise<void> => {
+    for await (const { batches } of source.read(log, from))
+      for (const { bytes, end } of batchesIn(batches, log.topic)) if (end > from) state.apply(bytes, lagging);
+  };
+  state.lagging();
+  if (state.applied < log.end) await pass(state.applied, null);
+  for (const subscription of state.subscriptions.values()) {
+    if (subscription.cursor !== null) await pass(subscription.cursor, subscription);
+    subscription.cursor = null;
+  }
+}
+
+/** A gap may have held the end of a seal, or the note that says where parked messages go. */
+function noteRepairs({ id, notes, state }: StoredSubscription): readonly ControlEntry[] {
+  const unsealing = notes.has(SEAL_NOTE) ? [{ key: SEAL_NOTE, value: null }] : [];
+  return [...unsealing, ...reroutingNotes(state)].map((note) => ({ kind: 'note', id, ...note }));
+}
+
+/** The leader would start a lost subscription at the end of the log, and so skip its messages. */
+function subscriptionRepairs(
+  { subscriptions }: PartitionState,
+  topic: Topic,
+  log: PartitionBackup,
+): readonly ControlEntry[] {
+  const entries: ControlEntry[] = [];
+  let id = Math.max(log.end, ...subscriptions.keys());
+  for (const [group, { generation }] of subscriptionsOf(topic).byGroup) {
+    const found = [...subscriptions.values()].filter((each) => each.group === group);
+    const current = found.findLast((each) => (generationOf(each) ?? generation) === generation);
+    for (const each of found) if (each !== current) entries.push({ kind: 'unsubscribe', id: each.id });
+    if (current === undefined) entries.push({ kind: 'subscribe', id: (id += 1), group, start: log.start });
+  }
+  return entries;
+}
+
+function unfinished({ group, state }: StoredSubscription, end: number): readonly Redelivery[] {
+  const ranges: { readonly group: string; readonly first: number; last: number }[] = [];
+  for (const { first, last } of state.runs(0, end - 1)) {
+    const previous = ranges.at(-1);
+    if (previous?.last === first - 1) previous.last = last;
+    else ranges.push({ group, first, last });
+  }
+  return ranges;
+}

@@ -1,0 +1,121 @@
+/** Backups of a degraded cluster, and restores into a cluster that is set up differently. */
+import { expect, it } from 'vitest';
+import type { Stage } from '../../chaos/workload/index.ts';
+import { blobsOf } from '../../src/backup/index.ts';
+import { blobKey } from '../../src/backup/repository.ts';
+import { sendMetadata } from '../../src/backup/restore/requests.ts';
+import { GroupAdmin, Producer } from '../../src/client/index.ts';
+import { acl } from '../security/sasl-cluster.ts';
+import { Backup, clientOf, committedRecords, offsetsOf } from './restore-rig.ts';
+import { tell } from './story.ts';
+
+const ONE = { nodes: 1, settings: ['offsets.topic.num.partitions=1'] };
+const topicsOf = ({ cluster }: Stage) => [...cluster.image().topicsByName.keys()];
+const write = (stage: Stage, topic: string, value: string) =>
+  stage.wait(new Producer(clientOf(stage), {}).send({ topic, partition: 0, key: null, value: Buffer.from(value) }));
+const commit = (stage: Stage, group: string, topic: string, offset: number) =>
+  stage.wait(new GroupAdmin(clientOf(stage)).commit(group, [{ topic, partition: 0, offset }]));
+
+it('keeps the retention that was in force, and says before it writes what will differ', () =>
+  tell(
+    {
+      nodes: 1,
+      settings: ['log.retention.ms=-1', 'message.max.bytes=2000000', 'authorizer=true', 'super.users=User:ANONYMOUS'],
+    },
+    async (stage) => {
+      await stage.topic('t');
+      await write(stage, 't', 'a');
+      const backup = await Backup.of(stage);
+      const target = await backup.replacement({
+        settings: ['log.retention.ms=1000', 'log.retention.check.interval.ms=500'],
+      });
+      await target.wait(
+        target.admin.alterConfigs({ kind: 'broker', node: null }, [
+          { key: 'log.cleanup.policy', value: 'compact,delete' },
+        ]),
+      );
+      const { warnings } = await backup.restore(target, { dryRun: true });
+      expect(warnings).toEqual([
+        't: retention.ms=-1 becomes a topic config, because the default here is 1000',
+        't: cleanup.policy=delete becomes a topic config, because the default here is compact,delete',
+        't: max.message.bytes is 1048588 instead of 2000000',
+        'the node setting authorizer is false instead of true',
+        'the node setting super.users is unset instead of User:ANONYMOUS',
+      ]);
+      const early: string[] = [];
+      await backup.restore(target, { onWarning: (text) => topicsOf(target).length === 0 && early.push(text) });
+      expect(early).toEqual(warnings);
+      await target.cluster.run(5000);
+      expect(await committedRecords(target, 't')).toEqual(['0:a']);
+    },
+  ));
+
+it("takes a new cluster with the old one's id for a new one, and backs it up only after the restore", () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await write(stage, 't', 'a');
+    const backup = await Backup.of(stage);
+    const { clusterId, topicsByName, nextProducerId } = stage.cluster.image();
+    const target = await backup.replacement({ settings: [`cluster.id=${clusterId}`] });
+    expect(target.cluster.image().clusterId).toBe(clusterId);
+    const backUp = () => Backup.of(target, undefined, {}, backup.store);
+    await expect(backUp()).rejects.toThrow('none of its nodes and topics');
+    await backup.restore(target);
+    expect(target.cluster.image().topicsByName.get('t').id).toBe(topicsByName.get('t').id);
+    expect(target.cluster.image().nextProducerId).toBeGreaterThan(nextProducerId);
+    expect((await backUp()).manifest.partitions).toMatchObject([{ topic: 't', end: 1 }]);
+  }));
+
+it('restores users and definitions alone, without reading a log', () =>
+  tell(ONE, async (stage) => {
+    for (const topic of ['t', 'u']) await stage.topic(topic, { configs: { 'retention.ms': '-1' } });
+    await write(stage, 't', 'a');
+    await commit(stage, 'g', 't', 1);
+    await stage.wait(sendMetadata(clientOf(stage), [[{ kind: 'acl-added', acl: acl('read', 'topic', 't') }]]));
+    const backup = await Backup.of(stage);
+    for (const { digest } of blobsOf(backup.manifest).slice(1)) backup.store.objects.delete(blobKey(digest));
+    const target = await backup.replacement(ONE);
+    await target.topic('u');
+    expect((await backup.restore(target, { only: ['users'] })).warnings).toEqual([
+      expect.stringContaining('the authorizer is off'),
+    ]);
+    expect([topicsOf(target), target.cluster.image().security.acls.size]).toEqual([['u'], 1]);
+    expect((await backup.restore(target, { only: ['definitions'] })).warnings).toContain(
+      'not restored: u, which the cluster already has',
+    );
+    expect(target.cluster.image().topicsByName.get('t').configs.get('retention.ms')).toBe('-1');
+    await write(target, 't', 'new');
+    expect([await committedRecords(target, 't'), await offsetsOf(target, 'g')]).toEqual([['0:new'], []]);
+  }));
+
+it('backs up around a partition without a leader, and restores the rest', () =>
+  tell({ ...ONE, nodes: 3 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('single', { replicationFactor: 1 });
+    await stage.topic('t');
+    for (const topic of ['single', 't']) {
+      await write(stage, topic, 'a');
+      await commit(stage, 'g', topic, 1);
+    }
+    cluster.kill(cluster.leader('single', 0));
+    await expect(Backup.of(stage, undefined, { isExcluded: (topic) => topic === 't' })).rejects.toThrow(
+      'single-0 has no leader',
+    );
+    const partial = await Backup.of(stage, undefined, { allowPartial: true });
+    expect(partial.manifest.omitted).toEqual([{ topic: 'single', index: 0, reason: 'has no leader' }]);
+    expect(cluster.image().backups.lastCompleted).toBeNull();
+    const excluding = await Backup.of(stage, undefined, { isExcluded: (topic) => topic === 'single' });
+    expect(excluding.manifest).toMatchObject({ omitted: [], excludedTopics: ['single'] });
+
+    const target = await partial.replacement(ONE);
+    expect(await excluding.restore(target, { dryRun: true })).toMatchObject({
+      topics: [{ name: 't' }],
+      warnings: expect.arrayContaining(['not restored: single, excluded from the backup']),
+    });
+    await expect(partial.restore(target)).rejects.toThrow('is partial: it lacks single-0');
+    expect((await partial.restore(target, { salvage: true })).losses).toMatchObject([
+      { topic: 'single', omitted: true },
+    ]);
+    expect([await committedRecords(target, 't'), await committedRecords(target, 'single')]).toEqual([['0:a'], []]);
+    expect(await offsetsOf(target, 'g')).toEqual(['t-0@1']);
+  }));
