@@ -21,5 +21,5 @@ export { errorOfRefusal } from './leader-publish.ts';
 export { PageRemainders, readPage, readStoredPage, VIEW } from './pages.ts';
 export type { Page, StoredPage } from './pages.ts';
 export type { LeaderMethod, Router } from './relay/router.ts';
-export { UserBytes } from './user-bytes.ts';
+export { UserBytes, WITH_RESERVE } from './user-bytes.ts';
 export type { BufferShare, PublishBuffer } from './publish-buffer.ts';

@@ -3,7 +3,7 @@ import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { partitionKey } from '../../message/index.ts';
-import { MESSAGE_BYTES_MAX } from '../engine/partition/publish-check.ts';
+import { MESSAGE_BYTES_MAX } from '../engine/index.ts';
 import { CopyBudget } from './copy-budget.ts';
 import { FanOut } from './fan-out.ts';
 import type { MessageId, NewMessage } from './messages.ts';

@@ -23,3 +23,4 @@ export type { StoredSubscription } from './partition-state.ts';
 export { SEAL_NOTE } from './seal.ts';
 export { generationOf } from './subscription-registry.ts';
 export { FORWARDING_WAIT_MS } from './partition-leader.ts';
+export { MESSAGE_BYTES_MAX } from './publish-check.ts';

@@ -4,7 +4,7 @@
  * ones is limited, and so is the work in one turn.
  */
 import type { Clock } from '../../../platform/ports/index.ts';
-import { WITH_RESERVE } from '../../service/user-bytes.ts';
+import { WITH_RESERVE } from '../../service/index.ts';
 import { routeDeadLetter } from '../exchanges/rerouting.ts';
 import type { Dying, Rerouted } from '../exchanges/rerouting.ts';
 import type { RoutedPublisher } from '../exchanges/routed-publisher.ts';

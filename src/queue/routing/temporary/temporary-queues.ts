@@ -10,10 +10,8 @@ import type { Binding, DeclaredQueue, QueueHome, RoutingTable } from '../../../c
 import type { Filter } from '../../../message/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { StreamMethod } from '../../../replication/rpc/index.ts';
-import { ok, queueError } from '../../service/index.ts';
+import { denied, ok, queueError, REQUEST_TIMEOUT_MS } from '../../service/index.ts';
 import type { NewMessage, Result } from '../../service/index.ts';
-import { REQUEST_TIMEOUT_MS } from '../../service/relay/router.ts';
-import { denied } from '../../service/denials.ts';
 import type { QueueCounts, QueueStatistics } from '../api.ts';
 import { RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
