@@ -154,7 +154,11 @@ it('mirrors a secure source with a secret, and rescues what was written there af
       copyFileSync(passwordFile, join(directory, 'old/password'));
       copyFileSync(caFile, join(directory, 'ca.pem'));
       await run(`flotilla topic create t -p 1 -b kafka1:9093 ${login}`);
-      await run(steps('Secure sources')[0]);
+      const [create] = steps('Secure sources');
+      await expect(run(create?.replace('secret old', 'secret none'))).rejects.toThrow(
+        'node 1 cannot use secret none: cannot read',
+      );
+      await run(create);
       await run(`flotilla mirror promote old; echo late | flotilla produce t -b kafka1:9093 ${login}`);
       await run(`flotilla mirror rescue old --to late ${login.replaceAll('--', '--from-')}`);
       expect(JSON.parse(readFileSync(join(directory, 'late/t.jsonl'), 'utf8'))).toMatchObject({

@@ -2,7 +2,6 @@
  * Credentials that each node reads from its own `mirror.secrets.dir`. They are read for every connection, so a rotation needs no
  * restart, and a missing file shows as an error of the partitions that this node leads.
  */
-import { DiskError } from '../../../storage/index.ts';
 import { ClientError, passwordLogin } from '../../client/index.ts';
 import type { PasswordMechanism, SaslLogin } from '../../client/index.ts';
 import { MIRROR_LIMITS } from '../../cluster/metadata/index.ts';
@@ -76,7 +75,7 @@ export class MirrorSecret {
         throw this.#failure(`${file} exceeds ${MIRROR_LIMITS.pemLength} bytes`);
       return new TextDecoder().decode(bytes);
     } catch (error) {
-      throw error instanceof DiskError ? this.#failure(`cannot read ${error.path} (${error.kind})`) : error;
+      throw error instanceof ClientError ? error : this.#failure(`cannot read ${this.#path(file)} (${String(error)})`);
     }
   }
 
