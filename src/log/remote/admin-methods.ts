@@ -2,7 +2,8 @@
 import { isName, isWhole } from '../../../storage/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { AdminOptions, GroupAdmin, MachineAdmin, MemberStatus } from '../admin/index.ts';
-import type { BackupPart, Backups } from '../backup/index.ts';
+import type { Backups } from '../backup/backup.ts';
+import type { BackupPart } from '../backup/save-backup.ts';
 import type { RemoteMethod } from './methods.ts';
 import type { ClientService } from './service.ts';
 
