@@ -1,4 +1,4 @@
-/** One process of a benchmarked `flotilla/log` group, or its remote client. It runs each task that its parent sends, and returns the result. */
+/** A member or the remote client of a benchmarked `flotilla/log` group. It runs the tasks that its parent sends. */
 import { connectLog, openLog } from '../../src/log/index.ts';
 import type { RemoteLog } from '../../src/log/index.ts';
 import type { Speed } from './speed.ts';
