@@ -357,7 +357,7 @@ describe('bad input', () => {
     [(node) => node.submit(1, aborted.signal), 'submit has no option'],
     [(node) => node.submit(1, { signal: {} }), 'must be an AbortSignal'],
     [(node) => node.submit(1, { signal: aborted.signal }), 'aborted'],
-    [(node) => node.query('items'), 'needs a function'],
+    [(node) => node.query('items'), 'unknown query "items"'],
     [(node) => node.query(() => 1, { stale: 'yes' }), 'stale must be'],
   ])('refuses the call: %#', async (call, message) => {
     const { two } = await pair();
