@@ -18,6 +18,8 @@ const SHORT_WINDOW_MS = 300;
 const DEBOUNCE_MS = 1000;
 /** For a delivery that should not come. */
 const QUIET_MS = 1500;
+/** Enough for a short run to reclaim disk while its ids are live. */
+const JOB_BYTES = 600;
 
 interface Send {
   readonly name: string;
@@ -134,7 +136,7 @@ class Run {
   }
 
   async #handle(user: User, sender: Sender, message: QueueMessage): Promise<void> {
-    const send = this.#sends.get(message.text());
+    const send = this.#sends.get(message.text().trimEnd());
     if (send === undefined) return this.#context.ledger.report('A3', `nobody sent ${message.text()}`);
     const isBusy = this.#context.isBusy();
     if (isBusy && message.attempts === 1 && user.oneIn(8)) throw new Error('the handler failed');
@@ -154,7 +156,9 @@ class Run {
   }
 
   async #send(user: User, sender: Sender, send: Send, options: SendOptions): Promise<void> {
-    const result = await orClientError(sender.send(send.name, { key: `k${user.random.below(8)}`, ...options }));
+    const result = await orClientError(
+      sender.send(send.name.padEnd(JOB_BYTES), { key: `k${user.random.below(8)}`, ...options }),
+    );
     send.resolvedAt = this.#context.ledger.now();
     if (result instanceof ClientError)
       checkRefusal(this.#context, send.sentAt, `${send.name} failed (${result.message})`);

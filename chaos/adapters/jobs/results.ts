@@ -149,7 +149,8 @@ async function produce(context: ScenarioContext, user: User, jobs: Jobs, queue: 
   const plan = { topic: queue.name, everyMs: 100, delays: true, next: () => ({ to: [queue] }) };
   const waits: Promise<void>[] = [];
   while (context.isBusy()) {
-    const outgoing = compose(context, user, plan);
+    // Large enough for a short run to reclaim disk while results are live.
+    const outgoing = compose(context, user, plan, { bytes: 2000 });
     const job = jobs.of(outgoing.message);
     const sending = orClientError(
       handle.send(outgoing.message.body, { key: outgoing.message.id, headers: optionHeadersOf(outgoing) }),
