@@ -259,3 +259,19 @@ export async function verifyLevel3Sample(cluster, build) {
   await Promise.all(PARTS.map((part) => part.verify(cluster, cli)));
   await until('the sealed queue is deleted', TIMEOUT_MS, async () => !(await cli('queue list')).includes('sealed'));
 }
+
+/** A restore brings back neither mirrors nor the time of the last backup. It ends imports, and skips schema ids. */
+export async function verifyRestoredLevel3Sample(cluster, build) {
+  const cli = cluster.succeeding(build);
+  const unchanged = PARTS.filter((part) => ![imports, mirrors, backedUp, schemas].includes(part));
+  for (const part of unchanged) await part.verify(cluster, cli);
+  await schemas.verify(cluster, cli, 10_006);
+  const imported = {
+    imported: 'first\nsecond\n',
+    importing: 'first\nsecond\n',
+    'mirror-paused': 'kept\n',
+    'mirror-promoted': 'kept\n',
+  };
+  for (const [topic, records] of Object.entries(imported))
+    assert.equal(await cli(`consume ${topic} --from beginning --until end --isolation committed`), records);
+}

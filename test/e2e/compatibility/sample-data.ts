@@ -57,7 +57,7 @@ export async function writeSample(brokers: string[]): Promise<void> {
 }
 
 /** Appends to the sample, so it can run only once on a cluster. */
-export async function verifySample(brokers: string[]): Promise<void> {
+export async function verifySample(brokers: string[], changedConfigs: Record<string, string> = {}): Promise<void> {
   await withAdmin(brokers, async (admin) => {
     assert.ok(!(await admin.listTopics()).includes('deleted'));
     // Leaders still move after a start, and kafkajs does not follow NOT_COORDINATOR here.
@@ -70,7 +70,7 @@ export async function verifySample(brokers: string[]): Promise<void> {
         resources: [{ type: kafkajs.ConfigResourceTypes.TOPIC, name }],
       });
       const found = new Map(resources[0].configEntries.map((entry) => [entry.configName, entry.configValue]));
-      for (const [key, value] of Object.entries(configs)) assert.equal(found.get(key), value);
+      for (const [key, value] of Object.entries(configs)) assert.equal(found.get(key), changedConfigs[key] ?? value);
     }
   });
   await withProducer(brokers, true, async (producer) => {

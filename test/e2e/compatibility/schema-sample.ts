@@ -39,10 +39,10 @@ export const schemas = {
     for (const line of ['delete name', 'delete gone', 'delete gone --permanent', 'config order --compatibility full'])
       await cli(`schema ${line}`);
   },
-  async verify(cluster, cli) {
+  async verify(cluster, cli, nextId = 6) {
     await registerAll(cli);
     assert.match(await cli('schema list name --deleted'), /1 \(deleted\) +4 +JSON\nname +2 +4/);
     assert.match(await cli('schema config order'), /FULL/);
-    assert.equal(await register(cli, 'gone', 'gone.avsc'), 6);
+    assert.equal(await register(cli, 'gone', 'gone.avsc'), nextId);
   },
 };

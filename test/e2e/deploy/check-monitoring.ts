@@ -118,6 +118,7 @@ const queues = await connect(`127.0.0.1:${nodes[0].kafka}`);
 const jobs = await queues.queue('jobs');
 await queues.queue('jobs.dlq', { maxLength: 1 });
 
+await expectData('ALERTS{alertname="FlotillaBackupMissing"}');
 const backup = ['backup', 'create', '--to', join(directory, 'backups'), '--bootstrap', `127.0.0.1:${nodes[0].kafka}`];
 assert.equal((await runCommand(backup)).code, 0);
 

@@ -1,0 +1,32 @@
+/** A release's backup of the sample restores with every kind of state. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { CURRENT_BUILD } from './builds.ts';
+import { verifyLevel2Sample } from './level-2-sample.ts';
+import { verifyRestoredLevel3Sample } from './level-3-sample.ts';
+import { withMixedCluster } from './mixed-cluster.ts';
+import { verifyQueueSample } from './queue-sample.ts';
+import { verifySample } from './sample-data.ts';
+
+const folder = join(import.meta.dirname, '../../fixtures/backups');
+
+it.each(readdirSync(folder).filter((name) => name.endsWith('.tar.gz')))(
+  '%s restores whole',
+  { timeout: 240_000 },
+  (archive) =>
+    withMixedCluster(async (cluster) => {
+      execFileSync('tar', ['-xzf', join(folder, archive), '-C', cluster.nodes.dataDir]);
+      cluster.servesAllProtocols = true;
+      cluster.servesManagement = true;
+      await cluster.startAll(CURRENT_BUILD);
+      const command = `backup restore --from ${join(cluster.nodes.dataDir, 'repository')} --config replication=isr -o json`;
+      const { warnings } = JSON.parse(await cluster.succeeding(CURRENT_BUILD)(command));
+      expect(warnings.filter((text: string) => text.includes('not restored'))).toEqual([]);
+      await verifySample(cluster.brokers, { replication: 'isr' });
+      await verifyLevel2Sample(cluster.brokers);
+      await verifyQueueSample(cluster, CURRENT_BUILD);
+      await verifyRestoredLevel3Sample(cluster, CURRENT_BUILD);
+    }),
+);
