@@ -46,7 +46,7 @@ export const SETTINGS = {
   'cluster.id': {
     kind: { kind: 'text', allowed: 'the cluster id shown by `flotilla cluster status`' },
     default: null,
-    doc: 'A new cluster takes this id, and the node joins no cluster with another. Set it on all voters or on none. Default: a generated id.',
+    doc: 'A new cluster takes this id, and the node joins no cluster with another. Set it on all voters or none. Default: a random id.',
   },
   'feature.level.initial': {
     kind: count(THIS_SOFTWARE.minLevel, THIS_SOFTWARE.maxLevel),

@@ -1,4 +1,4 @@
-/** The names of a repeatable, comma-separated option. */
+/** Splits the values of a repeatable, comma-separated option into names, and refuses an empty one. */
 import { CliError, EXIT } from '../exit-code.ts';
 
 export function nameList(option: string, lists: readonly string[] | undefined): readonly string[] | undefined {

@@ -1,4 +1,4 @@
-/** The address of a node, from its configuration file. */
+/** Reads the address of a node from its configuration file, so that the backup unit needs none of its own. */
 import { nodeConfig, readSettings } from '../../config/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import { readPropertiesFile, readYamlFile } from '../../platform/runtime/index.ts';
