@@ -35,24 +35,32 @@ const layers = [
   ['platform', 'generated'],
 ];
 
-/** Captures the module of a file: a layer, or one folder of a layer that has several modules. */
-const moduleOfFile = '^src/((?:platform|replication|cluster|coordinators|protocols|schema)/[^/]+|[^/]+)';
+/** The same inside `src/queue`. */
+const queueLayers = [['routing'], ['rocketmq'], ['operations'], ['forwarding'], ['service', 'share'], ['engine']];
 
-const forbidden = [
-  ...layers.flatMap((row, depth) =>
+/** Captures the module of a file: a layer, or one folder of a layer that has several modules. */
+const moduleOfFile = '^src/((?:platform|replication|cluster|coordinators|protocols|schema|queue)/[^/]+|[^/]+)';
+
+const layerRules = (root, rows, prefix = '') => [
+  ...rows.flatMap((row, depth) =>
     row.map((folder) => ({
-      name: `${folder}-imports-only-lower-layers`,
+      name: `${prefix}${folder}-imports-only-lower-layers`,
       comment: 'move the shared code down, or pass it in through an interface.',
-      from: { path: `^src/${folder}/` },
-      to: { path: '^src/[^/]+/', pathNot: `^src/(${[folder, ...layers.slice(depth + 1).flat()].join('|')})/` },
+      from: { path: `^${root}/${folder}/` },
+      to: { path: `^${root}/[^/]+/`, pathNot: `^${root}/(${[folder, ...rows.slice(depth + 1).flat()].join('|')})/` },
     })),
   ),
   {
     name: 'every-folder-has-a-layer',
-    comment: 'add the folder to `layers` in .dependency-cruiser.cjs.',
-    from: { path: '^src/[^/]+/', pathNot: `^src/(${layers.flat().join('|')})/` },
+    comment: 'add the folder to its layers in .dependency-cruiser.cjs.',
+    from: { path: `^${root}/[^/]+/`, pathNot: `^${root}/(${rows.flat().join('|')})/` },
     to: {},
   },
+];
+
+const forbidden = [
+  ...layerRules('src', layers),
+  ...layerRules('src/queue', queueLayers, 'queue-'),
   {
     name: 'log-imports-no-broker-code',
     comment:
@@ -114,6 +122,7 @@ const forbidden = [
         '/index\\.ts$',
         '^src/kafka-wire/tool\\.ts$',
         '^src/generated/',
+        '^src/queue/service/publish-buffer\\.ts$',
         '^src/node/(node-main|real-ports)\\.ts$',
       ],
     },

@@ -22,4 +22,5 @@ export { PageRemainders, readPage, readStoredPage, VIEW } from './pages.ts';
 export type { Page, StoredPage } from './pages.ts';
 export type { LeaderMethod, Router } from './relay/router.ts';
 export { UserBytes, WITH_RESERVE } from './user-bytes.ts';
-export type { BufferShare, PublishBuffer } from './publish-buffer.ts';
+export { PublishBuffer } from './publish-buffer.ts';
+export type { BufferShare } from './publish-buffer.ts';
