@@ -31,6 +31,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { buildConsole } from './build-console.mjs';
 import { buildExports } from './build-exports.mjs';
@@ -220,8 +221,11 @@ async function buildEntry(target, name, entry, plugins) {
   if (!hashbang.startsWith('#!')) throw new Error(`${entry} must begin with #!/usr/bin/env node`);
   // An empty line in its place: the map counts lines.
   const code = `\n${lines.join('\n')}`;
-  const file = `${name}-${createHash('sha256').update(code).digest('hex').slice(0, 12)}.js`;
-  writeFileSync(join(target, file), code.replace(/\/\/# sourceMappingURL=.*/, `//# sourceMappingURL=${file}.map`));
+  // It repeats the whole node, and only tests start it.
+  const isCompressed = name === 'power-node';
+  const file = `${name}-${createHash('sha256').update(code).digest('hex').slice(0, 12)}.js${isCompressed ? '.gz' : ''}`;
+  const linked = code.replace(/\/\/# sourceMappingURL=.*/, `//# sourceMappingURL=${file}.map`);
+  writeFileSync(join(target, file), isCompressed ? gzipSync(linked) : linked);
   writeFileSync(join(target, `${file}.map`), codeOf('.map'));
   const start = join(target, `${name}.js`);
   await build({

@@ -15,7 +15,7 @@
 import { accessSync, constants, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Script } from 'node:vm';
-import { crc32 } from 'node:zlib';
+import { crc32, gunzipSync } from 'node:zlib';
 
 /** For a bundle without `warmedUp`. The code that its start runs has been compiled by then, and no flag of V8 was changed. */
 const KEEP_AFTER_MS = 100;
@@ -55,7 +55,8 @@ export function runCached(path: string, require: NodeJS.Require): RanCode {
 /** Joined as bytes: V8 would copy joined strings into its heap. */
 function readWrapped(path: string): string {
   const head = Buffer.from('(function(exports,require,module,__filename,__dirname){');
-  return Buffer.concat([head, readFileSync(path), Buffer.from('\n})')]).toString('latin1');
+  const code = path.endsWith('.gz') ? gunzipSync(readFileSync(path)) : readFileSync(path);
+  return Buffer.concat([head, code, Buffer.from('\n})')]).toString('latin1');
 }
 
 function readCache(path: string): Cache | null {
