@@ -43,10 +43,20 @@ export type ResourceName =
   | { readonly kind: 'broker-logger'; readonly node: number }
   | { readonly kind: 'broker'; readonly node: number | null };
 
+/** The highest first. */
+const LAYERS = ['override', 'policy', 'declared'] as const;
+
+function layerOf(synonyms: readonly { readonly name: string }[]): Pick<ConfigEntry, 'layer'> {
+  const layer = LAYERS.find((each) => synonyms.some(({ name }) => name.startsWith(`${each}:`)));
+  return layer === undefined ? {} : { layer };
+}
+
 export interface ConfigEntry {
   readonly key: string;
   readonly value: string | null;
   readonly source: 'topic' | 'group' | 'broker' | 'cluster' | 'static' | 'default' | 'unknown';
+  /** With `layers`, for a value that is set on a queue or stream. */
+  readonly layer?: (typeof LAYERS)[number];
   readonly readOnly: boolean;
   readonly documentation: string | null;
 }
@@ -200,11 +210,16 @@ export class AdminClient {
     options: {
       readonly keys?: readonly string[];
       readonly documentation?: boolean;
+      readonly layers?: boolean;
       readonly node?: number | undefined;
     } = {},
   ): Promise<readonly ConfigEntry[]> {
     const resources = [{ ...resource(name), configurationKeys: options.keys ?? null }];
-    const body = { resources, includeDocumentation: options.documentation ?? false };
+    const body = {
+      resources,
+      includeDocumentation: options.documentation ?? false,
+      includeSynonyms: options.layers ?? false,
+    };
     // A broker's own settings are known to itself only.
     const own =
       'node' in name && name.node !== null && this.#client.metadata.brokers.has(name.node)
@@ -219,6 +234,7 @@ export class AdminClient {
       key: config.name,
       value: config.value,
       source: SOURCES[config.configSource] ?? 'unknown',
+      ...layerOf(config.synonyms),
       readOnly: config.readOnly,
       documentation: config.documentation,
     }));

@@ -2343,6 +2343,199 @@ export const flotilla = $root.flotilla = (() => {
             return ConfigRemoved;
         })();
 
+        metadata.OverriddenConfig = (function() {
+            const OverriddenConfig = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            OverriddenConfig.prototype.key = "";
+            OverriddenConfig.prototype.isDeclared = false;
+            OverriddenConfig.prototype.declared = "";
+            OverriddenConfig.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.key);
+                if (message.isDeclared != null && $Object.hasOwnProperty.call(message, "isDeclared") && message.isDeclared !== false)
+                    writer.uint32(/* id 2, wireType 0 =*/16).bool(message.isDeclared);
+                if (message.declared != null && $Object.hasOwnProperty.call(message, "declared") && message.declared !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.declared);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            OverriddenConfig.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.OverriddenConfig();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isDeclared = value;
+                            else
+                                delete message.isDeclared;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.declared = value;
+                            else
+                                delete message.declared;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return OverriddenConfig;
+        })();
+
+        metadata.OverridesSet = (function() {
+            const OverridesSet = function (properties) {
+                this.overridden = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            OverridesSet.prototype.topicId = "";
+            OverridesSet.prototype.overridden = $util.emptyArray;
+            OverridesSet.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.topicId);
+                if (message.overridden != null && message.overridden.length)
+                    for (let i = 0; i < message.overridden.length; ++i)
+                        $root.flotilla.metadata.OverriddenConfig.encode(message.overridden[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            OverridesSet.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.OverridesSet();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topicId = value;
+                            else
+                                delete message.topicId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.overridden && message.overridden.length))
+                                message.overridden = [];
+                            message.overridden.push($root.flotilla.metadata.OverriddenConfig.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return OverridesSet;
+        })();
+
         metadata.ProducerIdsAllocated = (function() {
             const ProducerIdsAllocated = function (properties) {
                 if (properties)
@@ -7616,13 +7809,14 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.subscriptionSet = null;
             MetadataRecord.prototype.mirror = null;
             MetadataRecord.prototype.importFinished = null;
+            MetadataRecord.prototype.overridesSet = null;
             MetadataRecord.prototype.backupsSet = null;
             MetadataRecord.prototype.schemaChanged = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "backupsSet", "schemaChanged"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -7678,6 +7872,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.SubscriptionSet.encode(message.subscriptionSet, writer.uint32(/* id 50, wireType 2 =*/402).fork(), _depth + 1).ldelim();
                 if (message.importFinished != null && $Object.hasOwnProperty.call(message, "importFinished"))
                     $root.flotilla.metadata.ImportFinished.encode(message.importFinished, writer.uint32(/* id 51, wireType 2 =*/410).fork(), _depth + 1).ldelim();
+                if (message.overridesSet != null && $Object.hasOwnProperty.call(message, "overridesSet"))
+                    $root.flotilla.metadata.OverridesSet.encode(message.overridesSet, writer.uint32(/* id 52, wireType 2 =*/418).fork(), _depth + 1).ldelim();
                 if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
                     $root.flotilla.metadata.Backups.encode(message.backupsSet, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.mirror != null && $Object.hasOwnProperty.call(message, "mirror"))
@@ -7858,6 +8054,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.importFinished = $root.flotilla.metadata.ImportFinished.decode(reader, reader.size(), $undefined, _depth + 1, message.importFinished);
+                            continue;
+                        }
+                    case 52: {
+                            if (wireType !== 2)
+                                break;
+                            message.overridesSet = $root.flotilla.metadata.OverridesSet.decode(reader, reader.size(), $undefined, _depth + 1, message.overridesSet);
                             continue;
                         }
                     case 70: {
@@ -8327,6 +8529,7 @@ export const flotilla = $root.flotilla = (() => {
             const TopicState = function (properties) {
                 this.partitions = [];
                 this.configs = [];
+                this.overridden = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -8339,6 +8542,7 @@ export const flotilla = $root.flotilla = (() => {
             TopicState.prototype.configs = $util.emptyArray;
             TopicState.prototype.subscriptions = null;
             TopicState.prototype.importing = null;
+            TopicState.prototype.overridden = $util.emptyArray;
             TopicState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -8362,6 +8566,9 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.Subscriptions.encode(message.subscriptions, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.importing != null && $Object.hasOwnProperty.call(message, "importing"))
                     $root.flotilla.metadata.ImportOwner.encode(message.importing, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.overridden != null && message.overridden.length)
+                    for (let i = 0; i < message.overridden.length; ++i)
+                        $root.flotilla.metadata.OverriddenConfig.encode(message.overridden[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8447,6 +8654,14 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.importing = $root.flotilla.metadata.ImportOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.importing);
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.overridden && message.overridden.length))
+                                message.overridden = [];
+                            message.overridden.push($root.flotilla.metadata.OverriddenConfig.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

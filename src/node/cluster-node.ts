@@ -25,6 +25,7 @@ import { Bootstrap, MetadataGroup, MetadataHistory } from '../cluster/metadata-l
 import {
   emptyImage,
   hasAbsentReplica,
+  HeldNames,
   ImageWaiters,
   integerOf,
   setBrokerConfig,
@@ -75,6 +76,7 @@ import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
+import { logQueueWarnings } from './queue-warnings.ts';
 import type { QueueError } from '../queue/service/index.ts';
 import { FENCED, ProtocolGate } from './protocol-gate.ts';
 import { lazySchemas } from './lazy-schemas.ts';
@@ -111,6 +113,7 @@ export class ClusterNode implements NodeServices {
   readonly schemas: NodeServices['schemas'];
   readonly mirrors = new LazyMirrors(this);
   readonly ignoredOptions: IgnoredOptions;
+  readonly heldNames = new HeldNames(() => this.options.ports.clock.now());
   readonly lifecycle: BrokerLifecycle;
   readonly clients: ClientServer;
   readonly health: HealthMonitor;
@@ -607,6 +610,8 @@ export class ClusterNode implements NodeServices {
     if (this.#metadata !== null) this.#connectPeers(image);
     const changes = this.#topicChanges.upTo(image);
     reportIgnoredConfigs(this.ignoredOptions, changes);
+    this.heldNames.onImage(image, changes);
+    if (this.metadataLeader === this.options.config.node) logQueueWarnings(this.options.ports.log, image, changes);
     // Committed offsets go with their topic.
     for (const { before, after } of changes)
       if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);

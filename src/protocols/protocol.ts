@@ -7,7 +7,7 @@ import type { Incarnation, NodeId } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import type { CommandPort } from '../cluster/controller/index.ts';
 import type { MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
-import type { MetadataImage } from '../cluster/metadata/index.ts';
+import type { HeldNames, MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
 import type { MirrorService } from '../mirror/index.ts';
@@ -67,6 +67,7 @@ export interface NodeServices {
   readonly mirrors: MirrorService;
   readonly routing: RoutingService;
   readonly schemas: SchemaService;
+  readonly heldNames: HeldNames;
   readonly ignoredOptions: IgnoredOptions;
   /** Null until the metadata log is open. */
   readonly metadata: MetadataGroup | null;

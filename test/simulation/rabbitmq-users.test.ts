@@ -429,3 +429,29 @@ it.each([
   await cluster.run(2000);
   expect((await api.ok('GET /topics/e.dlq/records')).records).toHaveLength(expected);
 });
+
+it("needs an ACL on the topic for Flotilla's own features", async () => {
+  const { cluster, api, ok } = await start();
+  await api.ok('POST /queues', { name: 'q', configs: { 'queue.history': '1h', 'queue.trace': 'true' } });
+  const [asAlice, alice] = [basic('alice', passwordOf('alice')), await cluster.login('alice')];
+  await ok('PUT /permissions/%2F/alice', { configure: '', write: '', read: '.*' });
+  await api.ok('POST /queues/q/purge', undefined, asAlice);
+  await ok('PUT /permissions/%2F/alice', ALL);
+  const denials = async () => {
+    const topics = [{ name: 'q', partitions: [{ partitionIndex: 0, offset: 0 }] }];
+    const found = [
+      (await alice.ask('deleteRecords', { topics, timeoutMs: 1000 })).topics[0].partitions[0].errorCode === 29,
+    ];
+    for (const line of [
+      'GET /queues/q/history',
+      'DELETE /queues/q/history',
+      'GET /queues/q/schedules',
+      'GET /queues/q/find?key=k',
+    ])
+      found.push((await api.send(line, undefined, asAlice)).status === 403);
+    return found;
+  };
+  expect(await denials()).toEqual(Array(5).fill(true));
+  await api.ok('POST /acls', acl('all', 'topic', 'q'));
+  expect(await denials()).toEqual(Array(5).fill(false));
+});

@@ -32,6 +32,15 @@ export function groupConfigEntries({ image, topics, full }: RestorePlan, readers
     );
 }
 
+/** A renamed queue loses its entry in the routing table, so the values in force become its declaration. */
+export function overrideEntries({ image, topics }: RestorePlan): readonly Entry[] {
+  return topics.flatMap(({ source: { name, overridden }, ...planned }) =>
+    overridden === undefined || (planned.name !== name && image.routing.queues.has(name))
+      ? []
+      : [alone({ kind: 'overrides-set', topicId: planned.id, overridden })],
+  );
+}
+
 export function subscriptionEntries({ source, id: topicId }: PlannedTopic): readonly Entry[] {
   const { version, byGroup } = subscriptionsOf(source);
   if (version === 0) return [];

@@ -101,7 +101,11 @@ async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (te
   const readers = coordinators.groups.map(({ groupId }) => groupId);
   // The counter also moves the metadata clock past that of every forwarded batch in the backup, so all topics must exist by now.
   await send(
-    [...topics.flatMap(definitions.subscriptionEntries), ...definitions.groupConfigEntries(plan, readers)],
+    [
+      ...topics.flatMap(definitions.subscriptionEntries),
+      ...definitions.overrideEntries(plan),
+      ...definitions.groupConfigEntries(plan, readers),
+    ],
     sameCluster ? 0 : metadataClock(image) + PRODUCER_ID_MARGIN,
   );
   await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async (group) => {

@@ -16,6 +16,7 @@ interface Entry {
   readonly key: string;
   readonly value: string | null;
   readonly source: string;
+  readonly layer?: string;
 }
 
 /** What `config set` has changed for a node. Its static settings stay readable while it serves no Kafka requests. */
@@ -42,7 +43,7 @@ async function entriesOf(context: CliContext, what: string, name: string | undef
     throw new CliError(EXIT.usage, `config show ${what}: missing ${what === 'node' ? 'node id' : 'name'}`);
   if (what === 'topic') {
     await access.requireTopic(name);
-    return access.admin.describeConfigs({ kind: 'topic', name });
+    return access.admin.describeConfigs({ kind: 'topic', name }, { layers: true });
   }
   if (what === 'group') return access.admin.describeConfigs({ kind: 'group', name });
   if (what !== 'node') throw new CliError(EXIT.usage, `config show ${what}: expected topic, group, node or cluster`);
@@ -63,8 +64,8 @@ async function entriesOf(context: CliContext, what: string, name: string | undef
 
 export async function showConfig(context: CliContext, what: string, name: string | undefined): Promise<void> {
   const entries = await entriesOf(context, what, name);
-  const items = entries.map(({ key, value, source }) => ({ key, value, source }));
-  const rows = items.map(({ key, value, source }) => [key, value, source]);
+  const items = entries.map(({ key, value, source, layer }) => ({ key, value, source, ...(layer && { layer }) }));
+  const rows = items.map(({ key, value, source, layer }) => [key, value, layer ?? source]);
   await show(context, { value: items, items, table: () => table(['key', 'value', 'source'], rows) });
 }
 

@@ -241,6 +241,23 @@ async function subscriptionText(context: CliContext, counts: SubscriptionCounts)
   ]);
 }
 
+/** The queue's configs, with the layer of those that are not declared. That needs describe-configs. */
+async function configFacts(
+  context: CliContext,
+  { name, configs }: QueueDescription,
+): Promise<readonly (readonly [string, string])[]> {
+  try {
+    const entries = await context.access.admin.describeConfigs({ kind: 'topic', name }, { layers: true });
+    const layers = new Map(
+      entries.map(({ key, layer = 'declared' }) => [key, layer === 'declared' ? '' : ` (${layer})`]),
+    );
+    return Object.entries(configs).map(([key, value]) => [key, value + (layers.get(key) ?? '')]);
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return [...Object.entries(configs), ['config sources', `not shown: ${error.code}`]];
+  }
+}
+
 export async function describeQueue(context: CliContext, name: string): Promise<void> {
   const { displayName, vhost } = await requireQueue(context, name);
   const found = await new QueueAdmin(context.access.kafka).describe(name);
@@ -250,7 +267,7 @@ export async function describeQueue(context: CliContext, name: string): Promise<
     ...(displayName === name ? [] : [['stored as', name] as const]),
     ['mode', found.mode],
     ['partitions', found.partitions],
-    ...Object.entries(found.configs),
+    ...(await configFacts(context, found)),
   ]);
   const subscriptions = await Promise.all(found.subscriptions.map((each) => subscriptionText(context, each)));
   await show(context, { value: withAccounting(found), table: () => [head, ...subscriptions].join('\n\n') });

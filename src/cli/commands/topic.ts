@@ -173,7 +173,7 @@ export async function describeTopic(context: CliContext, name: string): Promise<
   const latest =
     indexes.length === 0 || importing?.kind === 'restore' ? [] : await admin.listOffsets(name, indexes, 'latest');
   const marks = new Map(latest.map(({ partition, offset }) => [partition, offset]));
-  const set = await admin.describeConfigs({ kind: 'topic', name });
+  const set = await admin.describeConfigs({ kind: 'topic', name }, { layers: true });
   const configs = Object.fromEntries(
     set.filter(({ source }) => source === 'topic').map(({ key, value }) => [key, value]),
   );
@@ -215,7 +215,12 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     bytesText(each.bytes),
     each.skew === null ? null : `${each.skew.toFixed(2)}x`,
   ]);
-  const configText = Object.entries(configs).map(([key, setting]) => `${key}=${setting ?? ''}`);
+  const configText = set
+    .filter(({ source }) => source === 'topic')
+    .map(
+      ({ key, value: setting, layer = 'declared' }) =>
+        `${key}=${setting ?? ''}${layer === 'declared' ? '' : ` (${layer})`}`,
+    );
   const head = facts([
     ['topic', name],
     ...(queueLabel(names) === name ? [] : [['known as', queueLabel(names)] as const]),

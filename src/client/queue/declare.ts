@@ -126,7 +126,13 @@ async function applyResourceConfigs(
   const written = writes === 'all' ? wanted : await kafka.retry(() => differences());
   const changes = written.map(([key, value]) => ({ key, value }));
   if (changes.length === 0) return;
-  await kafka.retry(() => admin.alterConfigs(resource, changes));
+  // With queue.mode the values are the queue's declaration, which AlterConfigs keeps. A pause is an operator's override.
+  const isDeclaration =
+    group === undefined && writes === 'differences' && !changes.some(({ key }) => key === 'queue.mode');
+  const mode = isDeclaration ? await kafka.retry(() => admin.describeConfigs(resource, { keys: ['queue.mode'] })) : [];
+  await kafka.retry(() =>
+    admin.alterConfigs(resource, [...changes, ...mode.filter(({ source }) => source === 'topic')]),
+  );
   const writtenAt = kafka.ports.clock.now();
   // The controller has the change. If it shows another value, a later change has replaced it and no leader will ever show it.
   const replaced = async (leader: number): Promise<typeof wanted> => {

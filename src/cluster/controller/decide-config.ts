@@ -6,23 +6,24 @@
  * elects where nobody could lead.
  */
 import {
+  alteredConfigs,
   applyRecords,
   clusterConfigDefinition,
   groupConfigDefinition,
   invalidClusterConfig,
   invalidGroupConfig,
   invalidQueueConfigs,
+  invalidTopicConfig,
   isMirroredConfig,
   listOf,
-  invalidTopicConfig,
   queueConfigsAboveLevel,
   tidyConfigValue,
   topicConfigDefinition,
 } from '../metadata/index.ts';
-import type { ConfigDefinition, MetadataImage, ConfigScope, MetadataRecord } from '../metadata/index.ts';
+import type { ConfigDefinition, MetadataImage, ConfigScope, MetadataRecord, Topic } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { AlterConfigs, Answers, ConfigChange, ConfigResource, ItemResult } from './command.ts';
-import { configChanges } from './config-changes.ts';
+import { configChanges, layeredChanges } from './config-changes.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { partitionChange } from './partition-change.ts';
 import { refusal } from './refusal.ts';
@@ -34,6 +35,7 @@ type ResourceChange = AlterConfigs['resources'][number];
 /** A resource found in the image. */
 interface Target {
   readonly scope: ConfigScope;
+  readonly topic?: Topic;
   readonly configs: ReadonlyMap<string, string>;
   readonly definitionOf: (key: string) => ConfigDefinition | null;
   readonly invalid: (key: string, value: string) => string | null;
@@ -74,12 +76,15 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
     const refused = changeOne(target, each, after);
     if (refused !== null) return refused;
   }
-  for (const [key, value] of target.configs) if (target.definitionOf(key)?.dynamic === false) after.set(key, value);
-  const conflict =
-    (target.scope.kind === 'topic' ? invalidQueueConfigs(after) : null) ??
-    queueConfigsAboveLevel(after, image.featureLevel);
+  if (target.topic === undefined) {
+    const tooNew = queueConfigsAboveLevel(after, image.featureLevel);
+    return tooNew === null ? configChanges(target.scope, target.configs, after) : refusal('invalid-config', tooNew);
+  }
+  const named = new Map(change.changes.map(({ key }) => [key, after.get(key) ?? null]));
+  const altered = alteredConfigs(image, target.topic, named, change.replaceAll);
+  const conflict = invalidQueueConfigs(altered.configs) ?? queueConfigsAboveLevel(altered.configs, image.featureLevel);
   if (conflict !== null) return refusal('invalid-config', conflict);
-  const records = configChanges(target.scope, target.configs, after);
+  const records = layeredChanges(target.topic, altered, image.featureLevel);
   return refuseMirrored(image, target.scope, records) ?? records;
 }
 
@@ -103,7 +108,7 @@ function findTarget(image: MetadataImage, resource: ConfigResource): Target | Re
     const topic = image.topicsByName.get(resource.name);
     if (topic === undefined) return refusal('unknown-topic', `topic ${resource.name} does not exist`);
     const scope = { kind: 'topic', topicId: topic.id } as const;
-    return { scope, configs: topic.configs, definitionOf: topicConfigDefinition, invalid: invalidTopicConfig };
+    return { scope, topic, configs: topic.configs, definitionOf: topicConfigDefinition, invalid: invalidTopicConfig };
   }
   if (resource.kind === 'group') {
     const { groupId } = resource;

@@ -11,6 +11,7 @@ import {
   decodeRecord,
   describeAcl,
   hasUser,
+  invalidTopicConfig,
   permissionKey,
   quotaKey,
   subscriptionsOf,
@@ -108,6 +109,7 @@ function schemaRecords(schemas: SchemaState, changes: readonly SchemaChange[], v
 /** Null: no backup holds such a record. */
 function judge(image: MetadataImage, record: MetadataRecord, context: DecisionContext): Verdict | null {
   if (record.kind === 'config-set') return judgeConfig(image, record, context);
+  if (record.kind === 'overrides-set') return judgeOverrides(image, record);
   if (record.kind === 'subscription-set') return judgeSubscription(image, record);
   if (record.kind === 'routing-changed') return judgeRoutingChange(image, record.change, context);
   if (record.kind === 'user-set' || record.kind === 'account-set') return judgeUser(image, record);
@@ -148,6 +150,17 @@ function judgeConfig(image: MetadataImage, record: RecordOf<'config-set'>, conte
     subject,
     decideAlterConfigs(image, { kind: 'alter-configs', resources, validateOnly: false }, context),
   );
+}
+
+function judgeOverrides(image: MetadataImage, record: RecordOf<'overrides-set'>): Verdict | null {
+  const topic = image.topicsById.get(record.topicId);
+  const isValid = [...record.overridden].every(
+    ([key, value]) => value === null || invalidTopicConfig(key, value) === null,
+  );
+  if (topic?.importing?.kind !== 'restore' || !isValid) return null;
+  return image.featureLevel < FeatureLevel.V4
+    ? `config layers of topic ${topic.name}: they need feature level 4`
+    : [record];
 }
 
 /** The generation must stay, because the topic's log names it. The empty group only raises the version of the topic's list. */

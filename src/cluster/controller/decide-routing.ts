@@ -1,10 +1,10 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
 import type { NodeId } from '../../../raft/index.ts';
-import { isCordoned, siblingIn } from '../metadata/index.ts';
+import { isCordoned, remergedConfigs, siblingIn } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
-import { configChanges } from './config-changes.ts';
+import { layeredChanges } from './config-changes.ts';
 import { permissionRemovals } from './decide-accounts.ts';
 import { decideCreateTopics, delayTopicOf } from './decide-topic.ts';
 import { partitionCreated } from './topic-placement.ts';
@@ -118,13 +118,13 @@ function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId
   );
 }
 
-/** Touches only the configs that the change affects, so an operator's other changes stay. */
 function configRecords(
   image: MetadataImage,
   queue: DeclaredQueue,
   after: ReadonlyMap<string, string>,
 ): readonly MetadataRecord[] {
-  const topicId = topicIdOf(image, queue.topic);
-  if (topicId === undefined) return [];
-  return configChanges({ kind: 'topic', topicId }, queueConfigs(image.routing, queue, image.featureLevel), after);
+  const topic = queue.home === null ? image.topicsByName.get(queue.topic) : undefined;
+  if (topic === undefined) return [];
+  const before = queueConfigs(image.routing, queue, image.featureLevel);
+  return layeredChanges(topic, remergedConfigs(topic, before, after), image.featureLevel);
 }

@@ -16,6 +16,7 @@ import { isTermJump } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
+import { withOverridden } from './overrides.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
 import { applySchemaChange } from './schemas/state.ts';
@@ -180,8 +181,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'backups-set':
       draft.backups = record.backups;
       return;
+    case 'overrides-set':
     case 'subscription-set':
-      return setSubscription(draft, record);
+      return updateTopic(draft, record);
     case 'mirror-set':
     case 'mirror-topic-set':
       draft.mirrors = applyMirrorRecord(draft.mirrors, record);
@@ -192,9 +194,15 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
   unreachable(record);
 }
 
-function setSubscription(draft: Draft, record: Extract<MetadataRecord, { kind: 'subscription-set' }>): void {
+function updateTopic(
+  draft: Draft,
+  record: Extract<MetadataRecord, { kind: 'overrides-set' | 'subscription-set' }>,
+): void {
   const touched = topicOf(draft, record.topicId);
-  touched.topic = withSubscription(touched.topic, record);
+  touched.topic =
+    record.kind === 'overrides-set'
+      ? withOverridden(touched.topic, record.overridden)
+      : withSubscription(touched.topic, record);
 }
 
 function setFeatureLevel(draft: Draft, level: number): void {

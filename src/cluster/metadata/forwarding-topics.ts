@@ -18,6 +18,9 @@ export function isHoldingTopic({ name = '', internal, configs }: Partial<Topic> 
   return configs.has('queue.mode') && (internal === true || GROUP_TOPIC.test(name));
 }
 
+/** A dead letter stays until somebody deals with it. */
+export const DEAD_LETTER_CONFIGS = { 'queue.dead.letter': 'bury', 'queue.delivery.limit': '-1' };
+
 /** `group` is empty for a queue. */
 export function defaultDeadLetterTopic(topic: string, group: string): string {
   const stem = group === '' ? topic : `${topic}.${group.replace(/[^\w.-]/g, '-')}`;

@@ -125,6 +125,9 @@ export interface TopicSubscriptions {
   readonly byGroup: ReadonlyMap<string, TopicSubscription>;
 }
 
+/** The declared value under each override. Null if there is none, or if the routing table has the declaration. */
+export type Overridden = ReadonlyMap<string, string | null>;
+
 export interface Topic {
   readonly id: string;
   readonly name: string;
@@ -132,6 +135,8 @@ export interface Topic {
   /** Only what was set for this topic; defaults come from `topic-config.ts`. */
   readonly configs: ReadonlyMap<string, string>;
   readonly internal: boolean;
+  /** Absent if empty. */
+  readonly overridden?: Overridden;
   /** Absent until the first subscription is registered. */
   readonly subscriptions?: TopicSubscriptions;
   /** Present while the topic is read-only for everyone but this mirror or restore. */

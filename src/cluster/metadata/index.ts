@@ -103,6 +103,7 @@ export {
 } from './vhost-permissions.ts';
 export * from './acl-codes.ts';
 export {
+  DEAD_LETTER_CONFIGS,
   defaultDeadLetterTopic,
   HALF_TOPIC_PREFIX,
   hasDeadLetterName,
@@ -150,3 +151,6 @@ export { ID_MARGINS, skipSchemaIds } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';
 export { growthWarning } from './queue-order.ts';
 export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
+export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';
+export type { LayeredConfigs } from './config-layers.ts';
+export { deadLetterSources, deadLetterTopicsOf, HeldNames } from './held-names.ts';

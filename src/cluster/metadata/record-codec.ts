@@ -7,6 +7,7 @@
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { readMirrorRecord, writeMirrorRecord } from './mirrors.ts';
+import { readOverridden, writeOverridden } from './overrides.ts';
 import type { ChangeCause, ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { RepairingReader, WellFormedWriter } from './record-strings.ts';
 import { readReportedVoters, writeReportedVoters } from './voter-codec.ts';
@@ -121,6 +122,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { routing: writeRoutingChange(record.change) };
     case 'backups-set':
       return { backupsSet: writeBackups(record.backups) };
+    case 'overrides-set':
+      return { overridesSet: { topicId: record.topicId, overridden: writeOverridden(record.overridden) } };
     case 'subscription-set': {
       const { topicId, group, subscription } = record;
       return { subscriptionSet: { topicId, group, subscription: subscription && writeSubscription(subscription) } };
@@ -222,6 +225,10 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     const { topicId, group, subscription: set } = message.subscriptionSet;
     const subscription = set ? readSubscription(set) : null;
     return { kind: 'subscription-set', topicId: topicId ?? '', group: group ?? '', subscription };
+  }
+  if (message.overridesSet) {
+    const { topicId, overridden } = message.overridesSet;
+    return { kind: 'overrides-set', topicId: topicId ?? '', overridden: readOverridden(overridden) };
   }
   if (message.backupsSet) return { kind: 'backups-set', backups: readBackups(message.backupsSet) };
   if (message.mirror) return readMirrorRecord(message.mirror);

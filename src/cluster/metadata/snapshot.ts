@@ -11,6 +11,7 @@ import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/fea
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { readMirrors, writeMirrors } from './mirrors.ts';
+import { readOverridden, withOverridden, writeOverridden } from './overrides.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { readReportedVoters, readVoters, writeReportedVoters } from './voter-codec.ts';
 import {
@@ -62,6 +63,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       internal: topic.internal,
       partitions: topic.partitions.map(writePartition),
       configs: writeConfigs(topic.configs),
+      overridden: writeOverridden(topic.overridden),
       subscriptions: writeSubscriptions(topic),
       importing: topic.importing ?? null,
     })),
@@ -109,7 +111,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
   const topics = (message.topics ?? []).map((each): Topic => {
     const id = each.topicId ?? '';
     const partitions = (each.partitions ?? []).map((partition, index) => readPartition(id, index, partition));
-    return {
+    const topic = {
       id,
       name: each.name ?? '',
       partitions,
@@ -118,6 +120,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
       ...readSubscriptions(each.subscriptions),
       ...readImportOwner(each.importing),
     };
+    return withOverridden(topic, readOverridden(each.overridden));
   });
   return {
     end: offset(message.end),

@@ -83,7 +83,9 @@ export function TopicConfigs({ topic, prefix = '' }: { topic: string; prefix?: s
               },
               {
                 title: 'Source',
-                cell: ({ source }) => <Badge tone={source === 'topic' ? 'info' : 'plain'}>{source}</Badge>,
+                cell: ({ source, layer }) => (
+                  <Badge tone={source === 'topic' ? 'info' : 'plain'}>{layer ?? source}</Badge>
+                ),
               },
               { title: '', cell: (config) => !config.readOnly && <Edit url={url} config={config} /> },
             ]}

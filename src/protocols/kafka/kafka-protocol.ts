@@ -37,6 +37,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     shares: node.shares,
     rpc: node.rpc,
     producerIds,
+    heldNames: node.heldNames,
     directory: logDirectory(node),
     quorum: quorumSource(node),
     controller: () => usableController(node.image(), node.metadataLeader, config.node),

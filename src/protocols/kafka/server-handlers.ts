@@ -1,11 +1,10 @@
 /**
  * The dispatch table of the Kafka server: one handler for each API that this node serves.
  */
-import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';
 import { setBrokerConfig } from '../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { HeldNames, MetadataImage } from '../../cluster/metadata/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import type { Coordinators } from '../../coordinators/index.ts';
 import type { NodeBackups } from '../../partition/index.ts';
@@ -73,6 +72,7 @@ import type { Rpc } from '../../replication/rpc/index.ts';
 import type { SchemaService } from '../../schema/client/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { ClientServer } from '../../server/index.ts';
+import { autoCreate } from './auto-create.ts';
 import { secureHandlers } from './access/secure-handlers.ts';
 
 export interface ServedBy {
@@ -94,6 +94,7 @@ export interface ServedBy {
   readonly sessions: FetchSessions;
   readonly sessionMemory: ClientServer['sessions'];
   readonly shares: SharePartitions;
+  readonly heldNames: HeldNames;
   readonly producerIds: ProducerIds;
   readonly directory: LogDirectory;
   readonly quorum: QuorumSource;
@@ -102,29 +103,6 @@ export interface ServedBy {
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
   /** Whether the image holds the registration of this life of the node. */
   readonly isRegistered: (image: MetadataImage) => boolean;
-}
-
-const AUTO_CREATE_TIMEOUT = millis(5000);
-
-/** Creates topics that clients asked for, each once at a time. */
-function autoCreate(commands: CommandPort): (names: readonly string[]) => void {
-  const underWay = new Set<string>();
-  return (names) => {
-    const fresh = names.filter((name) => !underWay.has(name));
-    if (fresh.length === 0) return;
-    for (const name of fresh) underWay.add(name);
-    const topics = fresh.map((name) => ({
-      name,
-      partitions: null,
-      replicationFactor: null,
-      assignments: null,
-      configs: [],
-      internal: false,
-    }));
-    void commands.submit({ kind: 'create-topics', topics, validateOnly: false }, AUTO_CREATE_TIMEOUT).then(() => {
-      for (const name of fresh) underWay.delete(name);
-    });
-  };
 }
 
 /** As set for the cluster or this node while it runs, else as its configuration file says. */
@@ -165,7 +143,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
       isFenced: by.isFenced,
       isStale: () => !by.isRegistered(broker.image()),
       autoCreateTopics: () => autoCreates(broker.image(), config),
-      createTopics: autoCreate(commands),
+      createTopics: autoCreate(commands, broker.image, by.heldNames),
       controller: by.controller,
     }),
     offsetForLeaderEpochHandler(broker),

@@ -7,7 +7,7 @@
  * WRITE on the trace topic allows creating it.
  */
 import { delayTopicOf } from '../../cluster/controller/index.ts';
-import { HALF_TOPIC_PREFIX, QUEUE_MODE } from '../../cluster/metadata/index.ts';
+import { deadLetterSources, HALF_TOPIC_PREFIX, QUEUE_MODE } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { changeTopic, OK, ok, queueError } from '../../queue/service/index.ts';
 import type { QueueError, Result, TopicCommand } from '../../queue/service/index.ts';
@@ -99,7 +99,7 @@ export class Topics {
     const found = this.find(name, operation);
     const isSystem = groupOfTopic(name) !== null || name === TRACE_TOPIC;
     if (found.kind === 'ok' || found.code !== 'not-found') return found;
-    if (!isSystem && !this.#node.options.config.autoCreateTopics) return found;
+    if (!isSystem && (!this.#node.options.config.autoCreateTopics || this.#isNeededByQueue(name))) return found;
     const creating = this.#creating.get(name) ?? this.#create(name, isSystem ? 1 : queues);
     this.#creating.set(name, creating);
     const created = await creating;
@@ -172,6 +172,13 @@ export class Topics {
 
   audit(change: string): void {
     this.#node.security.audit.change(this.#caller, this.#request, { change });
+  }
+
+  /** A consumer's route query creates topics too. */
+  #isNeededByQueue(name: string): boolean {
+    const image = this.#node.image();
+    const source = deadLetterSources(image).get(name);
+    return this.#node.heldNames.has(image, name) || source?.configs.get(QUEUE_MODE) === 'queue';
   }
 
   #isOwnGroups(name: string): boolean {

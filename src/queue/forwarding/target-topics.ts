@@ -1,11 +1,10 @@
 /** Finds the topics that a subscription forwards to. A missing one is created or waited for in the background. */
+import { DEAD_LETTER_CONFIGS } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { ForwardingContext } from './context.ts';
 import type { Destination } from './forward-plan.ts';
 
-/** A dead letter stays until somebody deals with it. */
-const DEAD_LETTER_CONFIGS = { 'queue.dead.letter': 'bury', 'queue.delivery.limit': '-1' };
 /** How long a topic may be missing, because metadata lags or it is about to be created, before its messages are buried. */
 const MISSING_MS = 5000;
 const RETRY_MS = 1000;

@@ -62,6 +62,12 @@ it('lets a consumer read the schemas of its topic, and change nothing', async ()
   expect(cluster.image().schemas).toBe(before);
 });
 
+it('gives a RabbitMQ permission nothing', async () => {
+  await cluster.setAcls([acl('all', 'topic', 'vhost:/:', { pattern: 'prefixed' })]);
+  for (const line of linesOf().filter((each) => each.includes('secret-value')))
+    expect((await alice.send(line, bodyOf(line))).status, line).toBe(403);
+});
+
 it('lets a producer register for its topic, and audits that', async () => {
   await cluster.setAcls([
     acl('write', 'topic', 'own'),

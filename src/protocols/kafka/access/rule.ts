@@ -1,5 +1,5 @@
 /** The form of an access rule, and the building blocks that the rules share. */
-import { ACL_OPERATIONS, operationCode } from '../../../cluster/metadata/index.ts';
+import { ACL_OPERATIONS, alteredConfigs, operationCode } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { errorCode, OPERATIONS_NOT_ASKED } from '../../../kafka-wire/index.ts';
 import type { API_TABLE, ApiName, Decoded, Encodable } from '../../../kafka-wire/index.ts';
@@ -72,12 +72,15 @@ export function checkForwarding(
   entries: readonly ConfigEntry[],
   isIncremental = false,
 ): Denial | null {
-  const current = type === 'topic' ? image.topicsByName.get(name)?.configs : image.groupConfigs.get(name);
-  const configs = new Map(isIncremental ? current : undefined);
-  for (const { name: key, value, configOperation } of entries) {
-    if (configOperation === DELETE_CONFIG) configs.delete(key);
-    else if (value !== null) configs.set(key, value);
-  }
+  const topic = type === 'topic' ? image.topicsByName.get(name) : undefined;
+  const changes = new Map(
+    entries.map((each) => [each.name, each.configOperation === DELETE_CONFIG ? null : each.value]),
+  );
+  const kept = isIncremental && type === 'group' ? (image.groupConfigs.get(name) ?? []) : [];
+  const configs =
+    topic === undefined
+      ? new Map([...new Map([...kept, ...changes])].filter((entry): entry is [string, string] => entry[1] !== null))
+      : alteredConfigs(image, topic, changes, !isIncremental).configs;
   const reason = deniedForwarding(access, image, { type, name, configs });
   return reason === null
     ? null

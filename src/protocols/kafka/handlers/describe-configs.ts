@@ -5,14 +5,22 @@
 import { WorkBudget } from '../../../../storage/index.ts';
 import { nodeId } from '../../../../raft/index.ts';
 import {
+  configLayers,
   describeBrokerConfigs,
   describeGroupConfigs,
   describeTopicConfigs,
   invalidTopicName,
   KAFKA_CONFIG_SOURCE,
+  layerValues,
   topicReplicationFactor,
 } from '../../../cluster/metadata/index.ts';
-import type { ConfigDefinition, DescribedConfig, NodeValues } from '../../../cluster/metadata/index.ts';
+import type {
+  ConfigDefinition,
+  DescribedConfig,
+  MetadataImage,
+  NodeValues,
+  Topic,
+} from '../../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
 import type { DescribeConfigsRequest, DescribeConfigsResponse } from '../../../kafka-wire/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
@@ -52,6 +60,22 @@ function adminAddress(endpoint: Endpoint): DescribedConfig {
   return { ...synonym, definition: ADMIN_ADDRESS, synonyms: [synonym] };
 }
 
+/** Kafka has one source for all that is set on a topic, so a queue's layers follow that as the synonyms `LAYER:KEY`. */
+function withLayers(
+  image: MetadataImage,
+  topic: Topic,
+  configs: readonly DescribedConfig[],
+): readonly DescribedConfig[] {
+  const layers = configLayers(image, topic);
+  if (layers === null) return configs;
+  return configs.map((config) => {
+    const { key, source, synonyms } = config;
+    if (source !== 'topic') return config;
+    const added = layerValues(layers, key).map(({ layer, value }) => ({ key: `${layer}:${key}`, value, source }));
+    return { ...config, synonyms: synonyms.toSpliced(1, 0, ...added) };
+  });
+}
+
 type Found = { readonly configs: readonly DescribedConfig[] } | { readonly code: number; readonly message: string };
 
 function find(broker: BrokerView, resource: Resource, values: NodeValues, fixed: readonly DescribedConfig[]): Found {
@@ -63,7 +87,11 @@ function find(broker: BrokerView, resource: Resource, values: NodeValues, fixed:
     const topic = image.topicsByName.get(resourceName);
     if (topic === undefined) return { code: errorCode('UNKNOWN_TOPIC_OR_PARTITION'), message: 'no such topic' };
     return {
-      configs: describeTopicConfigs(image, topic, topicReplicationFactor(topic), values, broker.self),
+      configs: withLayers(
+        image,
+        topic,
+        describeTopicConfigs(image, topic, topicReplicationFactor(topic), values, broker.self),
+      ),
     };
   }
   if (resourceType === GROUP) {

@@ -8,6 +8,7 @@ import {
   describeAcl,
   growthWarning,
   invalidAcl,
+  QUEUE_MODE,
   topicReplicationFactor,
 } from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
@@ -18,11 +19,11 @@ import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { Definitions, Imported, input } from '../schemas/index.ts';
-import type { NewTopic } from '../schemas/index.ts';
 import { aclsOf, createAcl } from './acls.ts';
 import { mapFew } from './groups.ts';
 import { demand } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
+import { splitLayers, withOverrides } from './layer-definitions.ts';
 import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
 import { exportSchedules, omittedScheduleSteps, scheduleSteps } from './schedule-definitions.ts';
 import { withUnits } from './topics.ts';
@@ -31,6 +32,7 @@ import { unusedFields } from './unsupported-definitions.ts';
 import { userStages } from './user-definitions.ts';
 
 type File = Static<typeof Definitions>;
+type TopicItem = NonNullable<File['topics']>[number];
 type ImportCall = ApiCall<Readonly<Record<'dryRun' | 'users' | 'parameters', boolean> & { vhost?: string }>, File>;
 
 function failureOf(work: Promise<unknown>): Promise<string | null> {
@@ -75,6 +77,7 @@ const exportAll = endpoint({
           partitions: topic.partitions.length,
           replicationFactor: topicReplicationFactor(topic),
           configs: configsOf('topic', name, topic.configs),
+          ...(topic.overridden && { overridden: Object.fromEntries(sorted(topic.overridden)) }),
         }))
         .filter(({ name }) => !routing.queues.has(name)),
       groups: sorted(groupConfigs).map(([name, configs]) => ({ name, configs: configsOf('group', name, configs) })),
@@ -106,6 +109,9 @@ function configStep(
   );
   if (changes.length === 0) return { kind, name, action: 'unchanged', changes: [], error: null };
   const texts = changes.map(({ key, value }) => `${key}: ${current?.get(key) ?? 'default'} -> ${value}`);
+  const mode = current?.get(QUEUE_MODE);
+  // Naming the mode makes the values the queue's declaration.
+  if (mode !== undefined && wanted?.[QUEUE_MODE] === mode) changes.push({ key: QUEUE_MODE, value: mode });
   return {
     kind,
     name,
@@ -116,7 +122,7 @@ function configStep(
   };
 }
 
-function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs }: Static<typeof NewTopic>): Step {
+function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs }: TopicItem): Step {
   demand(call, 'describe-configs', 'topic', name);
   const admin = new AdminClient(call.kafka());
   const topic = call.node.image().topicsByName.get(name);
@@ -155,6 +161,17 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
   return { ...step, action: 'update', changes: [...step.changes, ...growth], apply };
 }
 
+/** An existing queue never gets a declared value that an override hides: for a moment it would be in force. */
+function layeredTopicStep(call: ApiCall, item: TopicItem): Step {
+  const { name, overridden } = item;
+  if (overridden === undefined || !call.allows('alter-configs', 'topic', name)) return topicStep(call, item);
+  const hidden = call.node.image().topicsByName.has(name)
+    ? Object.fromEntries(Object.keys(overridden).map((key) => [key, null]))
+    : overridden;
+  const { declared, overrides } = splitLayers(withUnits(item.configs), hidden);
+  return withOverrides(call, topicStep(call, { ...item, configs: declared }), name, overrides);
+}
+
 function aclStep(call: ApiCall, acl: Acl): Step {
   const step = { kind: 'acl', name: describeAcl(acl), changes: [], error: null } satisfies Partial<Step>;
   if (call.node.image().security.acls.has(aclKey(acl))) return { ...step, action: 'unchanged' };
@@ -172,7 +189,7 @@ async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
     clusterConfigs === undefined
       ? []
       : [configStep(call, ['cluster', CLUSTER_RESOURCE], image.clusterConfigs, clusterConfigs)],
-    topics.map((topic) => topicStep(call, topic)),
+    topics.map((topic) => layeredTopicStep(call, topic)),
     ...new RoutingImport(call, call.body, call.query.vhost).stages(setsParameters),
     groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
     (call.body.subscriptions ?? []).map((subscription) => subscriptionStep(call, subscription)),

@@ -8,13 +8,7 @@ import type { Static } from '@sinclair/typebox';
 import { judgeRouting } from '../../../../cluster/controller/index.ts';
 import { invalidTopicConfig, invalidTopicName } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
-import {
-  applyRouting,
-  findExchange,
-  findParameter,
-  policiesIn,
-  queueConfigs,
-} from '../../../../cluster/metadata/routing/index.ts';
+import { applyRouting, findExchange, findParameter, policiesIn } from '../../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, Exchange, Policy, RoutingChange } from '../../../../cluster/metadata/routing/index.ts';
 import { exchangeResource, topicOfQueue } from '../../../../queue/routing/index.ts';
 import type { RoutingResult } from '../../../../queue/routing/index.ts';
@@ -25,6 +19,7 @@ import { argumentsOf, inSession, routingOf } from '../routing-calls.ts';
 import type { Definitions } from '../schemas/index.ts';
 import { demand, skipped } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
+import { exportedLayers, impliedOverridden, splitLayers, withOverrides } from './layer-definitions.ts';
 import { exportedMetadata, exportParameters, parameterItems, skippedParameters } from './parameter-definitions.ts';
 import type { ParameterItem } from './parameter-definitions.ts';
 import { inVhost } from './unsupported-definitions.ts';
@@ -35,15 +30,6 @@ type Section = (typeof ROUTING_SECTIONS)[number];
 type Item<Name extends Section> = NonNullable<File[Name]>[number];
 
 const RESERVED = 'names that start with amq. belong to the server';
-
-/** The configs that a new declaration needs in order to give the same topic. */
-function exportedConfigs(image: MetadataImage, queue: DeclaredQueue): Record<string, string> {
-  const implied = queueConfigs(image.routing, queue, image.featureLevel);
-  const changed = [...(image.topicsByName.get(queue.topic)?.configs ?? [])].filter(
-    ([key, value]) => implied.get(key) !== value,
-  );
-  return { ...queue.configs, ...Object.fromEntries(changed) };
-}
 
 /** Leaves out empty sections, and temporary and server-named queues with their bindings. */
 export function exportRouting(call: ApiCall): Pick<File, Section | 'parameters' | 'global_parameters'> {
@@ -67,7 +53,7 @@ export function exportRouting(call: ApiCall): Pick<File, Section | 'parameters' 
     queues: routing.queues().flatMap(({ vhost, name, topic, durable, autoDelete, arguments: given }) => {
       const queue = image.routing.queues.get(topic ?? '');
       if (queue === undefined || !isKept(vhost, name)) return [];
-      const configs = exportedConfigs(image, queue);
+      const stored = image.topicsByName.get(queue.topic);
       return [
         {
           vhost,
@@ -75,7 +61,7 @@ export function exportRouting(call: ApiCall): Pick<File, Section | 'parameters' 
           durable,
           auto_delete: autoDelete,
           arguments: given,
-          ...(Object.keys(configs).length > 0 && { configs }),
+          ...(stored && exportedLayers(image, queue, stored)),
         },
       ];
     }),
@@ -237,16 +223,26 @@ export class RoutingImport {
       topic: topicOfQueue(this.#call.node.security.crypto, vhost, name),
       home: null,
     };
+    const overridden = item.overridden ?? (this.#topics.has(queue.topic) ? {} : impliedOverridden(this.#image, queue));
+    // An override beats an operator policy, so the permission to declare is not enough.
+    const mayOverride = this.#call.allows('alter-configs', 'topic', queue.topic);
+    const { declared, overrides } = splitLayers(configs, mayOverride ? overridden : {});
     const step = this.#step('queue', inVhost(name, vhost), { kind: 'declare-queue', queue }, () =>
-      inSession(this.#call, vhost, (session) => session.declareQueue(declaration)),
+      inSession(this.#call, vhost, (session) => session.declareQueue({ ...declaration, configs: declared })),
     );
-    return step.apply === undefined ? step : { ...step, error: this.#invalidTopic(queue) };
+    const error = step.apply === undefined ? step.error : this.#invalidTopic(queue, declared);
+    const changes = Object.keys(mayOverride ? {} : overridden).map(
+      (key) => `${key} is not set as an override: that needs alter-configs`,
+    );
+    return withOverrides(this.#call, { ...step, changes, error }, queue.topic, overrides);
   }
 
-  #invalidTopic({ topic, configs }: DeclaredQueue): string | null {
+  #invalidTopic({ topic, configs }: DeclaredQueue, declared: DeclaredQueue['configs']): string | null {
     if (this.#topics.has(topic)) return `the file also lists it under topics, as ${topic}`;
     this.#topics.add(topic);
-    const faults = Object.entries(configs).map(([key, value]) => invalidTopicConfig(key, value));
+    const faults = [...Object.entries(configs), ...Object.entries(declared)].map(([key, value]) =>
+      invalidTopicConfig(key, value),
+    );
     return invalidTopicName(topic) ?? faults.find((fault) => fault !== null) ?? null;
   }
 

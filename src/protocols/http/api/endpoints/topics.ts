@@ -3,6 +3,7 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { AdminClient } from '../../../../client/index.ts';
 import {
+  alteredConfigs,
   countingReplicas,
   queueMode,
   replicationFactorOf,
@@ -245,7 +246,7 @@ const configs = endpoint({
   handle: async (call) => ({
     configs: await new AdminClient(call.kafka()).describeConfigs(
       { kind: 'topic', name: topicOf(call).name },
-      { documentation: true },
+      { documentation: true, layers: true },
     ),
   }),
 });
@@ -264,9 +265,11 @@ const configure = endpoint({
       value: text === null ? null : configValue(key, text),
     }));
     await new AdminClient(call.kafka()).alterConfigs({ kind: 'topic', name }, changes);
-    await untilTopic(call, name, (topic) =>
-      changes.every(({ key, value }) => (topic?.configs.get(key) ?? null) === value),
-    );
+    const named = new Map(changes.map(({ key, value }) => [key, value]));
+    await untilTopic(call, name, (topic) => {
+      const expected = topic && alteredConfigs(call.node.image(), topic, named, false).configs;
+      return changes.every(({ key }) => topic?.configs.get(key) === expected?.get(key));
+    });
     return { ok: true } as const;
   },
 });

@@ -26,6 +26,14 @@ export const SubscriptionEntry = input({
   configs: Type.Optional(Configs),
 });
 
+const Overridden = Type.Optional(
+  Type.Record(Type.String(), nullable(Type.String({ maxLength: 32_767 })), {
+    maxProperties: 200,
+    description:
+      "The keys of configs that are an operator's overrides, each with the declared config that it hides, or null.",
+  }),
+);
+
 const Flag = Type.Optional(Type.Boolean());
 const Text = Type.String({ maxLength: 1024 });
 const Arguments = Type.Optional(
@@ -61,6 +69,7 @@ export const ROUTING_ITEMS = {
     auto_delete: Flag,
     arguments: Arguments,
     configs: Type.Optional(Configs),
+    overridden: Overridden,
   }),
   bindings: Type.Object({
     vhost,
@@ -90,7 +99,10 @@ export const Definitions = input({
   version: Type.Optional(Type.Literal(1, { description: 'Required, except in a RabbitMQ definitions file.' })),
   clusterConfigs: Type.Optional(Configs),
   topics: Type.Optional(
-    Type.Array(NewTopic, { ...ITEMS, description: 'A queue is a topic with the config queue.mode.' }),
+    Type.Array(input({ ...NewTopic.properties, overridden: Overridden }), {
+      ...ITEMS,
+      description: 'A queue is a topic with the config queue.mode.',
+    }),
   ),
   groups: Type.Optional(Type.Array(input({ name: Name, configs: Configs }), ITEMS)),
   subscriptions: Type.Optional(Type.Array(SubscriptionEntry, ITEMS)),

@@ -64,6 +64,9 @@ export const TopicConfigs = Type.Object({
       key: Type.String(),
       value: nullable(Type.String()),
       source: Type.String(),
+      layer: Type.Optional(
+        Type.String({ description: 'For a value that is set on a queue or stream: declared, policy or override.' }),
+      ),
       readOnly: Type.Boolean(),
       documentation: nullable(Type.String()),
     }),

@@ -1,5 +1,6 @@
 /** The routes that list, declare, purge and delete queues. Counts are read only if the response needs them. */
-import { cappedPolicy, operatorPolicyOf, queueSettings } from '../../../../cluster/metadata/routing/index.ts';
+import { cappedPolicy, operatorPolicyOf } from '../../../../cluster/metadata/routing/index.ts';
+import { configLayers, topicConfigNumber } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import type { RoutedQueueInfo } from '../../../../queue/routing/index.ts';
@@ -54,13 +55,25 @@ function queueRow(image: MetadataImage, queue: RoutedQueueInfo): QueueRow {
     effective_policy_definition: definition ?? NO_DEFINITION,
   };
   if (type === 'classic' || partition === undefined) return row;
-  const entry = image.routing.queues.get(topic ?? '');
-  if (type === 'quorum' && entry !== undefined)
-    row['delivery_limit'] = queueSettings(image.routing, entry).deliveryLimit ?? 'unlimited';
+  const stored = image.topicsById.get(partition.topicId);
+  if (type === 'quorum' && stored !== undefined) {
+    const deliveries = topicConfigNumber(image, stored, 'queue.delivery.limit');
+    row['delivery_limit'] = deliveries > 0 ? deliveries - 1 : 'unlimited';
+  }
   row['leader'] = node;
   row['members'] = partition.replicas.map(nodeName);
   row['online'] = partition.replicas.filter((each) => image.brokers.get(each)?.fenced === false).map(nodeName);
   return row;
+}
+
+/** RabbitMQ has no such field. Without it, `arguments` and the policy would seem to be in force. */
+function overrideFields(call: ManagementCall, { topic }: RoutedQueueInfo): object {
+  const stored = call.node.image().topicsByName.get(topic ?? '');
+  const overrides = [...((stored && configLayers(call.node.image(), stored))?.overrides ?? [])];
+  const shown = overrides.filter(
+    ([key]) => key.startsWith('queue.') || call.allows('describe-configs', 'topic', topic ?? ''),
+  );
+  return shown.length === 0 ? {} : { config_overrides: Object.fromEntries(shown) };
 }
 
 /** Reads the counts, and returns what makes each queue's row. That is null for a queue that has been deleted meanwhile. */
@@ -132,6 +145,7 @@ function existingQueue(call: ManagementCall): RoutedQueueInfo {
 async function describeQueue(call: ManagementCall): Promise<HttpAnswer> {
   const queue = existingQueue(call);
   const row = (await rowMaker(call, [queue]))(queue, 0);
+  if (row !== null) Object.assign(row, overrideFields(call, queue));
   if (row?.['consumers'] === undefined || columnsOf(call)?.has('consumer_details') === false) return item(call, row);
   const sessions = row['consumers'] === 0 ? [] : await sessionsOf(call, { vhost: queue.vhost, queue: queue.name });
   return item(call, { ...row, consumer_details: await consumerRows(call, sessions, queue.name) });
