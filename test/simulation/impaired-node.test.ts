@@ -7,12 +7,14 @@ import {
   HTTP_PORT,
   HttpClient,
   putCommand,
+  RemotingClient,
   serveHttp,
 } from '../../chaos/wire/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { AdminClient, findCoordinator } from '../../src/client/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
+import { REQUEST } from '../../src/protocols/rocketmq/remoting/codes.ts';
 import { tell } from './story.ts';
 
 const OPTIONS = { serveHttp, settings: ['protocols=beanstalk', 'disk.stall.timeout.ms=20000'] };
@@ -271,4 +273,19 @@ it('a node that is cut off disconnects a client that keeps asking it for a coord
     }
     expect(link.open).toBe(false);
     expect((await get(stage, coordinator, '/api/v1/topics/new')).status).toBe(503);
+  }));
+
+it('a node that does not vote and is cut off disconnects RocketMQ clients that ask for a route or pull an unknown topic', () =>
+  tell({ nodes: 4, voters: 3, settings: ['protocols=rocketmq'] }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('old', { assignments: [[1, 2, 3]] });
+    await cutOff(stage, 4, 6000);
+    const { network } = cluster.clientPorts();
+    const connect = () => cluster.wait(new RemotingClient().connect(network, 'node4', 9876));
+    const [router, puller] = [await connect(), await connect()];
+    await expect(cluster.wait(router.call(REQUEST.route, { topic: 'old' }))).rejects.toThrow('ended');
+    await cluster.run(1000);
+    await cluster.wait(puller.pull('new', 0));
+    await cluster.run(3000);
+    expect(puller.closed).toBe(true);
   }));

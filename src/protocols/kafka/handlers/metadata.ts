@@ -103,6 +103,8 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       if (known !== undefined && access?.denies('describe', 'topic', known) === true)
         return byId ? missing(null, topicId, denied, version) : missing(name, ZERO_UUID, denied, version);
       if (topic !== undefined) return topicResponse(topic, live, version);
+      // A node that is cut off does not learn of new topics.
+      context.work?.refuse();
       if (options.isStale?.() === true) return missing(name, topicId, errorCode('LEADER_NOT_AVAILABLE'), version);
       if (byId) return missing(null, topicId, errorCode('UNKNOWN_TOPIC_ID'), version);
       if (invalidTopicName(name) !== null)

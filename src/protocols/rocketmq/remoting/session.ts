@@ -26,6 +26,8 @@ const NO_MEMORY = {
   code: RESPONSE.systemBusy,
   remark: "pending reads fill this user's share of memory.budget.bytes; retry later",
 };
+/** Clients repeat the request on the same node, and one that is cut off would refuse it for ever. */
+const RETRIED_IN_PLACE: ReadonlySet<number> = new Set([RESPONSE.topicNotExist, RESPONSE.serviceNotAvailable]);
 const LOGIN_REFUSALS = {
   unavailable: { code: RESPONSE.serviceNotAvailable, remark: 'the node cannot check signatures now; see its log' },
   failed: { code: RESPONSE.noPermission, remark: 'authentication failed: sign requests with a valid access key' },
@@ -164,6 +166,7 @@ export class RemotingSession implements Session<Frame> {
     { code, flag, isBinary, opaque }: Pick<Header, 'code' | 'flag' | 'isBinary' | 'opaque'>,
     response: Response,
   ): true {
+    if (RETRIED_IN_PLACE.has(response.code)) this.#connection.work.refuse();
     if ((flag & FLAG.oneWay) === 0) this.#write(response, isBinary, opaque, FLAG.response);
     else if (response.code !== RESPONSE.success) {
       if (HANDLERS.get(code)?.[1] === 'produce') this.#connection.countDropped();

@@ -41,7 +41,8 @@ export const route: Handler = async (broker, client, request) => {
   const name = request.text('topic');
   if (request.fault !== null) return request.fault;
   if (node.metadataLeader === null) await sleep(clock, CONTROLLER_WAIT_MS);
-  if (node.metadataLeader === null) {
+  // A node that does not vote remembers the last controller when it is cut off.
+  if (node.metadataLeader === null || node.health.isIsolated) {
     // Java clients try another name server only when the connection fails.
     client.connection.close({ kind: 'shutdown', message: 'this node cannot reach the controller' });
     return queueError('unavailable', 'this node cannot reach the controller');
