@@ -18,8 +18,10 @@ export class User {
   lastRequest: () => string = () => 'a request';
   readonly #stage: Stage;
   readonly #protocols: readonly ProtocolConfig[];
+  readonly #hasKeepAlive: boolean;
 
-  constructor(stage: Stage, name: string) {
+  constructor(stage: Stage, name: string, { hasKeepAlive = true } = {}) {
+    this.#hasKeepAlive = hasKeepAlive;
     this.#stage = stage;
     this.#protocols = stage.cluster.config(1).protocols;
     this.name = name;
@@ -70,7 +72,7 @@ export class User {
     const timer = this.ports.clock.setTimer(millis(CONNECT_MS), () => client.destroy());
     await untilClosed(client.connect(this.ports.network, `node${chosen}`, port));
     timer.cancel();
-    if (!client.closed) this.#keepAlive(client, chosen, this.#peerOf(chosen));
+    if (!client.closed && this.#hasKeepAlive) this.#keepAlive(client, chosen, this.#peerOf(chosen));
     return client;
   }
 

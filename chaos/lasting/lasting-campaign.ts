@@ -151,7 +151,8 @@ class LastingRun {
     await this.#cluster.run(20);
     this.flows.push(flow);
     for (const role of ROLES) {
-      const user = new User(this.#stage, `${topic}-${role}`);
+      // The keep-alive also reacts to a reset that is lost between two nodes, which a client cannot see.
+      const user = new User(this.#stage, `${topic}-${role}`, { hasKeepAlive: false });
       void CLIENTS[name]
         [role](user, this.#nodesFrom(firstNode(user)), flow)
         .catch((error: unknown) => world.fail(error));
