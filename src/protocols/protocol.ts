@@ -34,6 +34,8 @@ export interface ClusterPorts extends Ports {
 }
 
 export interface NodeHealth {
+  /** False from the moment when the controller may have fenced it, which is before it notices why. */
+  readonly hasSession: boolean;
   /** It reaches no majority of the voters. They may be down, or it may be cut off. */
   readonly isIsolated: boolean;
   /** The cluster works, and has demoted this node or gone on without it. */

@@ -205,12 +205,12 @@ it('raising the session timeout node by node demotes nobody', () =>
     }
   }));
 
-async function cutOff({ cluster }: Stage, node: number): Promise<void> {
+async function cutOff({ cluster }: Stage, node: number, milliseconds = 12_000): Promise<void> {
   for (const peer of cluster.numbers().filter((each) => each !== node)) {
     cluster.world.network.block(cluster.machine(node), cluster.machine(peer));
     cluster.world.network.block(cluster.machine(peer), cluster.machine(node));
   }
-  await cluster.run(12_000);
+  await cluster.run(milliseconds);
 }
 
 it('a node that is cut off disconnects a producer that repeats a refused batch, as librdkafka does', () =>
@@ -221,7 +221,7 @@ it('a node that is cut off disconnects a producer that repeats a refused batch, 
     const node = await cluster.wait(findCoordinator(client, 'transaction', 'x'));
     await stage.topic('t', { assignments: [[node, (node % 3) + 1]] });
     await cluster.run(500);
-    await cutOff(stage, node);
+    await cutOff(stage, node, 2050);
     const records = buildBatch({
       records: [{ timestamp: client.ports.clock.wallNow(), key: null, value: null }],
       transactional: true,

@@ -75,6 +75,10 @@ export class HealthMonitor implements NodeHealth {
     node.rpc.serve(REPORT_HEALTH, (report, from) => this.#onReport(from.node, report));
   }
 
+  get hasSession(): boolean {
+    return this.#isWithin(this.#node.lifecycle.heardAt, 1);
+  }
+
   start(): void {
     this.#timer = this.#node.options.ports.clock.setTimer(millis(TICK * this.#sessionMs), this.#tick, 'aligned');
   }
@@ -161,14 +165,13 @@ export class HealthMonitor implements NodeHealth {
   }
 
   #onReport(from: NodeId, report: HealthReport): PeerView {
-    const { lifecycle } = this.#node;
     const { brokers } = this.#node.image();
     const caller = brokers.get(from);
     this.#note(from, report);
     return {
       hears: [...brokers.keys()].filter((peer) => this.#hears(peer)),
       syncMs: report.disk === 'ok' ? null : this.#disk.measure(),
-      isCallerOut: this.#isWithin(lifecycle.heardAt, 1) && (caller?.fenced === true || caller?.demotion !== undefined),
+      isCallerOut: this.hasSession && (caller?.fenced === true || caller?.demotion !== undefined),
     };
   }
 

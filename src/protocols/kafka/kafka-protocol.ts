@@ -16,7 +16,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
       self: config.node,
       clock: ports.clock,
       image: () => node.image(),
-      isImpaired: () => node.health.isIsolated || node.health.isSidelined,
+      isImpaired: () => !node.health.hasSession || node.health.isSidelined,
       partition: (topicId, index) => node.hosting.partition(topicId, index),
     },
     commands: node.commands(),

@@ -7,7 +7,7 @@ import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../.
 import type { Partition } from '../../../partition/index.ts';
 
 export interface BrokerView {
-  /** This node reaches no majority, or is sidelined. */
+  /** This node may have been fenced, or is sidelined. */
   readonly isImpaired?: () => boolean;
   readonly self: NodeId;
   readonly clock: Clock;
