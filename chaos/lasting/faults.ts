@@ -76,6 +76,7 @@ export const LASTING_FAULTS = {
   'cut-outbound': ofIsolation((victim, other) => [block(link(victim, other))]),
   // Unlike a cut, this makes relayed requests fail at once.
   'refused-by-peers': ofIsolation((victim, other) => bothWays(victim, other).flatMap(refuse)),
+  'refused-outbound': ofIsolation((victim, other) => refuse(link(victim, other))),
   'large-frames-link': ofLink(({ victim, peer }) => bothWays(victim, peer).map(dropLarge)),
   'large-frames-out': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(victim, other)))),
   'large-frames-in': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(other, victim)))),

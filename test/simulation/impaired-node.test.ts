@@ -35,6 +35,8 @@ const demoted = ({ cluster }: Stage): number[] =>
 it.each([
   ['cut-from-peers', 1, ['worker', 'amqp']],
   ['cut-link', 2, ['quorum', 'kafka']],
+  ['refuse-one-way', 2, ['http']],
+  ['refused-outbound', 1, ['beanstalk']],
   ['large-frames-in', 0, ['amqp']],
   ['large-frames-out', 0, ['http']],
   ['slow-disk', 0, ['stomp']],

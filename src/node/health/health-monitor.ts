@@ -90,9 +90,8 @@ export class HealthMonitor implements NodeHealth {
   readonly #tick = (): void => {
     this.start();
     const image = this.#node.image();
-    const silent = [...new Set([...image.brokers.keys(), ...this.#voters()])].filter((peer) =>
-      this.#isSilent(peer, SILENT),
-    );
+    const peers = [...new Set([...image.brokers.keys(), ...this.#voters()])];
+    const silent = peers.filter((peer) => this.#isSilent(peer, SILENT));
     // A node that is starting has no session yet, and is fenced.
     if (this.#node.lifecycle.answeredAt === -Infinity && silent.length === 0 && !this.#wasTroubled) return;
     this.#disk.tick();
@@ -103,10 +102,14 @@ export class HealthMonitor implements NodeHealth {
     this.#wasTroubled = isTroubled;
     for (const [peer, { at }] of this.#views) if (!this.#isWithin(at, VIEW_VALID)) this.#views.delete(peer);
     this.#report(image, { ...this.#links.tick(silent, (peer) => this.#isAlive(peer)), disk: this.#diskState(image) });
-    this.#judgeSelf(silent, hasController);
+    // Without a controller, nobody tells it about peers that it hears but cannot connect to.
+    const unreachable = hasController
+      ? silent
+      : peers.filter((peer) => silent.includes(peer) || this.#node.transport.status(peer)?.connected === false);
+    this.#judgeSelf(unreachable, hasController);
     this.#onTick();
     // Only its peers notice that what it sends is lost.
-    this.#closeStuck(image, [...new Set([...silent, ...(image.brokers.get(this.#self)?.demotion?.peers ?? [])])]);
+    this.#closeStuck(image, [...new Set([...unreachable, ...(image.brokers.get(this.#self)?.demotion?.peers ?? [])])]);
   };
 
   /** A node that has restarted behind a broken link may have applied no metadata. */
@@ -191,7 +194,9 @@ export class HealthMonitor implements NodeHealth {
     const { clients, options } = this.#node;
     const isUnresolved = (peer: NodeId): boolean =>
       image.brokers.get(peer)?.fenced === false && this.#isSilent(peer, UNRESOLVED);
-    const isImpaired = this.isIsolated || (this.isSidelined && silent.length > 0) || silent.some(isUnresolved);
+    // An outdated node never learns of its demotion, which names the peers that miss its frames.
+    const isImpaired =
+      this.isOutdated || this.isIsolated || (this.isSidelined && silent.length > 0) || silent.some(isUnresolved);
     if (!isImpaired) this.#stuck?.end(clients.connections.list());
     this.#stuck = isImpaired ? (this.#stuck ?? new StuckClients()) : null;
     const metadata = this.isOutdated ? 'outdated' : this.isIsolated ? 'frozen' : 'current';
