@@ -95,6 +95,7 @@ it('rebuilds a cluster, and another from the same backup after damage', { timeou
       expect(first).toEqual(numbers.slice(0, Math.max(first.length, promised[id].length)));
       expect(second).toEqual(first);
       const [{ partitions }] = await offsetsOf(address, id);
+      expect(partitions.find(({ partition }) => partition === 0).offset).toBe(`${first.at(-1)}`);
     }
   };
   await follow('Rebuild a cluster');

@@ -145,7 +145,7 @@ it.each([
 );
 
 it('keeps a lock of a year across a failover', () =>
-  story({ configs: { 'queue.lock.ms': `${YEAR_MS}` } }, async ({ cluster, on, value, send, consume, leader, edge }) => {
+  story({ configs: { 'queue.lock.ms': `${YEAR_MS}` } }, async ({ cluster, value, send, consume, leader, edge }) => {
     await send(upTo(2));
     consume(edge, { prefetch: 1 });
     consume(edge, { prefetch: 1, lockMs: 2 * YEAR_MS });

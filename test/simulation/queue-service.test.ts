@@ -46,7 +46,7 @@ function story(options, plot) {
 const SEEDS = Number(process.env['QUEUE_SERVICE_SEEDS'] ?? 3);
 
 it.each(numbers(SEEDS, 1))('publishes once and in order, and delivers everything, through faults (seed %s)', (seed) =>
-  story({ seed }, async ({ cluster, on, value, send, consume, declare }) => {
+  story({ seed }, async ({ cluster, value, send, consume, declare }) => {
     const partitions = 1 + (Number(seed) % 2);
     const [, edge] = await declare({ partitions });
     const random = cluster.world.random.fork('faults');
@@ -120,7 +120,7 @@ it('a consumer keeps its messages across a failover, and loses them with its nod
   }));
 
 it('partitions share the prefetch, and a deleted queue ends its consumers', () =>
-  story({}, async ({ cluster, on, value, send, consume, declare }) => {
+  story({}, async ({ cluster, value, send, consume, declare }) => {
     await declare({ partitions: 4 });
     const { consumer, got, ended } = consume(1, 3);
     await cluster.run(100);

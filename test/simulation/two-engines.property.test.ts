@@ -81,7 +81,7 @@ async function open(connection, name, exclusive, given) {
     wait() {},
     async observe() {
       const { messageCount, consumerCount } = await admin.checkQueue(name);
-      return { events: events.splice(0).sort(), messageCount, consumerCount };
+      return { events: events.splice(0).sort((left, right) => left.localeCompare(right)), messageCount, consumerCount };
     },
     async remove() {
       await admin.close();
