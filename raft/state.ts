@@ -174,7 +174,7 @@ export interface CoreState {
   /** See the input `pause-commits`. */
   commitsPaused: boolean;
   /** See the input `expect-stall`. */
-  stalls: Map<NodeId, Millis> | null;
+  stalls: Map<NodeId, { readonly until: Millis; readonly longest: Millis }> | null;
   role: RoleState;
   readonly peers: Map<NodeId, Peer>;
   readonly suspicions: Map<NodeId, Suspicion>;

@@ -50,7 +50,7 @@ import {
   settleLeader,
   sendHeartbeats,
 } from './step-leader.ts';
-import { afterStalls } from './stalls.ts';
+import { afterStalls, onExpectStall } from './stalls.ts';
 import { onSuspect } from './suspicion.ts';
 import { onTransfer } from './transfer.ts';
 import { adoptTerm, becomeFollower, noteLeader } from './transitions.ts';
@@ -192,8 +192,7 @@ function dispatch(state: CoreState, input: Input): void {
       state.commitsPaused = input.paused;
       return;
     case 'expect-stall':
-      (state.stalls ??= new Map()).set(input.node, input.until);
-      return;
+      return onExpectStall(state, input.node, input.until);
     case 'resign':
       return onResign(state);
     case 'assign':

@@ -123,6 +123,19 @@ describe('a snapshot that blocks the event loop', () => {
   });
 });
 
+it.each([[[1]], [[2, 3]]])('replaces a leader that is cut off while nodes %j write a long snapshot', async (ids) => {
+  const nodes = new SimMachines('long snapshot');
+  const slow = { ...counter, capture: (state) => ({ ...state }), hash: never };
+  for (const id of nodes.ids) await nodes.start(id, ids.includes(id) ? slow : counter);
+  await nodes.run(nodes.logs[1].transferLeadership(1));
+  await nodes.run(nodes.logs[ids.includes(1) ? 2 : 1].snapshot());
+  await nodes.world.runFor(1000);
+  nodes.world.network.isolate(nodes.machine(1));
+  await nodes.world.runFor(13_000);
+  expect(nodes.logs[1].leadership().isLeader).toBe(false);
+  expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
+});
+
 it('applies commands again when a query that never ends has timed out', async () => {
   const nodes = await new SimMachines('query', 1).startAll(counter, { timeoutMs: 2000 });
   await nodes.failure(nodes.logs[1].query(never));
