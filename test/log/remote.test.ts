@@ -237,6 +237,71 @@ test('a client appends, gets, reads and trims a plain log, and its reader contin
   expect(await rig.failure(client.read({ from: first }).next())).toMatchObject({ code: 'trimmed' });
 });
 
+describe('a client leaves a server', () => {
+  /** The client can reach only node `id` at first. */
+  async function connectTo(rig: Rig, id: number): Promise<RemoteLog> {
+    const others = rig.ids.filter((each) => each !== id);
+    rig.world.network.partition(
+      [rig.machine(CLIENT)],
+      others.map((each) => rig.machine(each)),
+    );
+    const client = await rig.connect({ servers: [id, ...others].map((each) => `node${each}:7000`) });
+    rig.world.network.heal();
+    return client;
+  }
+
+  test('that the majority contradicts, and gets no answer from it', async () => {
+    const rig = new Rig('remote diverged');
+    const wrong = { ...machine, initial: () => ({ total: 100 }) };
+    const diverged = await rig.run(openLogOn(rig.ports(1), { ...rig.options(1), machine: wrong }));
+    const [right] = [await rig.counter(2), await rig.counter(3)];
+    await rig.run(diverged.submit(0));
+    const [reader, writer, watcher] = [await connectTo(rig, 1), await connectTo(rig, 1), await connectTo(rig, 1)];
+    const alone = await rig.connect({ servers: ['node1:7000'], timeoutMs: 2000 });
+    const totals = watcher.watch('total');
+    expect((await rig.run(totals.next())).value).toBe(100);
+    expect(await rig.run(writer.submit(0))).toBe(100);
+    void right.snapshot();
+    while (diverged.machineStatus().health === 'ok') await rig.pass(1);
+    expect(await rig.run(Promise.all([reader.query('total'), writer.submit(0)]))).toEqual([0, 0]);
+    expect((await rig.run(totals.next())).value).toBe(0);
+    expect((await rig.failure(alone.query('total', null, { stale: true }))).message).toMatch(/majority contradicts/);
+  });
+
+  test('that is a learner, and is cut off together with its leader', async () => {
+    const rig = new Rig('remote learner');
+    const logs = await rig.counters();
+    const learner = await rig.counter(4, { listen: 'node4:7000' });
+    await rig.run(at(logs, 1).transferLeadership(1));
+    await rig.run(learner.query('total'));
+    const totals = (await connectTo(rig, 4)).watch('total');
+    await rig.run(totals.next());
+    rig.world.network.partition([rig.machine(1), rig.machine(4)], [rig.machine(2), rig.machine(3)]);
+    await rig.run(at(logs, 2).submit(1));
+    expect((await rig.run(totals.next())).value).toBe(1);
+  });
+
+  test.each(['hangs', 'is nearly full'])('of a plain log whose disk %s', async (fault) => {
+    const rig = new Rig('remote disk', 3, {});
+    const [leader, follower] = await rig.openAll();
+    await rig.run(leader.transferLeadership(1));
+    await rig.run(follower.bounds());
+    const client = await connectTo(rig, 2);
+    const { disk } = rig.machine(2);
+    if (fault === 'hangs') disk.stall();
+    else disk.capacityBytes = disk.usedBytes() + (32 << 20);
+    for (const _ of count(150)) {
+      await rig.run(leader.append(bytes('a')));
+      await rig.pass(100);
+    }
+    const last = await rig.run(client.append(bytes('b')));
+    expect(await rig.run(leader.bounds())).toMatchObject({ last });
+    if (fault === 'hangs') return;
+    const alone = await rig.connect({ servers: ['node2:7000'] });
+    expect(await rig.failure(alone.append(bytes('c')))).toMatchObject({ code: 'disk-full' });
+  });
+});
+
 test('connecting says why it fails', async () => {
   const rig = new Rig('remote connect', 1);
   await rig.open(1, { maxClients: 1 });

@@ -80,7 +80,7 @@ export class ServedConnection implements ConnectionHandler, ServedClient {
   sendState(): void {
     if (this.#service === null || this.#isClosed) return;
     this.#stateSentAt = this.#host.ports.clock.now();
-    this.#writer.send({ kind: 'state', state: this.#service.state() });
+    this.#send({ kind: 'state', state: this.#service.state() });
   }
 
   refuse(reason: string, isFinal = false): void {
@@ -88,6 +88,13 @@ export class ServedConnection implements ConnectionHandler, ServedClient {
     this.#writer.flush();
     this.#connection.end();
     this.onClose();
+  }
+
+  /** Checked for each response, because the replica may learn that its state is wrong while a request waits. */
+  #send(frame: ServerFrame): void {
+    const refusal = this.#service?.refusal() ?? null;
+    if (refusal === null) this.#writer.send(frame);
+    else this.refuse(refusal);
   }
 
   #greet(hello: ClientFrame): void {
@@ -158,18 +165,17 @@ export class ServedConnection implements ConnectionHandler, ServedClient {
       const next = request.items === null ? { done: false, value: await result } : await request.items.next();
       if (this.#requests.get(id) !== request) return;
       request.isRunning = false;
-      this.#writer.send(next.done === true ? { kind: 'end', id } : { kind: 'value', id, value: next.value ?? null });
+      this.#send(next.done === true ? { kind: 'end', id } : { kind: 'value', id, value: next.value ?? null });
       if (request.items === null || next.done === true) this.#forget(request);
     } catch (error) {
       if (this.#requests.get(id) !== request) return;
-      this.#writer.send({ kind: 'error', id, error: toWire(error) });
+      this.#send({ kind: 'error', id, error: toWire(error) });
       this.#cancel(request);
     }
   }
 
   #forget({ id, items }: Request): void {
-    this.#requests.delete(id);
-    if (items !== null && this.#service !== null) this.#service.streams -= 1;
+    if (this.#requests.delete(id) && items !== null && this.#service !== null) this.#service.streams -= 1;
   }
 
   #cancel(request: Request): void {

@@ -60,6 +60,13 @@ export class ServerChoice {
     return rankOf(this.current) > 1 ? this.current : null;
   }
 
+  /** If no server has space, an append should fail as `disk-full` and not wait. */
+  get forAppends(): Link | null {
+    return (
+      this.healthy ?? ([...this.#links.values()].every(({ state }) => state?.isFull === true) ? this.current : null)
+    );
+  }
+
   diagnosis(): string {
     if (this.healthy !== null)
       return `${formatAddress(this.healthy.server)} is connected, but has not completed the call`;

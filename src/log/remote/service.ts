@@ -5,6 +5,8 @@ import type { ServerState } from './wire.ts';
 
 /** Watches and reads of all clients. */
 export const SERVICE_STREAMS_MAX = 10_000;
+const LAG_MAX_MS = 5000;
+const LEADER_SILENCE_MIN_MS = 2000;
 
 export interface Handler {
   readonly method: RemoteMethod<never, unknown>;
@@ -24,6 +26,8 @@ export class ClientService {
   readonly handlers = new Map<string, Handler>();
   readonly clients = new Set<ServedClient>();
   streams = 0;
+  /** What the leader had committed at that time. It moves on when this replica has it. */
+  #target = { end: 0, at: 0 };
 
   static of(group: Group | undefined): ClientService | undefined {
     return group?.stopped === null ? services.get(group) : undefined;
@@ -55,6 +59,12 @@ export class ClientService {
     this.handlers.set(method.name, { method, run, isStream: true });
   }
 
+  /** Why no client may get a response from this replica. */
+  refusal(): string | null {
+    const isDiverged = this.group.machineOf(this.group.settings.id)?.health === 'diverged';
+    return isDiverged ? 'the majority contradicts the state of this replica' : null;
+  }
+
   state(): ServerState {
     const { group } = this;
     const { id, mode, maxEntryBytes } = group.settings;
@@ -62,7 +72,26 @@ export class ClientService {
     const reachesLeader = isLeader || group.peers().some(({ node }) => node === group.leader);
     const isHealthy = group.replica.log.failure === null && (mode === 'log' || group.machineOf(id)?.health === 'ok');
     const founders = group.replica.core.initialVoters?.map(({ directory }) => directory);
-    const problem = reachesLeader && isHealthy ? null : group.diagnosis();
-    return { group: founders?.toSorted().join() ?? null, mode, maxEntryBytes, isLeader, problem };
+    const noSpace = mode === 'log' ? group.host.spaceError() : null;
+    const problem = reachesLeader && isHealthy ? (noSpace?.message ?? this.#replicationProblem()) : group.diagnosis();
+    return {
+      group: founders?.toSorted().join() ?? null,
+      mode,
+      maxEntryBytes,
+      isLeader,
+      problem,
+      isFull: noSpace !== null,
+    };
+  }
+
+  /** A learner has no election timeout that would end its leader, and a plain log has no machine that would report its lag. */
+  #replicationProblem(): string | null {
+    const { replica, knownCommitted, host, settings } = this.group;
+    const { role } = replica.core;
+    const now = host.ports.clock.now();
+    const silenceMs = Math.max(LEADER_SILENCE_MIN_MS, 2 * settings.electionTimeoutMs);
+    if (role.kind === 'observer' && now - (role.contactAt ?? now) > silenceMs) return 'the leader is silent';
+    if (replica.highWatermark >= this.#target.end) this.#target = { end: knownCommitted, at: now };
+    return settings.mode === 'log' && now - this.#target.at > LAG_MAX_MS ? 'this replica is far behind the log' : null;
   }
 }

@@ -34,6 +34,8 @@ export interface ServerState {
   readonly isLeader: boolean;
   /** Why clients should prefer another member. */
   readonly problem: string | null;
+  /** It refuses appends for lack of disk space. */
+  readonly isFull: boolean;
 }
 
 export interface WireError extends Pick<LogError, 'message' | 'mayHaveCommitted'> {
