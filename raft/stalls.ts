@@ -5,6 +5,7 @@
 import { type Millis, millis, type NodeId } from './ids.ts';
 import type { CoreState } from './state.ts';
 
+/** Replaces the last notice of `node`. Its length is kept, because the notice that ends a stall has none. */
 export function onExpectStall(state: CoreState, node: NodeId, until: Millis): void {
   const longest = millis(Math.max(0, until - state.now, state.stalls?.get(node)?.longest ?? 0));
   (state.stalls ??= new Map()).set(node, { until, longest });
