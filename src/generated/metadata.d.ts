@@ -3034,6 +3034,69 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a Vhost.
+         * @deprecated Use flotilla.metadata.Vhost.$Properties instead.
+         */
+        interface IVhost extends flotilla.metadata.Vhost.$Properties {
+        }
+
+        /** Represents a Vhost. */
+        class Vhost {
+
+            /**
+             * Constructs a new Vhost.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Vhost.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Vhost vhost. */
+            vhost: string;
+
+            /** Vhost instance. */
+            instance: string;
+
+            /**
+             * Encodes the specified Vhost message. Does not implicitly {@link flotilla.metadata.Vhost.verify|verify} messages.
+             * @param message Vhost message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Vhost.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Vhost message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Vhost & flotilla.metadata.Vhost.$Shape} Vhost
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Vhost & flotilla.metadata.Vhost.$Shape;
+        }
+
+        namespace Vhost {
+
+            /** Properties of a Vhost. */
+            interface $Properties {
+
+                /** Vhost vhost */
+                vhost?: (string|null);
+
+                /** Vhost instance */
+                instance?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Vhost. */
+            type $Shape = flotilla.metadata.Vhost.$Properties;
+        }
+
+        /**
          * Properties of a RoutingPolicy.
          * @deprecated Use flotilla.metadata.RoutingPolicy.$Properties instead.
          */
@@ -3160,6 +3223,9 @@ export namespace flotilla {
             /** Exchange argumentsJson. */
             argumentsJson: string;
 
+            /** Exchange instance. */
+            instance: string;
+
             /**
              * Encodes the specified Exchange message. Does not implicitly {@link flotilla.metadata.Exchange.verify|verify} messages.
              * @param message Exchange message or plain object to encode
@@ -3204,6 +3270,9 @@ export namespace flotilla {
 
                 /** Exchange argumentsJson */
                 argumentsJson?: (string|null);
+
+                /** Exchange instance */
+                instance?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3563,7 +3632,7 @@ export namespace flotilla {
             $unknowns?: Uint8Array[];
 
             /** RoutingChange createVhost. */
-            createVhost?: (flotilla.metadata.RoutingName.$Properties|null);
+            createVhost?: (flotilla.metadata.Vhost.$Properties|null);
 
             /** RoutingChange deleteVhost. */
             deleteVhost?: (flotilla.metadata.RoutingName.$Properties|null);
@@ -3632,7 +3701,7 @@ export namespace flotilla {
             interface $Properties {
 
                 /** RoutingChange createVhost */
-                createVhost?: (flotilla.metadata.RoutingName.$Properties|null);
+                createVhost?: (flotilla.metadata.Vhost.$Properties|null);
 
                 /** RoutingChange deleteVhost */
                 deleteVhost?: (flotilla.metadata.RoutingName.$Properties|null);
@@ -3682,7 +3751,7 @@ export namespace flotilla {
 
             /** Narrowed shape of a RoutingChange. */
             type $Shape = {
-              createVhost?: flotilla.metadata.RoutingName.$Shape|null;
+              createVhost?: flotilla.metadata.Vhost.$Shape|null;
               deleteVhost?: flotilla.metadata.RoutingName.$Shape|null;
               setPolicy?: flotilla.metadata.RoutingPolicy.$Shape|null;
               deletePolicy?: flotilla.metadata.RoutingName.$Shape|null;
@@ -3698,7 +3767,7 @@ export namespace flotilla {
               deleteOperatorPolicy?: flotilla.metadata.RoutingName.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ change?: undefined; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "createVhost"; createVhost: flotilla.metadata.RoutingName.$Shape; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteVhost"; createVhost?: null; deleteVhost: flotilla.metadata.RoutingName.$Shape; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setPolicy"; createVhost?: null; deleteVhost?: null; setPolicy: flotilla.metadata.RoutingPolicy.$Shape; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deletePolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy: flotilla.metadata.RoutingName.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "declareExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange: flotilla.metadata.Exchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange: flotilla.metadata.RoutingName.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "declareQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue: flotilla.metadata.DeclaredQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: flotilla.metadata.RoutingName.$Shape; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "bind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: flotilla.metadata.Binding.$Shape; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "unbind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: flotilla.metadata.Binding.$Shape; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setParameter"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter: flotilla.metadata.RoutingParameter.$Shape; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteParameter"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter: flotilla.metadata.RoutingParameter.$Shape; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setOperatorPolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy: flotilla.metadata.RoutingPolicy.$Shape; deleteOperatorPolicy?: null }|{ change?: "deleteOperatorPolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy: flotilla.metadata.RoutingName.$Shape })
+              ({ change?: undefined; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "createVhost"; createVhost: flotilla.metadata.Vhost.$Shape; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteVhost"; createVhost?: null; deleteVhost: flotilla.metadata.RoutingName.$Shape; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setPolicy"; createVhost?: null; deleteVhost?: null; setPolicy: flotilla.metadata.RoutingPolicy.$Shape; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deletePolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy: flotilla.metadata.RoutingName.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "declareExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange: flotilla.metadata.Exchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange: flotilla.metadata.RoutingName.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "declareQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue: flotilla.metadata.DeclaredQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: flotilla.metadata.RoutingName.$Shape; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "bind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: flotilla.metadata.Binding.$Shape; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "unbind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: flotilla.metadata.Binding.$Shape; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setParameter"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter: flotilla.metadata.RoutingParameter.$Shape; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteParameter"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter: flotilla.metadata.RoutingParameter.$Shape; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setOperatorPolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy: flotilla.metadata.RoutingPolicy.$Shape; deleteOperatorPolicy?: null }|{ change?: "deleteOperatorPolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy: flotilla.metadata.RoutingName.$Shape })
             );
         }
 

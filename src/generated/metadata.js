@@ -4400,6 +4400,96 @@ export const flotilla = $root.flotilla = (() => {
             return RoutingName;
         })();
 
+        metadata.Vhost = (function() {
+            const Vhost = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Vhost.prototype.vhost = "";
+            Vhost.prototype.instance = "";
+            Vhost.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.vhost != null && $Object.hasOwnProperty.call(message, "vhost") && message.vhost !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.vhost);
+                if (message.instance != null && $Object.hasOwnProperty.call(message, "instance") && message.instance !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.instance);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Vhost.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.Vhost();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.vhost = value;
+                            else
+                                delete message.vhost;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.instance = value;
+                            else
+                                delete message.instance;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Vhost;
+        })();
+
         metadata.RoutingPolicy = (function() {
             const RoutingPolicy = function (properties) {
                 if (properties)
@@ -4552,6 +4642,7 @@ export const flotilla = $root.flotilla = (() => {
             Exchange.prototype.autoDelete = false;
             Exchange.prototype.internal = false;
             Exchange.prototype.argumentsJson = "";
+            Exchange.prototype.instance = "";
             Exchange.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -4573,6 +4664,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.internal);
                 if (message.argumentsJson != null && $Object.hasOwnProperty.call(message, "argumentsJson") && message.argumentsJson !== "")
                     writer.uint32(/* id 7, wireType 2 =*/58).string(message.argumentsJson);
+                if (message.instance != null && $Object.hasOwnProperty.call(message, "instance") && message.instance !== "")
+                    writer.uint32(/* id 8, wireType 2 =*/66).string(message.instance);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4666,6 +4759,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.argumentsJson = value;
                             else
                                 delete message.argumentsJson;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.instance = value;
+                            else
+                                delete message.instance;
                             continue;
                         }
                     }
@@ -5238,7 +5340,7 @@ export const flotilla = $root.flotilla = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 if (message.createVhost != null && $Object.hasOwnProperty.call(message, "createVhost"))
-                    $root.flotilla.metadata.RoutingName.encode(message.createVhost, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                    $root.flotilla.metadata.Vhost.encode(message.createVhost, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
                 if (message.deleteVhost != null && $Object.hasOwnProperty.call(message, "deleteVhost"))
                     $root.flotilla.metadata.RoutingName.encode(message.deleteVhost, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
                 if (message.setPolicy != null && $Object.hasOwnProperty.call(message, "setPolicy"))
@@ -5300,7 +5402,7 @@ export const flotilla = $root.flotilla = (() => {
                     case 1: {
                             if (wireType !== 2)
                                 break;
-                            message.createVhost = $root.flotilla.metadata.RoutingName.decode(reader, reader.size(), $undefined, _depth + 1, message.createVhost);
+                            message.createVhost = $root.flotilla.metadata.Vhost.decode(reader, reader.size(), $undefined, _depth + 1, message.createVhost);
                             continue;
                         }
                     case 2: {

@@ -2,6 +2,7 @@
 import type { Scenario } from '../scenario.ts';
 import { exclusive, inUse, recreate, rejectAndLeave, replies } from './deletions.ts';
 import { hashed, refusedDeadLetters } from './exchanges.ts';
+import { deletedDelays, fanOut } from './fan-outs.ts';
 import { lengthLimit, policies, priorities, retryLoop, zeroTtl } from './limits.ts';
 import { bindings, deadLetterTargets, delayed } from './routing.ts';
 import { streams } from './streams.ts';
@@ -22,6 +23,8 @@ export const AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'amqp-replies': atLevel2(replies),
   'amqp-bindings': atLevel2(bindings),
   'amqp-delayed': atLevel2(delayed),
+  'amqp-deleted-delays': deletedDelays,
+  'amqp-fan-out': atLevel2(fanOut),
   'amqp-hashed': hashed,
   'amqp-refused': refusedDeadLetters,
   'amqp-targets': deadLetterTargets,

@@ -154,7 +154,7 @@ const binding = object({
 });
 const parameter = object({ component: oneOf(...PARAMETER_COMPONENTS), owner: text, name: text });
 const routingChange = union<RoutingChange>({
-  'create-vhost': object({ vhost: text }),
+  'create-vhost': object({ vhost: text, instance: optional(name) }),
   'delete-vhost': object({ vhost: text }),
   'set-policy': object({
     vhost: text,

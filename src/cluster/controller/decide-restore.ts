@@ -12,6 +12,7 @@ import {
   describeAcl,
   hasUser,
   invalidTopicConfig,
+  isAllowedAtLevel,
   permissionKey,
   quotaKey,
   subscriptionsOf,
@@ -65,6 +66,15 @@ export function decideRestore(
     if (record.kind === 'schema-changed') {
       schemaChanges.push(record.change);
       continue;
+    }
+    // Without its instance, the exchange would disown its restored messages.
+    if (
+      record.kind === 'routing-changed' &&
+      'exchange' in record.change &&
+      !isAllowedAtLevel(record, image.featureLevel)
+    ) {
+      const reason = `delayed exchange ${record.change.exchange.name} needs feature level 4: run \`flotilla cluster upgrade\``;
+      return refuse(refused('unsupported-feature-level', reason));
     }
     const verdict = judge(current, record, context);
     if (verdict === null)
@@ -188,7 +198,9 @@ function judgeRoutingChange(image: MetadataImage, change: RoutingChange, context
   };
   switch (change.kind) {
     case 'create-vhost':
-      return add(`vhost ${change.vhost}`);
+      return change.instance !== undefined && image.featureLevel < FeatureLevel.V4
+        ? judgeRoutingChange(image, { kind: 'create-vhost', vhost: change.vhost }, context)
+        : add(`vhost ${change.vhost}`);
     case 'set-policy': {
       const { policy, vhost } = change;
       return add(

@@ -32,6 +32,9 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   if (kind === 'backups-set' || 'machine' in record) return level >= FeatureLevel.V3;
   if (kind === 'mirror-set' || kind === 'mirror-topic-set') return level >= FeatureLevel.V3;
   if (kind === 'schema-changed') return level >= FeatureLevel.V3;
+  if (kind === 'routing-changed' && 'exchange' in record.change && record.change.exchange.instance !== undefined)
+    return level >= FeatureLevel.V4;
+  if (kind === 'routing-changed' && 'instance' in record.change) return level >= FeatureLevel.V4;
   if (kind === 'routing-changed' && isLevel3Kind(record.change)) return level >= FeatureLevel.V3;
   if ('reassignment' in record) return level >= FeatureLevel.V2;
   return level >= FeatureLevel.V2 || kind === 'feature-level-set' || BASE_KINDS.has(kind);

@@ -16,7 +16,7 @@ import type { Binding, Parameter, ParameterId, Policy, RoutingChange } from '../
 import { mapInTurns } from '../../platform/ports/index.ts';
 import { denied, queueNameOfTopic } from '../service/index.ts';
 import type * as api from './api.ts';
-import { applyAudited } from './session/exchange-operations.ts';
+import { applyAudited, newInstance } from './session/exchange-operations.ts';
 import { exchangeResource, topicOfQueue } from './names.ts';
 import type { CallerParts } from './parts.ts';
 import { routingError } from './result.ts';
@@ -95,7 +95,10 @@ export class CallerRouting implements api.Routing {
     const all = [...this.vhosts().flatMap(builtInExchanges), ...table.exchanges.values()];
     return sortedByVhost(all, vhost, ({ name }) => name)
       .filter((exchange) => this.#showsExchange(exchange.vhost, exchange.name))
-      .map((exchange) => ({ ...exchange, policy: policyOfExchange(table, exchange)?.name ?? null }));
+      .map(({ instance: _instance, ...exchange }) => ({
+        ...exchange,
+        policy: policyOfExchange(table, exchange)?.name ?? null,
+      }));
   }
 
   bindings(vhost?: string, ends: api.BindingEnds = {}): readonly api.BindingInfo[] {
@@ -161,7 +164,8 @@ export class CallerRouting implements api.Routing {
   }
 
   createVhost(vhost: string): Promise<RoutingResult> {
-    return this.#administer({ kind: 'create-vhost', vhost }, `create vhost ${vhost}`);
+    const instance = newInstance(this.#parts.context);
+    return this.#administer({ kind: 'create-vhost', vhost, ...(instance && { instance }) }, `create vhost ${vhost}`);
   }
 
   deleteVhost(vhost: string): Promise<RoutingResult> {

@@ -17,7 +17,10 @@ export const ROUTING_HEADERS = {
   priority: 'routing.priority',
   /** A JSON array of {@link Death}. */
   deaths: 'routing.deaths',
-  /** While a delayed exchange holds the message: a JSON array of the virtual host, that exchange, the TTL and the BCC keys. */
+  /**
+   * While a delayed exchange holds the message: a JSON array of the virtual host, that exchange, the TTL and the BCC keys.
+   * If the exchange has an instance, an array of that and the publisher's metadata clock follows.
+   */
   held: 'routing.held',
 } as const;
 

@@ -13,6 +13,7 @@ import { ConnectionOwner } from './session/connection-owner.ts';
 import type { RoutingContext } from './context.ts';
 import { exchangeRouter } from './exchanges/exchange-router.ts';
 import type { CallerParts, NodeParts } from './parts.ts';
+import { OrphanedDelays } from './lifecycle/orphaned-delays.ts';
 import { QueueKeepers } from './lifecycle/queue-keepers.ts';
 import { readStatistics, serveStatistics } from './queue-statistics.ts';
 import { routingError } from './result.ts';
@@ -35,6 +36,7 @@ export class NodeRouting implements RoutingService {
   readonly #owners = new Map<ConnectionOwner, ((error: RoutingError) => void) | undefined>();
   readonly #clients = (): Iterable<ConnectionOwner> => this.#owners.keys();
   readonly #abandoned: AbandonedQueues;
+  readonly #orphans: OrphanedDelays;
   #seen: MetadataImage;
 
   constructor(context: RoutingContext) {
@@ -61,6 +63,7 @@ export class NodeRouting implements RoutingService {
     };
     serveStatistics(this.#parts);
     this.#abandoned = new AbandonedQueues(context, writer);
+    this.#orphans = new OrphanedDelays(context);
     this.#seen = context.image();
     this.router = exchangeRouter(this.#parts);
   }
@@ -119,6 +122,7 @@ export class NodeRouting implements RoutingService {
       this.#parts.streams.onAcls();
     }
     if (table === before) return;
+    this.#orphans.onTable(before, table);
     this.#parts.writer.shares.onTable(before, table);
     if (table.vhosts !== before.vhosts) {
       for (const [owner, onEnd] of this.#owners) {

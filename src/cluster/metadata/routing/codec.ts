@@ -28,7 +28,7 @@ function withJson<Entry extends { readonly arguments: Arguments }>(
 export function writeRoutingChange(change: RoutingChange): ChangeMessage {
   switch (change.kind) {
     case 'create-vhost':
-      return { createVhost: { vhost: change.vhost } };
+      return { createVhost: { vhost: change.vhost, instance: change.instance ?? null } };
     case 'delete-vhost':
       return { deleteVhost: { vhost: change.vhost } };
     case 'set-policy': {
@@ -67,7 +67,7 @@ export function writeRoutingChange(change: RoutingChange): ChangeMessage {
 /** Throws for a change or value that this version does not know. */
 export function readRoutingChange(message: ChangeMessage): RoutingChange {
   const { createVhost, deleteVhost, setPolicy, deletePolicy, declareExchange, deleteExchange } = message;
-  if (createVhost) return { kind: 'create-vhost', vhost: createVhost.vhost ?? '' };
+  if (createVhost) return vhostCreation(createVhost.vhost ?? '', createVhost.instance);
   if (deleteVhost) return { kind: 'delete-vhost', vhost: deleteVhost.vhost ?? '' };
   if (setPolicy) return { kind: 'set-policy', vhost: setPolicy.vhost ?? '', policy: readPolicy(setPolicy) };
   if (deletePolicy) return { kind: 'delete-policy', ...readName(deletePolicy) };
@@ -91,6 +91,10 @@ export function readRoutingChange(message: ChangeMessage): RoutingChange {
   if (message.deleteQueue) return { kind: 'delete-queue', topic: message.deleteQueue.name ?? '' };
   if (message.bind) return { kind: 'bind', binding: readBinding(message.bind) };
   return { kind: 'unbind', binding: readBinding(present(message.unbind, 'a known kind of routing change')) };
+}
+
+function vhostCreation(vhost: string, instance: string | null | undefined): RoutingChange {
+  return { kind: 'create-vhost', vhost, ...(instance ? { instance } : {}) };
 }
 
 function readName({ vhost, name }: Pick<Part<'deletePolicy'>, 'vhost' | 'name'>): { vhost: string; name: string } {
@@ -131,6 +135,7 @@ function readExchange(message: Part<'declareExchange'>): Exchange {
     autoDelete: message.autoDelete ?? false,
     internal: message.internal ?? false,
     arguments: readArguments(message.argumentsJson),
+    ...(message.instance ? { instance: message.instance } : {}),
   };
 }
 
@@ -168,6 +173,7 @@ export function writeRouting(table: RoutingTable): StateMessage | null {
 /** The changes that make this table from an empty one. */
 export function routingChanges({
   vhosts,
+  vhostInstances,
   parameters,
   exchanges,
   queues,
@@ -175,7 +181,7 @@ export function routingChanges({
 }: RoutingTable): readonly RoutingChange[] {
   const changes: RoutingChange[] = [];
   for (const [vhost, policies] of vhosts) {
-    changes.push({ kind: 'create-vhost', vhost });
+    changes.push(vhostCreation(vhost, vhostInstances.get(vhost)));
     for (const policy of policies.byName.values()) changes.push({ kind: 'set-policy', vhost, policy });
     for (const policy of policies.operator.byName.values())
       changes.push({ kind: 'set-policy', vhost, policy, operator: true });

@@ -26,6 +26,8 @@ export interface RoutingTable {
   readonly bytes: number;
   /** Each virtual host with its policies. */
   readonly vhosts: PersistentMap<PolicySet>;
+  /** Tells a virtual host from earlier ones of its name. `/` has none, nor has one that was created below feature level 4. */
+  readonly vhostInstances: PersistentMap<string>;
   /** By {@link parameterKey}. */
   readonly parameters: PersistentMap<Parameter>;
   /** By {@link exchangeKey}, without the built-in ones. */
@@ -58,6 +60,7 @@ export function emptyRouting(): RoutingTable {
     version: 0,
     bytes: 0,
     vhosts,
+    vhostInstances: empty,
     parameters: empty,
     exchanges: empty,
     queues: empty,
@@ -102,9 +105,20 @@ export function findExchange(table: RoutingTable, vhost: string, name: string): 
 
 export function applyRouting(table: RoutingTable, change: RoutingChange): RoutingTable {
   // Named one by one: V8 copies a copy of a copy slowly.
-  const { bytes, vhosts, parameters, exchanges, queues, bindings, bySource, byDestination } = table;
+  const { bytes, vhosts, vhostInstances, parameters, exchanges, queues, bindings, bySource, byDestination } = table;
   const version = table.version + 1;
-  const draft = { version, bytes, vhosts, parameters, exchanges, queues, bindings, bySource, byDestination };
+  const draft = {
+    version,
+    bytes,
+    vhosts,
+    vhostInstances,
+    parameters,
+    exchanges,
+    queues,
+    bindings,
+    bySource,
+    byDestination,
+  };
   applyChange(draft, change);
   return draft;
 }
@@ -133,6 +147,7 @@ function applyChange(draft: Draft, change: RoutingChange): void {
   switch (change.kind) {
     case 'create-vhost':
       draft.vhosts = draft.vhosts.with(change.vhost, draft.vhosts.get(change.vhost) ?? PolicySet.EMPTY);
+      if (change.instance) draft.vhostInstances = draft.vhostInstances.with(change.vhost, change.instance);
       return;
     case 'delete-vhost':
       return deleteVhost(draft, change.vhost);
@@ -201,6 +216,7 @@ function deleteVhost(draft: Draft, vhost: string): void {
   for (const parameter of draft.parameters.values())
     if (belongsToVhost(parameter) && parameter.owner === vhost) replaceParameter(draft, parameter, null);
   draft.vhosts = draft.vhosts.without(vhost);
+  draft.vhostInstances = draft.vhostInstances.without(vhost);
 }
 
 const bindingsOf = (index: Index<Binding>, key: string): Binding[] => [...(index.get(key)?.values() ?? [])];

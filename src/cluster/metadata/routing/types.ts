@@ -39,6 +39,8 @@ export interface Exchange {
   readonly autoDelete: boolean;
   readonly internal: boolean;
   readonly arguments: Arguments;
+  /** What the messages of a delayed exchange are deleted with: its own id, or with `autoDelete` that of its virtual host. */
+  readonly instance?: string;
 }
 
 /** Where a temporary queue lives. `id` is unique within the incarnation. */
@@ -89,7 +91,7 @@ export interface Parameter extends ParameterId {
 
 /** A deletion also removes the bindings concerned, and then the auto-delete exchanges that have lost their last one. */
 export type RoutingChange =
-  | { readonly kind: 'create-vhost'; readonly vhost: string }
+  | { readonly kind: 'create-vhost'; readonly vhost: string; readonly instance?: string }
   | { readonly kind: 'delete-vhost'; readonly vhost: string }
   | { readonly kind: 'set-policy'; readonly vhost: string; readonly policy: Policy; readonly operator?: true }
   | { readonly kind: 'delete-policy'; readonly vhost: string; readonly name: string; readonly operator?: true }

@@ -8,7 +8,7 @@ import { NONE, publishedHeaders, withPriority } from './copy-headers.ts';
 import type { Death } from '../envelope.ts';
 import { DELAYED_TOPIC } from '../names.ts';
 import type { NodeParts } from '../parts.ts';
-import { heldHeader, routeDeadLetter, routeHeld } from './rerouting.ts';
+import { heldHeader, holderState, routeDeadLetter, routeHeld } from './rerouting.ts';
 import type { Rerouted } from './rerouting.ts';
 import type { Route } from './routes.ts';
 
@@ -24,8 +24,11 @@ function reroute(
   ...[source, { cause, record }, carried]: Parameters<ExchangeRouter>
 ): (Rerouted & { readonly keepUnrouted?: boolean }) | null {
   const { routing, topicsByName } = context.image();
-  if (source.topic === DELAYED_TOPIC && topicsByName.get(DELAYED_TOPIC)?.internal === true)
-    return routeHeld(routes, carried());
+  if (source.topic === DELAYED_TOPIC && topicsByName.get(DELAYED_TOPIC)?.internal === true) {
+    const holder = holderState(context.image(), record.headers);
+    const held = routeHeld(routes, carried());
+    return holder === 'exists' ? held : { ...held, targets: NONE, keepUnrouted: holder === 'unknown' };
+  }
   const queue = routing.queues.get(source.topic);
   const reason = REASONS[cause];
   if (queue?.home !== null || reason === undefined) return null;
@@ -73,7 +76,10 @@ export function refuseHeld(
   const { key = null, value, ttlMs, bcc = NONE } = message;
   const published = publishedHeaders(message, route);
   for (const exchange of route.holders) {
-    const { targets, headers } = routeHeld(routes, [...published, heldHeader(vhost, exchange, ttlMs, bcc)]);
+    const { targets, headers } = routeHeld(routes, [
+      ...published,
+      heldHeader(context.image(), vhost, exchange, ttlMs, bcc),
+    ]);
     for (const { topic, temporary } of targets) {
       const refusal =
         temporary === null ? context.engine.forwardCheck.refuseMessage(topic, { key, value, headers }) : null;

@@ -1,5 +1,8 @@
 /** Routes a stored message again: a dead letter through its queue's exchange, or a held message once its delay is over. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
+import { metadataClock } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../../cluster/metadata/index.ts';
+import { findExchange } from '../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, QueueSettings } from '../../../cluster/metadata/routing/index.ts';
 import { HEADERS, textHeader } from '../../../message/index.ts';
 import {
@@ -71,12 +74,26 @@ export function routeDeadLetter(routes: Routes, dying: Dying, carried: Headers):
 }
 
 export function heldHeader(
+  image: MetadataImage,
   vhost: string,
   exchange: string,
   ttlMs: number | undefined,
   bcc: readonly string[],
 ): RecordHeader {
-  return textHeader(ROUTING_HEADERS.held, JSON.stringify([vhost, exchange, ttlMs ?? null, ...bcc]));
+  const instance = findExchange(image.routing, vhost, exchange)?.instance;
+  const stamp = instance === undefined ? [] : [[instance, metadataClock(image)]];
+  return textHeader(ROUTING_HEADERS.held, JSON.stringify([vhost, exchange, ttlMs ?? null, ...bcc, ...stamp]));
+}
+
+/** What has become of the exchange or virtual host that owns a held message. `unknown`: this image is older than the publisher's. */
+export function holderState(image: MetadataImage, headers: Headers): 'exists' | 'deleted' | 'unknown' {
+  const [vhost, name, ...rest] = jsonList(headers, ROUTING_HEADERS.held);
+  const [instance, seenAt = 0] = rest.find((each): each is unknown[] => Array.isArray(each)) ?? [];
+  const exchange = isShortText(vhost) && isShortText(name) ? findExchange(image.routing, vhost, name) : undefined;
+  if (exchange?.type === 'x-delayed-message' && exchange.instance === instance) return 'exists';
+  const { vhosts, vhostInstances } = image.routing;
+  if (isShortText(vhost) && vhosts.has(vhost) && vhostInstances.get(vhost) === instance) return 'exists';
+  return metadataClock(image) < Number(seenAt) ? 'unknown' : 'deleted';
 }
 
 /** Uses the bindings as they are now, as RabbitMQ's plugin does. */

@@ -94,7 +94,11 @@ export class RoutedPublisher {
     if (targets.length === 1 && holders.length === 0 && only?.temporary === null && only.deadLettersRefused !== true)
       return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
     const held = holders.map((exchange) =>
-      this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)], user),
+      this.#hold(
+        message,
+        [...published, heldHeader(this.#context.image(), vhost, exchange, ttlMs, message.bcc ?? NONE)],
+        user,
+      ),
     );
     return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message, user)]);
   }

@@ -2,6 +2,7 @@
 import { notFound } from '../../../cluster/controller/index.ts';
 import { findExchange, invalidChange } from '../../../cluster/metadata/routing/index.ts';
 import type { ExchangeType, RoutingChange } from '../../../cluster/metadata/routing/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { denied, deniedCreation, deniedRedeclaration, OK, REQUEST_TIMEOUT_MS } from '../../service/index.ts';
 import type { QueueError } from '../../service/index.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from '../api.ts';
@@ -47,6 +48,7 @@ export function checkExchange(parts: OwnerParts, name: string): RoutingResult {
 export async function declareExchange(parts: OwnerParts, declaration: ExchangeDeclaration): Promise<RoutingResult> {
   const { vhost, context } = parts;
   const { name, durable = true, autoDelete = false, internal = false, arguments: given = {} } = declaration;
+  const instance = declaration.type === 'x-delayed-message' ? delayInstance(parts, autoDelete) : undefined;
   const exchange = {
     vhost,
     name,
@@ -55,6 +57,7 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
     autoDelete,
     internal,
     arguments: given,
+    ...(instance && { instance }),
   };
   const change = { kind: 'declare-exchange', exchange } as const;
   const resource = resourceOf(parts, name);
@@ -121,4 +124,14 @@ export async function changeBinding(
   const added = owned && parts.temporaries.deferred.addNow(owned);
   const result = await apply();
   return added !== undefined && result.kind === 'error' && result.code === 'not-found' ? added.then(apply) : result;
+}
+
+/** An id for a virtual host or a delayed exchange, from feature level 4. */
+export function newInstance({ image, ports }: OwnerParts['context']): string | undefined {
+  return image().featureLevel < FeatureLevel.V4 ? undefined : ports.crypto.randomBytes(9).toString('base64url');
+}
+
+/** An auto-delete exchange can go whenever its consumer restarts, and its messages must outlast that. */
+function delayInstance({ context, vhost }: OwnerParts, autoDelete: boolean): string | undefined {
+  return autoDelete ? context.image().routing.vhostInstances.get(vhost) : newInstance(context);
 }

@@ -22,7 +22,8 @@ export const EXCHANGE_ROUTES: readonly ManagementRoute[] = [
     const exchange = exchangeOf(call, vhostOf(call));
     if (exchange === undefined) throw notFound();
     const policy = policyOfExchange(call.node.image().routing, exchange)?.name ?? null;
-    return item(call, exchangeRow({ ...exchange, policy }));
+    const { instance: _instance, ...shown } = exchange;
+    return item(call, exchangeRow({ ...shown, policy }));
   }),
 
   route('PUT /exchanges/:vhost/:exchange', 'filtered', async (call) => {
