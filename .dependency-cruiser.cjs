@@ -122,7 +122,6 @@ const forbidden = [
         '/index\\.ts$',
         '^src/kafka-wire/tool\\.ts$',
         '^src/generated/',
-        '^src/queue/service/publish-buffer\\.ts$',
         '^src/node/(node-main|real-ports)\\.ts$',
       ],
     },

@@ -197,18 +197,11 @@ export class ClusterNode implements NodeServices {
     this.lifecycle = this.#makeLifecycle();
     this.security = this.#makeSecurity();
     this.queues = this.#makeQueues(producerIds);
-    const queueContext = this.#queueContext();
-    this.operations = new NodeOperations({
-      ...queueContext,
-      security: this.security,
-      fencedError: () => this.fencedError,
-    });
-    this.halfMessages = new NodeHalfMessages(
-      { ...queueContext, operations: this.operations.internal },
-      this.security.authorizer,
-    );
+    const context = { ...this.#queueContext(), security: this.security };
+    this.operations = new NodeOperations({ ...context, fencedError: () => this.fencedError });
+    this.halfMessages = this.#makeHalfMessages();
     this.routing = this.#makeRouting();
-    this.#forwarding = new Forwarding({ ...queueContext, exchanges: this.routing.router });
+    this.#forwarding = new Forwarding({ ...context, exchanges: this.routing.router });
     this.schemas = lazySchemas(this);
     this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
@@ -331,6 +324,11 @@ export class ClusterNode implements NodeServices {
       heardAt: () => this.lifecycle.heardAt,
       leasedAt: () => this.lifecycle.leasedAt,
     });
+  }
+
+  #makeHalfMessages(): NodeHalfMessages {
+    const context = { ...this.#queueContext(), operations: this.operations.internal };
+    return new NodeHalfMessages(context, this.security.authorizer);
   }
 
   #queueContext(): OperationContext {

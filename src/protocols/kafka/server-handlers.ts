@@ -123,7 +123,7 @@ function copyHandlers(by: ServedBy, admin: TopicAdminOptions): readonly ApiHandl
 
 /** @param responseBytesLeft what an answer should keep to, as memory is now */
 export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: () => number): readonly ApiHandler[] {
-  const { broker, commands, config, queues, operations, halfMessages, routing, fencedError, sessionMemory } = by;
+  const { broker, commands, config } = by;
   const { groups, transactions, verifier } = by.coordinators;
   const markers = writeTxnMarkersHandler(broker, {
     onOffsetsMarker: (partition, marker) => groups.transactionEnded(partition.id.index, marker),
@@ -173,16 +173,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...clientQuotaHandlers(admin),
     schemaRegistryHandler(by.schemas),
     ...copyHandlers(by, admin),
-    ...queueHandlers({
-      ...broker,
-      queues,
-      operations,
-      halfMessages,
-      routing,
-      fencedError,
-      responseBytesLeft,
-      sessionMemory,
-    }),
+    ...queueHandlers({ ...by, ...broker, responseBytesLeft }),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),
