@@ -5,16 +5,23 @@
  * replaces the error codes. Produce, Fetch and Metadata check permissions in their handlers and are built here.
  */
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
-import { API_TABLE } from '../../src/kafka-wire/index.ts';
+import { API_TABLE, ZERO_UUID } from '../../src/kafka-wire/index.ts';
 import type { ApiName, ApiSchema } from '../../src/kafka-wire/index.ts';
 import type { Guard, RequestOf, ResponseOf } from '../../src/protocols/kafka/access/rule.ts';
 import { RULES } from '../../src/protocols/kafka/access/rules.ts';
 import { respond } from '../../src/protocols/kafka/server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../../src/protocols/kafka/server/index.ts';
 import { RequestAccess } from '../../src/security/index.ts';
-import type { Authorizer } from '../../src/security/index.ts';
 
-const DENY_ALL = { authorize: () => false, allows: () => false, allowsAny: () => false } as unknown as Authorizer;
+const DENY_ALL: ConstructorParameters<typeof RequestAccess>[0] = {
+  enabled: false,
+  stamp: null,
+  explain: () => ({ allowed: false, by: 'not-ready' }),
+  enforce: () => false,
+  allowsAny: () => false,
+  allowsAll: () => false,
+  reachesVhost: () => false,
+};
 const MESSAGE = 'injected fault';
 
 export async function errorResponse(
@@ -75,7 +82,12 @@ function blankOf(fields: ApiSchema['response']): object {
     if (line.includes(' ')) return [];
     if (line.endsWith('?')) return [[name, null]];
     if (typeof field !== 'string') return [[name, blankOf(field[1])]];
-    const empty: Readonly<Record<string, unknown>> = { string: '', bytes: new Uint8Array(0), bool: false };
+    const empty: Readonly<Record<string, unknown>> = {
+      string: '',
+      bytes: new Uint8Array(0),
+      bool: false,
+      uuid: ZERO_UUID,
+    };
     return [[name, empty[line] ?? 0]];
   });
   return Object.fromEntries(entries);

@@ -6,15 +6,20 @@ import type { Authorizer, Verdict } from './authorizer.ts';
 import type { Caller } from './principal.ts';
 import type { Action } from './vhost-access.ts';
 
+type Decider = Pick<
+  Authorizer,
+  'enabled' | 'stamp' | 'explain' | 'enforce' | 'allowsAny' | 'allowsAll' | 'reachesVhost'
+>;
+
 export class RequestAccess {
   /** Who is charged for shared resources. Null while the authorizer is off. */
   readonly user: string | null;
-  readonly #authorizer: Authorizer;
+  readonly #authorizer: Decider;
   readonly #caller: Caller;
   readonly #request: string;
   #hasVhostGrants = true;
 
-  constructor(authorizer: Authorizer, caller: Caller, request: string) {
+  constructor(authorizer: Decider, caller: Caller, request: string) {
     this.user = authorizer.enabled ? caller.principal : null;
     this.#authorizer = authorizer;
     this.#caller = caller;

@@ -22,6 +22,7 @@ it.each([
     schedule: () => undefined,
     isClosed: () => false,
     holds: () => true,
+    onSent() {},
     giveBack: (receipts) => returned.push(...receipts),
   });
   const grants = Array.from({ length: 50 }, (_, offset) => ({ first: offset, last: offset, token: 1, size: 1000 }));
