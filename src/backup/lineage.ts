@@ -18,7 +18,9 @@ export function sharesDirectory(image: MetadataImage, directories: readonly stri
  * Refuses a replacement that has not been restored yet, because its backup would become the newest.
  */
 export async function mayBuildOn(repository: Repository, earlier: Manifest, metadata: Uint8Array): Promise<boolean> {
-  const stored = await orFailure(repository.read(earlier.metadata), DAMAGE);
+  const readSpare = async (): Promise<Uint8Array> => (await repository.spare(earlier.id)).metadata;
+  const first = await orFailure(repository.read(earlier.metadata), DAMAGE);
+  const stored = first instanceof BackupError ? await orFailure(readSpare(), DAMAGE) : first;
   if (stored instanceof BackupError) return true;
   const [before, now] = [decodeImage(stored), decodeImage(metadata)];
   if (before.kind === 'invalid' || now.kind === 'invalid' || sharesDirectory(before.image, directoriesOf(now.image)))

@@ -2,11 +2,13 @@
 import { BackupError, DAMAGE, orFailure } from './backup-error.ts';
 import { markedDigests, markKey } from './damage-marks.ts';
 import { backupTime, blobsOf, isPartial } from './manifest.ts';
+import type { Blob } from './manifest.ts';
 import { blobKey } from './repository.ts';
 import type { Repository } from './repository.ts';
 import { LOCK_EXPIRY_MS, RepositoryLock } from './repository-lock.ts';
 import type { LockOptions } from './repository-lock.ts';
 import { TEMPORARY_FOLDER } from './store.ts';
+import { lostManifestText } from './verify.ts';
 import { forEachLimited } from './workers.ts';
 
 /** A backup stays if any rule keeps it. The newest always stays. */
@@ -88,38 +90,50 @@ async function completeIds(repository: Repository, ids: readonly string[]): Prom
 
 async function planPrune(repository: Repository, policy: PruneOptions): Promise<PrunePlan> {
   const [ids, partialIds] = [await repository.ids(), await repository.ids('partial')];
+  const [complete, spareIds] = [await completeIds(repository, ids), await repository.ids('spare')];
   // The policy also applies to the complete backups alone, so that partial ones displace none of them.
-  const keptSet = new Set([...retainedIds(ids, policy), ...retainedIds(await completeIds(repository, ids), policy)]);
+  const keptSet = new Set([...retainedIds(ids, policy), ...retainedIds(complete, policy)]);
   const kept = ids.filter((id) => keptSet.has(id));
   const marked = await markedDigests({ ...policy, store: repository.store });
   const unneeded = await repository.inventory();
-  // The next backup resumes from this one.
-  let resumable = partialIds.findLast((id) => id > (ids.at(-1) ?? ''));
-  for (const id of kept.toReversed()) {
-    const blobs = blobsOf(await repository.manifest(id).catch((error: unknown) => refuseDamaged(error, id)));
-    if (id === kept.at(-1) && blobs.some(({ digest, bytes }) => unneeded.get(digest) !== bytes || marked.has(digest)))
-      throw new BackupError(
-        'damaged',
-        `the newest backup, ${id}, is incomplete or damaged; nothing was deleted`,
-        'run `flotilla backup create` first',
-      );
+  const intact = new Map([...unneeded].filter(([digest]) => !marked.has(digest)));
+  const retain = (blobs: readonly Blob[]): void => {
     for (const { digest } of blobs) {
       unneeded.delete(digest);
       marked.delete(digest);
     }
+  };
+  // The next backup resumes from this one.
+  let resumable = partialIds.findLast((id) => id > (ids.at(-1) ?? ''));
+  for (const id of kept.toReversed()) {
+    const blobs = blobsOf(await repository.manifest(id).catch((error: unknown) => refuseDamaged(error, id)));
+    const isNewest = id === kept.at(-1);
+    if ((isNewest || id === complete.at(-1)) && blobs.some(({ digest, bytes }) => intact.get(digest) !== bytes))
+      throw new BackupError(
+        'damaged',
+        `the newest backup${isNewest ? '' : ' that is not partial'}, ${id}, is incomplete or damaged; nothing was deleted`,
+        'run `flotilla backup create` first',
+      );
+    retain(blobs);
+  }
+  // A backup that has lost its manifest can be salvaged. It expires like the others, but displaces none.
+  const listed = new Set(ids);
+  const known = [...new Set([...complete, ...spareIds.filter((id) => !listed.has(id))])].sort();
+  for (const id of retainedIds(known, policy).filter((each) => !listed.has(each))) {
+    const spare = await repository.spare(id).catch(nullIfDamaged);
+    if (spare === null) continue;
+    policy.notice?.(lostManifestText(id));
+    keptSet.add(id);
+    retain(blobsOf(spare.manifest));
   }
   const partial = resumable === undefined ? null : await repository.manifest(resumable, 'partial').catch(nullIfDamaged);
   if (partial === null) resumable = undefined;
-  else
-    for (const { digest } of blobsOf(partial)) {
-      unneeded.delete(digest);
-      marked.delete(digest);
-    }
+  else retain(blobsOf(partial));
   const removed = ids.filter((id) => !keptSet.has(id));
   const freedBytes = [...unneeded.values()].reduce((sum, bytes) => sum + bytes + repository.envelope.overhead, 0);
   return {
     result: { kept, removed, removedChunks: unneeded.size, freedBytes },
-    spareKeys: (await repository.ids('spare')).filter((id) => !keptSet.has(id)).map((id) => `spare/${id}`),
+    spareKeys: spareIds.filter((id) => !keptSet.has(id)).map((id) => `spare/${id}`),
     manifestKeys: [
       ...removed.map((id) => `backups/${id}`),
       ...partialIds.filter((id) => id !== resumable).map((id) => `partial/${id}`),
@@ -135,7 +149,7 @@ function refuseDamaged(error: unknown, id: string): never {
   throw new BackupError(
     'damaged',
     `${error.message}; nothing was deleted`,
-    `to give up that backup, delete backups/${id}`,
+    `to give up that backup, delete backups/${id} and spare/${id}`,
   );
 }
 

@@ -84,7 +84,7 @@ export async function verifyBackups(
 }
 
 export const lostManifestText = (id: string): string =>
-  `backups/${id} is missing; --salvage can restore that backup until the next prune`;
+  `backups/${id} is missing; --salvage can restore that backup from spare/${id}`;
 
 /** The contents, checked down to the CRC of each batch. */
 export async function readChecked(repository: Repository, blob: Blob | Chunk): Promise<Buffer> {

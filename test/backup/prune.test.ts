@@ -170,3 +170,26 @@ it('lets no partial backup displace a complete one, also in an older release', a
   expect((await rig.prune({ keepLast: 1 })).kept).toEqual([complete, partial]);
   expect(rig.keys('spare')).toEqual([`spare/${complete}`, `spare/${partial}`]);
 });
+
+it('deletes nothing when the newest complete backup is damaged, although a partial one is intact', async () => {
+  const { rig } = await twoBackups();
+  rig.store.objects.delete(rig.keys('chunks').at(-1) ?? '');
+  rig.logs.clear();
+  rig.omitted = [{ topic: 'orders', index: 0, reason: 'has no leader' }];
+  await rig.create();
+  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('is incomplete or damaged; nothing was deleted');
+  expect(rig.keys('backups')).toHaveLength(3);
+});
+
+it.each([1, 2])('keeps what a salvage needs after the loss of %i manifests, until the policy ends', async (lost) => {
+  const { rig, newest } = await twoBackups();
+  for (const key of rig.keys('backups').slice(-lost)) rig.store.objects.delete(key);
+  await rig.prune({ keepLast: 1 });
+  expect(rig.keys('spare')).toContain(`spare/${newest.id}`);
+  await (await rig.open()).requireStored(blobsOf(newest));
+  expect(rig.keys('backups')).toHaveLength(2 - lost);
+  await rig.world.runFor(HOUR_MS);
+  const { id } = (await rig.create()).manifest;
+  await rig.prune({ keepLast: 1 });
+  expect(rig.keys('spare')).toEqual([`spare/${id}`]);
+});

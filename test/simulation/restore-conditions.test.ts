@@ -60,7 +60,9 @@ it("takes a new cluster with the old one's id for a new one, and backs it up onl
     expect(target.cluster.image().clusterId).toBe(clusterId);
     const backUp = () => Backup.of(target, undefined, {}, backup.store);
     await expect(backUp()).rejects.toThrow('none of its nodes and topics');
-    await backup.restore(target);
+    backup.store.objects.delete(blobKey(backup.manifest.metadata.digest));
+    await expect(backUp()).rejects.toThrow('none of its nodes and topics');
+    await backup.restore(target, { salvage: true });
     expect(target.cluster.image().topicsByName.get('t').id).toBe(topicsByName.get('t').id);
     expect(target.cluster.image().nextProducerId).toBeGreaterThan(nextProducerId);
     expect((await backUp()).manifest.partitions).toMatchObject([{ topic: 't', end: 1 }]);

@@ -120,7 +120,7 @@ export async function backupCreate(context: CliContext, options: CreateFlags): P
   throw new CliError(
     EXIT.data,
     `the backup is complete, but an older one is dated ${named(futureId).time}; restore and prune take that for the newest`,
-    `correct the nodes' clocks, or delete backups/${futureId} from the repository`,
+    `correct the nodes' clocks, or delete backups/${futureId} and spare/${futureId} from the repository`,
   );
 }
 
