@@ -4,6 +4,8 @@ import { ClientError, Consumer, partitionName, resolveOffsets } from '../client/
 import type { KafkaClient, KnownTopic, MirrorStatus, TopicPartition } from '../client/index.ts';
 
 export interface RescueRange extends TopicPartition {
+  /** The source's log start. */
+  readonly earliest: number;
   /** The offsets to read at the source. */
   readonly start: number;
   readonly end: number;
@@ -12,6 +14,8 @@ export interface RescueRange extends TopicPartition {
   /** How many offsets after the divergence the source has deleted. */
   readonly expired: number;
 }
+
+const FIRST_LOOKBACK = 64;
 
 /** Also covers the topics and partitions that the mirror never found. */
 export async function rescueRanges(
@@ -37,7 +41,7 @@ export async function rescueRanges(
   return partitions.map(({ from, ...partition }, at) => {
     const [earliest, end] = [starts[at]?.offset ?? 0, ends[at]?.offset ?? 0];
     const start = Math.max(from ?? 0, earliest);
-    return { ...partition, start, end, expired: start - (from ?? start) };
+    return { ...partition, earliest, start, end, expired: start - (from ?? start) };
   });
 }
 
@@ -47,23 +51,49 @@ export async function* missingRecords(
   promoted: KafkaClient,
   range: RescueRange,
 ): AsyncGenerator<LogRecord> {
+  const start = await divergence(source, promoted, range);
+  for await (const [record, copy] of withCopies(source, promoted, { ...range, start }))
+    if (copy === null || !isSameRecord(copy, record)) yield record;
+}
+
+/**
+ * A source that lost its tail, in a power cut or an unclean election, has reused offsets below `range.start`. This searches back for
+ * the last record that both clusters have. A record that the copy merely lacks proves nothing, since it may have been compacted there.
+ */
+async function divergence(source: KafkaClient, promoted: KafkaClient, range: RescueRange): Promise<number> {
+  let firstDifferent = range.start;
+  for (let [end, length] = [Math.min(range.start, range.end), FIRST_LOOKBACK]; end > range.earliest; length *= 4) {
+    const start = Math.max(range.earliest, end - length);
+    let lastSame: number | null = null;
+    for await (const [record, copy] of withCopies(source, promoted, { ...range, start, end })) {
+      if (copy === null) continue;
+      if (!isSameRecord(copy, record)) firstDifferent = Math.min(firstDifferent, record.offset);
+      else if (record.offset < firstDifferent) lastSame = record.offset;
+    }
+    if (lastSame !== null) return firstDifferent < range.start ? lastSame + 1 : range.start;
+    end = start;
+  }
+  return firstDifferent < range.start ? range.earliest : range.start;
+}
+
+/** The source's committed records, each with the one that the promoted cluster has at its offset. */
+async function* withCopies(
+  source: KafkaClient,
+  promoted: KafkaClient,
+  range: RescueRange,
+): AsyncGenerator<readonly [record: LogRecord, copy: LogRecord | null]> {
   const copies = copiedRecords(promoted, range);
   let copy = await copies.next();
   for await (const record of committedRecords(source, range, range.start, range.end)) {
     while (copy.done !== true && copy.value.offset < record.offset) copy = await copies.next();
-    if (copy.done === true || !isSameRecord(copy.value, record)) yield record;
+    yield [record, copy.done !== true && copy.value.offset === record.offset ? copy.value : null];
   }
 }
 
 function isSameRecord(left: LogRecord, right: LogRecord): boolean {
   const isSame = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
     a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
-  return (
-    left.offset === right.offset &&
-    left.timestamp === right.timestamp &&
-    isSame(left.key, right.key) &&
-    isSame(left.value, right.value)
-  );
+  return left.timestamp === right.timestamp && isSame(left.key, right.key) && isSame(left.value, right.value);
 }
 
 async function* copiedRecords(promoted: KafkaClient, range: RescueRange): AsyncGenerator<LogRecord> {

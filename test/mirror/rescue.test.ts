@@ -67,3 +67,22 @@ it('reports what the source has deleted since', async () => {
   await rig.wait(deleteRecords(rig.source.client, [{ topic: 't', partition: 0, offset: 2 }]));
   expect(await rescued(rig)).toEqual(['2 expired', 'c']);
 });
+
+it.each([1, 100, 150])('finds %i records that the source wrote in place of a tail that it lost', async (count) => {
+  const rig = await MirrorRig.start({ nodes: 3, voters: 1 });
+  const { source } = rig;
+  const values = (prefix: string, length: number): string[] => Array.from({ length }, (_, at) => `${prefix}${at}`);
+  await source.topic('t', { assignments: [[2, 3]], configs: { 'unclean.leader.election.enable': 'true' } });
+  await source.write('t', values('shared', 10));
+  await rig.wait(source.cluster.stop(3));
+  await source.write('t', values('lost', 100));
+  await rig.create();
+  await rig.caughtUp();
+  await rig.wait(source.cluster.stop(2));
+  await rig.promote(true);
+  await rig.wait(deleteRecords(rig.target.client, [{ topic: 't', partition: 0, offset: 5 }]));
+  source.cluster.launch(3);
+  await source.cluster.until(() => source.cluster.leader('t', 0) === 3, 60_000, 'an unclean election');
+  await source.write('t', values('new', count));
+  expect(await rescued(rig)).toEqual(values('new', count).sort());
+});

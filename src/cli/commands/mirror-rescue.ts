@@ -1,7 +1,14 @@
 /** `flotilla mirror rescue`: saves the committed records that only the source of a promoted mirror has, one file for each topic. */
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { KafkaClient, parseAddress, partitionName, passwordLogin, resolveOffsets } from '../../client/index.ts';
+import {
+  ClientError,
+  KafkaClient,
+  parseAddress,
+  partitionName,
+  passwordLogin,
+  resolveOffsets,
+} from '../../client/index.ts';
 import type { KnownTopic, MirrorStatus } from '../../client/index.ts';
 import { invalidTopicName } from '../../cluster/metadata/index.ts';
 import { missingRecords, recordJson, rescueRanges } from '../../operations/index.ts';
@@ -58,12 +65,24 @@ async function connectSource(
   );
 }
 
+function explainUnreachable(error: unknown): never {
+  if (!(error instanceof ClientError && error.kind === 'unreachable')) throw error;
+  throw new CliError(
+    EXIT.unreachable,
+    `cannot reach the source: ${error.message}`,
+    'start it, or check the --from options',
+    {
+      cause: error,
+    },
+  );
+}
+
 async function sourceTopics(
   context: CliContext,
   source: KafkaClient,
   status: MirrorStatus,
 ): Promise<readonly KnownTopic[]> {
-  const { clusterId, topics } = await source.retry(() => source.refresh(null));
+  const { clusterId, topics } = await source.retry(() => source.refresh(null)).catch(explainUnreachable);
   if (clusterId !== status.sourceClusterId)
     throw new CliError(
       EXIT.data,
