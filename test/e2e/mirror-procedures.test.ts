@@ -152,6 +152,7 @@ it('mirrors a secure source with a secret, and rescues what was written there af
       const login = '--tls-ca ca.pem --sasl-user mirror --sasl-password-file old/password';
       mkdirSync(join(directory, 'old'));
       copyFileSync(passwordFile, join(directory, 'old/password'));
+      await run('echo kafka1:9093 > old/bootstrap');
       copyFileSync(caFile, join(directory, 'ca.pem'));
       await run(`flotilla topic create t -p 1 -b kafka1:9093 ${login}`);
       const [create] = steps('Secure sources');

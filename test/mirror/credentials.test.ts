@@ -61,22 +61,26 @@ it("reads a secret from the node's disk at each login, and stores only its name"
   await target.startAll();
   const rig = new MirrorRig(loggedIn(source, PASSWORD), new Side(target));
   const { disk } = present(target.node(1), 'the node').node.options.ports;
-  const store = async (text: string): Promise<void> => {
+  const store = async (password: string, bootstrap = source.bootstrap().join()): Promise<void> => {
     await disk.removeTree('/secrets');
     await disk.makeDirectory('/secrets/old');
-    const file = await disk.open('/secrets/old/password', 'create');
-    await file.write([Buffer.from(text)], 0);
-    await file.close();
+    for (const [name, text] of Object.entries({ password, bootstrap })) {
+      const file = await disk.open(`/secrets/old/${name}`, 'create');
+      await file.write([Buffer.from(text)], 0);
+      await file.close();
+    }
   };
   await rig.source.topic('t');
   await rig.source.write('t', ['a']);
   const login = { sasl: { mechanism: 'PLAIN', user: 'admin' }, secret: 'old' } as const;
-  await expect(rig.create(login)).rejects.toThrow('node 1 cannot use secret old: cannot read /secrets/old/password');
+  await expect(rig.create(login)).rejects.toThrow('node 1 cannot use secret old: cannot read /secrets/old/');
   for (const secret of ['..', '../old', ''])
     await expect(rig.create({ ...login, secret })).rejects.toThrow("a secret's name");
   await expect(rig.create({ secret: 'old' })).rejects.toThrow('needs a SASL user or TLS');
   await expect(rig.create({ ...login, sasl: { ...login.sasl, password: 'p' } })).rejects.toThrow('cannot be combined');
-  await rig.wait(store(`\uFEFF${PASSWORD}\r\n`));
+  await rig.wait(store(PASSWORD, 'other:9092'));
+  await expect(rig.create(login)).rejects.toThrow('its bootstrap file does not list');
+  await rig.wait(store(`\uFEFF${PASSWORD}\r\n`, `\uFEFF${source.bootstrap().join()}\r\nother:9092, third:9092\r\n`));
   await rig.create(login);
   expect(await rig.caughtUp()).toMatchObject({ secret: 'old' });
   expect(JSON.stringify(target.image()?.mirrors.get('m'))).not.toContain(PASSWORD);

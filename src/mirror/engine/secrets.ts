@@ -11,16 +11,19 @@ import type { MirrorHost } from '../service.ts';
 export class MirrorSecret {
   readonly #node: MirrorHost['options'];
   readonly #name: string;
+  readonly #bootstrap: readonly string[];
 
-  constructor(node: MirrorHost['options'], name: string) {
+  constructor(node: MirrorHost['options'], name: string, bootstrap: readonly string[]) {
     this.#node = node;
     this.#name = name;
+    this.#bootstrap = bootstrap;
   }
 
   login(mechanism: PasswordMechanism, user: string): SaslLogin {
     return {
       mechanism,
       authenticate: async (send) => {
+        await this.#checkSource();
         const password = (await this.#read('password')).replace(/[\r\n]+$/, '');
         if (!/^[^\0\r\n\uFFFD]+$/.test(password)) throw this.#failure('its password file must hold one line of UTF-8');
         await passwordLogin(this.#node.ports.crypto, mechanism, user, password).authenticate(send);
@@ -32,6 +35,7 @@ export class MirrorSecret {
   network(tlsClient: NonNullable<Ports['tlsClient']>, ca: string, hasLogin: boolean): Network {
     const { disk, network } = this.#node.ports;
     const secured = async (): Promise<Network> => {
+      await this.#checkSource();
       const hasCertificate = !hasLogin || (await disk.exists(this.#path('tls.crt')));
       return tlsClient({
         ...(ca !== '' && { ca }),
@@ -60,6 +64,13 @@ export class MirrorSecret {
         };
       },
     };
+  }
+
+  /** Otherwise, whoever may create a mirror could have the password sent to a server of their own. */
+  async #checkSource(): Promise<void> {
+    const allowed = (await this.#read('bootstrap')).split(/[\s,]+/);
+    const other = this.#bootstrap.find((address) => !allowed.includes(address));
+    if (other !== undefined) throw this.#failure(`its bootstrap file does not list ${other}`);
   }
 
   #path(file: string): string {

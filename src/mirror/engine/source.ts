@@ -40,7 +40,7 @@ export async function openSource(
   timeouts = TIMEOUTS,
 ): Promise<Source> {
   const { ports } = node;
-  const secret = settings.secret === undefined ? null : new MirrorSecret(node, settings.secret);
+  const secret = settings.secret === undefined ? null : new MirrorSecret(node, settings.secret, settings.bootstrap);
   const compile = async (label: string, pattern: string): Promise<(name: string) => boolean> => {
     const matches = await ports.patterns.compile(pattern);
     if (matches === null) throw new SettingsError(`the ${label} pattern is not a valid RE2 expression: ${pattern}`);
