@@ -8,7 +8,7 @@ export interface ImportOptions {
   readonly config: boolean;
   /** Subjects to leave out. Their ids are still reserved. */
   readonly exclude?: readonly string[] | undefined;
-  /** Called for each schema that does not parse here, and each config that is left out. */
+  /** Called for each schema that does not parse here, each config that is left out, and each refusal after the first. */
   readonly onWarning?: ((text: string) => void) | undefined;
   readonly onProgress?: ((done: number, total: number, what: string) => void) | undefined;
 }
@@ -30,6 +30,7 @@ interface SourceRegistry {
 }
 
 const INVALID_SCHEMA = 42_201;
+const UNSUPPORTED = 422;
 /** Rule sets can encrypt fields. They are sent for the target to refuse, because producers would otherwise write plain text. */
 const SENT_CONFIG = /^(compatibility|compatibilityLevel|normalize|\w+RuleSet)$/;
 
@@ -37,7 +38,10 @@ type VersionName = Pick<VersionEntity, 'subject' | 'version'>;
 
 const keyOf = ({ subject, version }: VersionName): string => `version ${version} of subject ${JSON.stringify(subject)}`;
 
-/** The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure. */
+/**
+ * The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure.
+ * If that is an entry which the target cannot hold, all others have been imported.
+ */
 export async function importRegistry(
   from: RegistryTransport,
   to: RegistryTransport,
@@ -47,20 +51,28 @@ export async function importRegistry(
   if (mode.startsWith('READONLY')) throw new RegistryError(42_205, 'the registry is in read-only mode');
   const source = await explained('cannot read the source', readSource(from, options));
   const versions = referencesFirst(source.versions);
+  const refusals: RegistryError[] = [];
+  const keepRefusal = (error: unknown): void => {
+    if (!(error instanceof RegistryError) || ![INVALID_SCHEMA, UNSUPPORTED].includes(error.code)) throw error;
+    if (refusals.push(error) > 1) options.onWarning?.(error.message);
+  };
   await callRegistry(to, 'PUT', '/mode?force=true', { mode: 'IMPORT', maxId: source.maxId });
   try {
     for (const [at, entity] of versions.entries()) {
-      await explained(`cannot import ${keyOf(entity)}`, importVersion(to, entity, options));
+      await explained(`cannot import ${keyOf(entity)}`, importVersion(to, entity, options)).catch(keepRefusal);
       options.onProgress?.(at + 1, versions.length, 'versions written');
     }
     for (const [subject, config] of source.configs)
       await explained(
         `cannot import the config of ${subject ?? 'the registry'}`,
         importConfig(to, subject, config, options),
-      );
+      ).catch(keepRefusal);
   } finally {
     await callRegistry(to, 'PUT', '/mode', { mode });
   }
+  const [first] = refusals;
+  if (first !== undefined)
+    throw new RegistryError(first.code, `${first.message}; ${refusals.length} refused, the rest imported`);
   const distinct = (field: 'subject' | 'id'): number => new Set(versions.map((each) => each[field])).size;
   return { subjects: distinct('subject'), versions: versions.length, schemas: distinct('id'), mode };
 }
