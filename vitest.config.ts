@@ -1,5 +1,5 @@
 /**
- * The test suites, as vitest projects. `npm run check` runs all but `browser`, `package` and `campaigns`; each has its own npm script.
+ * The test suites, as vitest projects. `npm run check` runs all but the last four; each has its own npm script.
  *
  *   unit         test/<room>/**          pure or on simulated ports, without isolation (the product has no module state)
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
@@ -7,6 +7,7 @@
  *   simulation   test/simulation/**      whole clusters under virtual time
  *   tools        tidy, arrows, lint      the tree itself
  *   e2e          test/e2e/**             real processes, one file after the other
+ *   drills       listed below            the slow tests on real processes: released data, recovery procedures, live faults
  *   browser      test/e2e/console/**     the console in Chromium; not part of `npm run check`, which needs no browser
  *   package      test/package/**         the tarball
  *   campaigns    listed below            long simulations, and the chaos suite's own tests that run whole clusters
@@ -41,11 +42,17 @@ const properties = ['test/**/*.property.test.ts'];
 const simulation = ['test/simulation/**/*.test.ts'];
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
+const drills = [
+  'test/e2e/compatibility/{data-directories,released-backups}.test.ts',
+  'test/e2e/{mirror-procedures,restore-procedure,log-cli,live,live-end}.test.ts',
+];
 const tarball = ['test/package/**/*.test.ts'];
 const campaigns = [
   'test/simulation/campaign.test.ts',
   'test/simulation/rollback.test.ts',
   'test/simulation/restore-salvage.test.ts',
+  'test/simulation/{impaired-node,compaction,forwarding-backlogs,repair,repair-full-disk,group-migration}.test.ts',
+  'test/chaos/machine/check-machine.test.ts',
   'test/package/canaries.test.ts',
   'test/chaos/workload/**/*.test.ts',
 ];
@@ -90,7 +97,8 @@ export default defineConfig({
       },
       { test: { name: 'simulation', include: simulation, exclude: campaigns, ...shared, testTimeout: 240_000 } },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 180_000 } },
-      { test: { name: 'e2e', include: processes, exclude: browser, ...real, testTimeout: 120_000 } },
+      { test: { name: 'e2e', include: processes, exclude: [...browser, ...drills], ...real, testTimeout: 120_000 } },
+      { test: { name: 'drills', include: drills, ...real, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'package', include: tarball, exclude: campaigns, ...real, testTimeout: 240_000 } },
       { test: { name: 'campaigns', include: campaigns, ...shared, testTimeout: 240_000 } },

@@ -1,5 +1,5 @@
 /**
- * `npm run check`: what `npm test` runs after building. CI adds `package`, `campaigns`, `chaos:check` and `console:test`.
+ * `npm run check`: what `npm test` runs after building. CI adds `drills`, `package`, `campaigns`, `chaos:check` and `console:test`.
  *
  *   1  build, if it is stale          the tests import the product from it
  *   2  types, lint, format, proto,    two at a time: they share no state
