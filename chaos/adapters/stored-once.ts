@@ -5,19 +5,28 @@
 import { readOrigin, replayedOffset } from '../../src/message/index.ts';
 import type { PartitionId } from '../../src/partition/index.ts';
 import type { MessageBatch } from '../../src/queue/engine/partition/message-batch.ts';
-import type { Ledger } from './ledger/index.ts';
+import type { Ledger, TrackedMessage } from './ledger/index.ts';
+
+/** RocketMQ's retry and dead-letter topics. Each send-back of a pull consumer is a send of its own. */
+const SEND_BACK_TOPIC = /q---25(RETRY|DLQ)-25/;
+
+function sendBacks({ queues }: Ledger, message: TrackedMessage): number {
+  const deliveries = queues.flatMap((queue) => queue.deliveries.get(message) ?? []);
+  return deliveries.filter(({ settlement }) => settlement?.kind === 'reject').length;
+}
 
 export function checkStoredOnce(ledger: Ledger): (id: PartitionId, batch: MessageBatch) => void {
-  const places = new Map<string, string>();
+  const places = new Map<string, readonly string[]>();
   return ({ topic, topicId, index }, { records }) => {
     for (const { value, headers, offset } of records) {
       const message = value === null ? null : ledger.find(Buffer.from(value));
       if (message === null) continue;
       const copy = JSON.stringify([topicId, message.id, readOrigin(headers), replayedOffset(headers)]);
-      const place = `${topic}-${index}@${offset}`;
-      if (places.has(copy))
-        ledger.report('A10', `${message.id} is stored at ${places.get(copy)} and again at ${place}`);
-      places.set(copy, place);
+      const stored = [...(places.get(copy) ?? []), `${topic}-${index}@${offset}`];
+      const sends = SEND_BACK_TOPIC.test(topic) && readOrigin(headers) === null ? sendBacks(ledger, message) : 1;
+      if (stored.length > Math.max(sends, 1))
+        ledger.report('A10', `${message.id} is stored at ${stored.join(' and again at ')}`);
+      places.set(copy, stored);
     }
   };
 }
