@@ -76,7 +76,7 @@ function bytesFrom(log: ReplicaLog, start: number): number {
 /** What was last seen of one life of a node: as long as identities are the same, nothing has to be looked up. */
 interface Watched {
   readonly running: RunningNode;
-  readonly clock: { now(): number };
+  readonly clock: { now(): number; wallNow(): number };
   image: MetadataImage | null;
   hosted: readonly Partition[];
   replicas: readonly Replica[];
@@ -260,7 +260,7 @@ export class Invariants {
       for (const partition of hosted) this.queueStates?.follow(partition, node, this.#committed);
     }
     for (let index = 0; index < hosted.length; index += 1) this.#checkPartition(number, watched, index, now);
-    for (const partition of hosted) this.queueStates?.checkState(partition, node);
+    for (const partition of hosted) this.queueStates?.checkState(partition, node, watched.clock);
     // Removed with its topic, or to be made anew.
     if (before !== hosted)
       for (const partition of before) if (!hosted.includes(partition)) this.#restarts.forget(partition.replica);

@@ -91,7 +91,7 @@ export class QueueStates {
   }
 
   /** After an event of the node. */
-  checkState(partition: Partition, node: ClusterNode): void {
+  checkState(partition: Partition, node: ClusterNode, clock: { wallNow(): number }): void {
     const state = partition.settings.queue ? node.queueEngine.inspect(partition) : null;
     if (!(state instanceof PartitionState)) return;
     const seen = this.#seen.get(state) ?? this.#begin(state, partition);
@@ -105,7 +105,9 @@ export class QueueStates {
       const isCurrent = state.applied === queue.batches.length && state.end === state.applied;
       if (!isCurrent || [...state.subscriptions.values()].some(({ cursor }) => cursor !== null)) return;
       seen.comparedAt = state.applied;
-      this.#compare(queue, state, `on node ${node.options.config.node}`);
+      // A former leader has dropped expired reports by its clock, without logging that.
+      const time = Math.max(queue.time, clock.wallNow());
+      this.#compare({ ...queue, time }, state, `on node ${node.options.config.node}`);
     };
     // The node must find a damaged page by itself.
     unlessDamaged(
