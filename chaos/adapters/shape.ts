@@ -5,6 +5,7 @@ import { AMQP_SCENARIOS } from './amqp/index.ts';
 import { JOB_SCENARIOS } from './jobs/index.ts';
 import { OTHER_SCENARIOS } from './other-scenarios.ts';
 import type { Scenario } from './scenario.ts';
+import { transfers } from './transfers/scenario.ts';
 
 export interface AdapterShape {
   readonly scenarios: readonly string[];
@@ -21,7 +22,12 @@ export interface AdapterShape {
   readonly rebuild: boolean;
 }
 
-const SCENARIOS: Readonly<Record<string, Scenario>> = { ...AMQP_SCENARIOS, ...OTHER_SCENARIOS, ...JOB_SCENARIOS };
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  ...AMQP_SCENARIOS,
+  ...OTHER_SCENARIOS,
+  ...JOB_SCENARIOS,
+  transfers,
+};
 export const SCENARIO_NAMES = Object.keys(SCENARIOS);
 
 export function scenarioOf(name: string): Scenario {

@@ -83,6 +83,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   A8: "a queue's counters agree with what the clients saw",
   A9: 'a consumer gets nothing more 1 s after its node has removed its read permission',
   A10: 'a queue stores each send, and each forwarded copy, once',
+  A11: 'the sends and acknowledgements of a transaction take effect together or not at all',
   J1: "a job's errors, progress and result are those that its workers reported, and are kept for the stated time",
   J2: 'a deduplication id admits one job per window, and suppresses no other message',
   J3: 'each run of a schedule is enqueued exactly once',

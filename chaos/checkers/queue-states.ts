@@ -12,7 +12,7 @@ import { MESSAGE_STATES } from '../../src/queue/engine/machine/index.ts';
 import { LedSubscription } from '../../src/queue/engine/partition/led-subscription.ts';
 import { MessageBatch } from '../../src/queue/engine/partition/message-batch.ts';
 import { PartitionState } from '../../src/queue/engine/partition/partition-state.ts';
-import { readBatchHeader } from '../../storage/batch/index.ts';
+import { readBatchHeader, readControlBatch } from '../../storage/batch/index.ts';
 import { violated } from '../workload/history.ts';
 import { CommittedBatches } from './committed-batches.ts';
 import type { CommittedLogs } from './committed-logs.ts';
@@ -23,6 +23,8 @@ import type { Horizon, ReplayedLog } from './queue-replay.ts';
 interface FollowedQueue extends ReplayedLog {
   readonly name: string;
   readonly pending: CommittedBatches;
+  /** The batches of open transactions, by producer id. */
+  readonly undecided: Map<number, readonly MessageBatch[]>;
   /** Never reclaimed, checkpointed or rebuilt. */
   readonly whole: PartitionState;
   /** The highest log start of any replica, and the latest timestamp of any batch. */
@@ -42,8 +44,18 @@ const MESSAGES_PER_STEP = 16;
 /** A follower is compared when it has first caught up, and then after this many offsets. */
 const COMPARE_OFFSETS = 100;
 
+function madeVisible({ undecided }: FollowedQueue, batch: Buffer): readonly MessageBatch[] {
+  const header = readBatchHeader(batch);
+  if (!header.transactional) return header.control ? [] : [new MessageBatch(batch, header)];
+  const earlier = undecided.get(header.producerId) ?? [];
+  const marker = header.control ? readControlBatch(batch)?.[0]?.type : undefined;
+  if (!header.control) undecided.set(header.producerId, [...earlier, new MessageBatch(batch, header)]);
+  else if (marker === 'commit' || marker === 'abort') undecided.delete(header.producerId);
+  return marker === 'commit' ? earlier : [];
+}
+
 export class QueueStates {
-  /** Called once for each committed batch of messages. */
+  /** Called once for each committed batch of messages; for one in a transaction, at its commit marker. */
   onMessages: ((id: PartitionId, batch: MessageBatch) => void) | null = null;
   readonly #markers: MarkerSink;
   /** By replication group. */
@@ -62,7 +74,15 @@ export class QueueStates {
     const deduplicates = node.image().topicsById.get(id.topicId)?.internal !== true;
     const log = { isQueue: settings.queue === 'queue', deduplicates, batches: [] };
     const pending = new CommittedBatches(name);
-    this.#queues.set(replica.group, { ...log, name, pending, whole: emptyState(log, 0), start: 0, time: 0 });
+    this.#queues.set(replica.group, {
+      ...log,
+      name,
+      pending,
+      undecided: new Map(),
+      whole: emptyState(log, 0),
+      start: 0,
+      time: 0,
+    });
   }
 
   onAppend(group: string, position: BatchPosition, bytes: Uint8Array): void {
@@ -83,7 +103,7 @@ export class QueueStates {
       const header = readBatchHeader(batch);
       while (queue.batches.length < queue.pending.end) queue.batches.push(batch);
       queue.time = Math.max(queue.time, header.maxTimestamp);
-      if (!header.control) this.onMessages?.(id, new MessageBatch(batch, header));
+      if (this.onMessages !== null) for (const each of madeVisible(queue, batch)) this.onMessages(id, each);
     }
     if (failed !== null || replica.log.logStart <= queue.start) return;
     queue.start = replica.log.logStart;

@@ -2,8 +2,9 @@
 import type { Subscription } from '../../src/queue/engine/index.ts';
 import { PartitionState } from '../../src/queue/engine/partition/partition-state.ts';
 import type { SimCluster } from '../cluster/index.ts';
-import { block, duration, kill, nameOf, pick } from './harm.ts';
+import { block, duration, isolate, kill, losePower, nameOf, pick, running } from './harm.ts';
 import type { FaultContext } from './harm.ts';
+import { once } from './recipe-steps.ts';
 
 export const QUEUE_INDEX = '/data/queue-index';
 
@@ -49,4 +50,23 @@ function loseQueueIndex({ cluster, random, act, restart }: FaultContext): void {
   restart(node, duration(random, 20, 1000));
 }
 
-export const QUEUE_FAULTS = { 'uncommitted-sends': uncommittedSends, 'lose-queue-index': loseQueueIndex } as const;
+/** A node fails while a transaction's sends wait for their marker. It may run the commit, coordinate it or lead a partition of it. */
+function failInCommit(context: FaultContext): void {
+  const { cluster, random, act, later } = context;
+  const isCommitting = (): boolean =>
+    ledQueues(cluster).some(({ subscription }) => subscription.stats().counts.uncommitted > 0);
+  const fail = (): void => {
+    const node = pick(random, running(cluster));
+    const harm = pick(random, [kill, kill, losePower, isolate, null]);
+    if (node === null) return;
+    if (harm === null) act({ kind: 'stop', node });
+    else harm(context, node);
+  };
+  once(context, isCommitting, 1000, () => later(duration(random, 0, 5), fail));
+}
+
+export const QUEUE_FAULTS = {
+  'fail-in-commit': failInCommit,
+  'uncommitted-sends': uncommittedSends,
+  'lose-queue-index': loseQueueIndex,
+} as const;

@@ -53,6 +53,7 @@ export class Channel {
   isOpen = true;
   /** The reply code with which the server closed it; 0 if it has not. */
   errorCode = 0;
+  errorText = '';
   /** Reply codes that are no violation in a healthy cluster. */
   readonly expectedErrors = new Set<number>();
   readonly held = new Map<number, Received>();
@@ -98,11 +99,14 @@ export class Channel {
   }
 
   /** Resolves when the message has an outcome. In a transaction, that takes a commit or a rollback. */
-  publish(
-    message: TrackedMessage,
-    { exchange = '', routingKey, mandatory = false, priority, headers }: Address,
-  ): Promise<void> {
+  publish(message: TrackedMessage, address: Address): Promise<void> {
     if (!this.isOpen) return Promise.resolve(message.refused(''));
+    this.send(message, address);
+    return new Promise((resolve) => void this.#unconfirmed.set(++this.#published, { message, resolve }));
+  }
+
+  /** For a transaction whose caller reports the outcome. */
+  send(message: TrackedMessage, { exchange = '', routingKey, mandatory = false, priority, headers }: Address): void {
     const delay = message.delayMs > 0 ? { 'x-delay': message.delayMs } : {};
     const expiration = message.ttlMs === null ? undefined : Buffer.from(String(message.ttlMs));
     const properties = { headers: argumentTable({ ...message.headers, ...delay, ...headers }), priority, expiration };
@@ -112,7 +116,6 @@ export class Channel {
       { exchange, routingKey, mandatory },
       { properties, body: message.body },
     );
-    return new Promise((resolve) => void this.#unconfirmed.set(++this.#published, { message, resolve }));
   }
 
   /** Resolves to the consumer tag, or null. */
@@ -177,8 +180,8 @@ export class Channel {
     );
   }
 
-  async commit(): Promise<void> {
-    if (!this.isOpen) return;
+  async commit(): Promise<boolean> {
+    if (!this.isOpen) return false;
     const settlements = this.#uncommitted.splice(0).map(({ received, kind }) => received.delivery.settle(kind));
     const published = this.#takeUnconfirmed(Infinity, true);
     const isCommitted = (await this.call('tx.commit')) !== null;
@@ -188,6 +191,7 @@ export class Channel {
       else message.unknown();
       resolve();
     }
+    return isCommitted;
   }
 
   /** The deliveries that were settled in it are held again. */
@@ -319,6 +323,7 @@ export class Channel {
     if (!this.expectedErrors.has(replyCode) && health.isCalm(this.#openedAt, ledger.now()))
       ledger.report('A7', `a healthy cluster closed ${this.#name}: ${replyText}`);
     this.errorCode = replyCode;
+    this.errorText = replyText;
     this.#client.send(this.#id, 'channel.close-ok');
     this.end();
   }

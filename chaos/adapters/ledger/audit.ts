@@ -4,6 +4,7 @@ import { FAR_MS, Fates, SLACK_MS } from './fates.ts';
 import type { Fate } from './fates.ts';
 import type { DeliveryHistory, FaultHistory, MessageHistory, QueueHistory } from './history.ts';
 import type { Ledger } from './ledger.ts';
+import { repeatedTransfers, unfinishedTransfers } from './transfers.ts';
 
 /** Summed over the partitions of a queue. */
 export type Counters = Pick<SubscriptionStats, 'counts' | 'events' | 'finished'>;
@@ -51,11 +52,12 @@ export class Audit {
       if (state !== null) return [`A4: ${queue.name} is not drained: ${state}${first}`];
       return owed.length === 0 ? [] : [`A1: ${queue.name} has nothing left to deliver${first}`];
     });
-    return [...unanswered, ...perQueue];
+    return [...unanswered, ...perQueue, ...unfinishedTransfers(this.#ledger.transfers, this.#faults)];
   }
 
   /** Reports to the ledger. */
   checkHistory(): void {
+    for (const text of repeatedTransfers(this.#ledger.transfers, this.#faults)) this.#ledger.report('A11', text);
     for (const message of this.#messages) this.#checkRefusal(message);
     for (const queue of this.#ledger.queues)
       for (const [message, deliveries] of queue.deliveries) this.#checkDeliveries(queue, message, deliveries);

@@ -14,3 +14,5 @@ export type {
   TrackedSettlement,
 } from './ledger.ts';
 export type { Operation, Timeline } from './timeline.ts';
+export { mayBePurged, transfersByInput } from './transfers.ts';
+export type { TransferHistory } from './transfers.ts';

@@ -21,6 +21,7 @@ import type {
   SettlementKind,
 } from './history.ts';
 import { Operation, Timeline } from './timeline.ts';
+import type { TransferHistory } from './transfers.ts';
 
 const NO_POLICY: QueueRules = {
   deadLetter: [],
@@ -61,6 +62,7 @@ export class Ledger {
   readonly now: () => number;
   readonly queues: TrackedQueue[] = [];
   readonly messages = new Map<string, TrackedMessage>();
+  readonly transfers: TransferHistory[] = [];
   /** `A1: …`, in the order found. The run goes on, so that its report has them all. */
   readonly violations: string[] = [];
   /** Grows whenever a message is acknowledged or rejected. */

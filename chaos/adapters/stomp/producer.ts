@@ -12,7 +12,7 @@ const IN_TRANSACTION = { transaction: 'sends' };
 
 export const failureOf = ({ command, body }: StompFrame): string | null => (command === 'ERROR' ? body : null);
 
-function headersOf(destination: string, { headers, delayMs, group }: Outgoing): StompHeaders {
+export function headersOf(destination: string, { headers, delayMs, group }: Outgoing): StompHeaders {
   return {
     destination,
     ...headers,

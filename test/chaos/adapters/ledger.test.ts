@@ -5,7 +5,11 @@ import { Audit, Ledger } from '../../../chaos/adapters/ledger/index.ts';
 function setUp({ isCalm = true, unsyncedFrom = Infinity } = {}) {
   let now = 0;
   const ledger = new Ledger(() => (now += 1));
-  const faults = { isCalm: () => isCalm, clocksMoved: false, mayBeUnsynced: (_, until) => until >= unsyncedFrom };
+  const faults = {
+    isCalm: () => isCalm,
+    clocksMoved: false,
+    mayBeUnsynced: (_, until) => unsyncedFrom < Infinity && until >= unsyncedFrom,
+  };
   const send = (queue, options = {}) => {
     const message = ledger.send({ from: 'p', to: [queue], ...options });
     message.confirmed();
@@ -15,7 +19,7 @@ function setUp({ isCalm = true, unsyncedFrom = Infinity } = {}) {
   const violations = () => {
     const audit = new Audit(ledger, faults, () => null);
     audit.checkHistory();
-    return [...ledger.violations.splice(0), ...audit.outstanding()].map((text) => text.slice(0, 2));
+    return [...ledger.violations.splice(0), ...audit.outstanding()].map((text) => text.split(':')[0]);
   };
   return { ledger, send, receive, violations, wait: (milliseconds) => (now += milliseconds) };
 }
@@ -113,5 +117,53 @@ it.each([
   const first = send(queue);
   ledger.send({ from: 'p', to: [queue] }).failed('full');
   receive(queue, first).settle('ack');
+  expect(violations()).toEqual(expected);
+});
+
+it.each([
+  ['one whole transfer', [['committed', 2]], {}, []],
+  ['an unknown one that was applied', [['unknown', 2]], {}, []],
+  [
+    'a retry of an unknown one that was not',
+    [
+      ['unknown', 0],
+      ['committed', 2],
+    ],
+    {},
+    [],
+  ],
+  [
+    'a retry of an unknown one that was',
+    [
+      ['unknown', 2],
+      ['committed', 2],
+    ],
+    {},
+    ['A11'],
+  ],
+  ['half a transfer', [['unknown', 1]], {}, ['A11', 'A11']],
+  ['an acknowledgement without its sends', [['unknown', 0]], {}, ['A11']],
+  [
+    'repeated work below level 4',
+    [
+      ['unknown', 1],
+      ['committed', 2],
+    ],
+    { isAtomic: false },
+    [],
+  ],
+  ['lost work below level 4', [['unknown', 1]], { isAtomic: false }, ['A11']],
+  ['half a transfer after a loss of unsynced writes', [['unknown', 1]], { unsyncedFrom: 0 }, []],
+])('judges %s', (_, attempts, { isAtomic = true, ...faults }, expected) => {
+  const { ledger, send, receive, violations } = setUp(faults);
+  const [source, target] = [ledger.queue('source'), ledger.queue('target')];
+  const input = send(source);
+  for (const [outcome, delivered] of attempts) {
+    receive(source, input).settle('ack');
+    const outputs = [1, 2].map(() => ledger.send({ from: 'm', to: [target] }));
+    for (const output of outputs) output.unknown();
+    for (const output of outputs.slice(0, delivered)) receive(target, output).settle('ack');
+    ledger.transfers.push({ name: 't', source, inputs: [input], outputs, since: 0, isAtomic, outcome });
+  }
   expect(violations()).toEqual(expected);
 });

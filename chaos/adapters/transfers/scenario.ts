@@ -1,0 +1,101 @@
+/**
+ * Movers of every protocol compete for one queue. Each acknowledges its inputs and sends their outputs in one transaction.
+ *
+ * ```
+ *  feeder ─▶ source ─▶ movers ─▶ debits, credits, the topic events, and sometimes the source or a full or deleted queue
+ * ```
+ */
+import type { Message } from '../../../src/client/index.ts';
+import { AmqpUser, PRECONDITION_FAILED } from '../amqp/amqp-user.ts';
+import { burst, consumeForever, startConsumer, startPublisher, startRounds, toQueue } from '../amqp/programs.ts';
+import type { QueueOptions, TrackedQueue } from '../ledger/index.ts';
+import { connectNatively, insist } from '../native/clients.ts';
+import { createQueue, createTopic } from '../programs/index.ts';
+import type { Scenario, ScenarioContext } from '../scenario.ts';
+import type { User } from '../user.ts';
+import { Bank } from './bank.ts';
+import type { Mover } from './bank.ts';
+import { moveOverAmqp, moveOverStomp } from './wire-movers.ts';
+
+const MOVERS: Readonly<Record<string, Mover>> = { amqp: moveOverAmqp, stomp: moveOverStomp };
+
+async function openAccount(context: ScenarioContext, kind: string, partitions = 1): Promise<TrackedQueue> {
+  const name = `${context.name}.${kind}`;
+  await createQueue(context, name, { 'queue.lock.ms': context.lockMs }, partitions);
+  return context.ledger.queue(name);
+}
+
+async function untilDrain(context: ScenarioContext, user: User): Promise<void> {
+  while (context.isBusy()) await user.sleep(250);
+}
+
+/** One queue refuses the transfer. The other would drop its only message for it, which an aborted send must not cause. */
+async function fullQueues(context: ScenarioContext): Promise<readonly TrackedQueue[]> {
+  const admin = new AmqpUser(context, 'setup');
+  const fill = async (name: string, overflow: string, rules: QueueOptions): Promise<TrackedQueue> => {
+    const queue = await admin.queue(name, { 'x-max-length': 1, 'x-overflow': overflow }, { lengthMax: 1, ...rules });
+    await burst(admin, await admin.channel(), 1, () => toQueue(queue));
+    context.spawn(name, async (user) => {
+      await untilDrain(context, user);
+      await consumeForever(new AmqpUser(context, user), queue);
+    });
+    return queue;
+  };
+  return [await fill('evicting', 'drop-head', { overflow: 'drop-head' }), await fill('full', 'reject-publish', {})];
+}
+
+/** Nothing is expected of it. STOMP's sends create it too, with other arguments. */
+function deletedQueue(context: ScenarioContext): TrackedQueue {
+  const queue = context.ledger.queue(`${context.name}.deleted`, { topic: null });
+  queue.remove('delete');
+  startRounds(context, 'deleter', 500, async (amqp) => {
+    await amqp.attempt(null, 'queue.delete', { queue: queue.name });
+    await amqp.user.pause(200);
+    await amqp.attempt(null, 'queue.declare', { queue: queue.name, durable: true }, [PRECONDITION_FAILED]);
+  });
+  return queue;
+}
+
+function purgeOnce(context: ScenarioContext, queue: TrackedQueue): void {
+  context.task('purger', async (user) => {
+    await user.pause(1000);
+    await new AmqpUser(context, user).attempt(queue.remove('purge'), 'queue.purge', { queue: queue.name });
+  });
+}
+
+/** It starts with the drain, when no power loss can truncate the log behind it. */
+async function readEvents(context: ScenarioContext, user: User, events: TrackedQueue): Promise<void> {
+  await untilDrain(context, user);
+  const { client } = connectNatively(context, user);
+  const consumer = events.consumer(user.name);
+  const onEvent = ({ value, headers }: Message): void =>
+    void consumer.received(value ?? Buffer.alloc(0), headers)?.settle('ack');
+  const reader = await insist(context, user, () => client.consume(events.name, onEvent, { from: 'earliest' }));
+  await reader.done;
+}
+
+export const transfers: Scenario = {
+  protocols: ['amqp', 'stomp'],
+  settings: ['amqp.guest.loopback.only=false'],
+  worksAtLevel2: true,
+  async start(context) {
+    const { name, ledger, random } = context;
+    const events = ledger.queue(`${name}.events`, { topic: null });
+    const [source, debits, credits] = await Promise.all([
+      openAccount(context, 'source', 1 + random.below(2)),
+      openAccount(context, 'debits'),
+      openAccount(context, 'credits', 1 + random.below(2)),
+      createTopic(context, events.name),
+    ]);
+    const trouble = (['full', 'deleted', 'purged'] as const)[random.below(3)];
+    if (trouble === 'purged') purgeOnce(context, random.below(2) === 0 ? source : credits);
+    const hazards =
+      trouble === 'full' ? await fullQueues(context) : trouble === 'deleted' ? [deletedQueue(context)] : [];
+    const bank = new Bank(context, { source, debits, credits, events, hazards });
+    startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
+    for (const [protocol, move] of Object.entries(MOVERS)) context.spawn(protocol, (user) => move(context, user, bank));
+    startConsumer(context, 'debits', debits);
+    startConsumer(context, 'credits', credits);
+    context.spawn('events', (user) => readEvents(context, user, events));
+  },
+};
