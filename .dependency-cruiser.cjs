@@ -36,7 +36,15 @@ const layers = [
 ];
 
 /** The same inside `src/queue`. */
-const queueLayers = [['routing'], ['rocketmq'], ['operations'], ['forwarding'], ['service', 'share'], ['engine']];
+const queueLayers = [
+  ['activemq'],
+  ['routing'],
+  ['rocketmq'],
+  ['operations'],
+  ['forwarding'],
+  ['service', 'share'],
+  ['engine'],
+];
 
 /** Captures the module of a file: a layer, or one folder of a layer that has several modules. */
 const moduleOfFile = '^src/((?:platform|replication|cluster|coordinators|protocols|schema|queue)/[^/]+|[^/]+)';

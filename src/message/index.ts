@@ -47,7 +47,18 @@ export {
   removeMark,
 } from './forward-id.ts';
 export type { ForwardId, ForwardSequence } from './forward-id.ts';
-export { fromJmsPriority, JMS_DEFAULT_PRIORITY, toJmsPriority } from './jms-fields.ts';
+export {
+  fromJmsPriority,
+  isJmsField,
+  JMS_DEFAULT_PRIORITY,
+  JMS_DIALECT,
+  JMS_HEADERS,
+  JMS_PROPERTY_PREFIX,
+  jmsPropertyHeader,
+  jmsPropertyType,
+  jmsTypeLabel,
+  toJmsPriority,
+} from './jms-fields.ts';
 export { describeBatchFit, readBatchFit } from './batch-fit.ts';
 export type { BatchFit } from './batch-fit.ts';
 export {

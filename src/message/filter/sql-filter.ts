@@ -11,7 +11,16 @@
  */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { DEFAULT_PRIORITY, HEADERS } from '../header-names.ts';
-import { JMS_FIELDS, toJmsPriority } from '../jms-fields.ts';
+import {
+  JMS_DIALECT,
+  JMS_DIALECT_FIELDS,
+  JMS_FIELDS,
+  JMS_HEADERS,
+  jmsPropertyHeader,
+  jmsPropertyType,
+  jmsTypeLabel,
+  toJmsPriority,
+} from '../jms-fields.ts';
 import { decodeHeader } from '../message-options.ts';
 import { FILTER_LIMITS, invalidFilter, MATCH_ALL, oversizedFilter } from './filter.ts';
 import type { Filter, InvalidFilter } from './filter.ts';
@@ -27,21 +36,27 @@ interface Expression {
   readonly type: Type | 'header' | 'NULL';
   readonly position: number;
   readonly evaluate: Evaluate;
+  /** Of a JMS property: the type that its sender gave it. Null if the sender's protocol has no types. */
+  readonly sentType?: Evaluate<Type | null>;
 }
 
 const RESERVED = new Set(['AND', 'OR', 'NOT', 'BETWEEN', 'IN', 'IS', 'LIKE', 'ESCAPE']);
 const COMPARISON_SYMBOLS = Object.keys(COMPARISONS) as (keyof typeof COMPARISONS)[];
 const WILDCARDS = { CONTAINS: ['%', '%'], STARTSWITH: ['', '%'], ENDSWITH: ['%', ''] } as const;
 const UNKNOWN: Evaluate<Truth> = () => null;
+const UNSUPPORTED_JMS_FIELD =
+  /^JMS(Redelivered|Destination|ReplyTo|XDeliveryCount|XProducerTXID|XGroupFirst\w+|ActiveMQ\w+)$/;
 
 class Parser {
   /** The header names in the filter, with their places in the array that expressions evaluate. */
   readonly slots = new Map<string, number>();
   readonly #tokens: TokenReader;
+  readonly #isJms: boolean;
   #depth = 0;
   #patterns = 0;
 
-  constructor(tokens: TokenReader) {
+  constructor(tokens: TokenReader, isJms: boolean) {
+    this.#isJms = isJms;
     this.#tokens = tokens;
   }
 
@@ -51,7 +66,9 @@ class Parser {
     return evaluate;
   }
 
-  #as(wanted: Type, { type, position, evaluate }: Expression): Evaluate {
+  #as(wanted: Type, { type, position, evaluate, sentType }: Expression): Evaluate {
+    if (sentType !== undefined)
+      return (headers) => ((sentType(headers) ?? wanted) === wanted ? evaluate(headers) : null);
     if (type === 'NULL') this.#tokens.fail('use IS NULL or IS NOT NULL to test for NULL', position);
     else if (type !== wanted && type !== 'header')
       this.#tokens.fail(`expected a ${wanted} but found a ${type}`, position);
@@ -100,7 +117,8 @@ class Parser {
     const right = this.#sum();
     const known = [left.type, right.type].find((type) => type !== 'header' && type !== 'NULL') ?? 'string';
     const type = ['=', '<>', '!='].includes(symbol) ? known : 'number';
-    const [a, b] = [this.#as(type, left), this.#as(type, right)];
+    const isUntyped = type === 'string' && left.type === 'header' && right.type === 'header';
+    const [a, b] = isUntyped ? [left.evaluate, right.evaluate] : [this.#as(type, left), this.#as(type, right)];
     const compare = COMPARISONS[symbol];
     return (headers) => compare(a(headers), b(headers));
   }
@@ -238,14 +256,43 @@ class Parser {
     return inner;
   }
 
+  #slot(header: string): number {
+    const slot = this.slots.get(header) ?? this.slots.size;
+    this.slots.set(header, slot);
+    return slot;
+  }
+
+  #jmsIdentifier(name: string, position: number): Expression {
+    if (UNSUPPORTED_JMS_FIELD.test(name)) this.#tokens.fail(`${name} is not supported`, position);
+    const read = (header: string, convert = (text: string | null): Value => text): Expression => {
+      const slot = this.#slot(header);
+      return { type: 'header', position, evaluate: (headers) => convert(headers[slot] ?? null) };
+    };
+    if (name === 'JMSDeliveryMode')
+      return read(JMS_HEADERS.flags, (flags) =>
+        flags?.includes('transient') === true ? 'NON_PERSISTENT' : 'PERSISTENT',
+      );
+    if (name === 'JMSExpiration') return read(JMS_HEADERS.expires, (time) => time ?? 0);
+    const field = JMS_DIALECT_FIELDS.get(name);
+    if (field !== undefined) return read(field);
+    const [slot, label] = [this.#slot(JMS_HEADERS.types), jmsTypeLabel(name)];
+    const sentType: Evaluate<Type | null> = (headers) => {
+      const types = headers[slot] ?? null;
+      const type = types === null ? null : jmsPropertyType(types, label);
+      if (type === null || type === 'string') return type;
+      return type === 'boolean' ? 'condition' : 'number';
+    };
+    return { ...read(jmsPropertyHeader(name)), sentType };
+  }
+
   #header(): Expression {
     const token = this.#tokens.take();
     const { kind, text, position } = token;
     if (kind !== 'name' && (kind !== 'word' || RESERVED.has(text.toUpperCase())))
       this.#tokens.expected('a header name or a value', token);
+    if (this.#isJms && kind === 'word' && !JMS_FIELDS.has(text)) return this.#jmsIdentifier(text, position);
     const name = kind !== 'word' ? text : text === 'TAGS' ? HEADERS.tag : (JMS_FIELDS.get(text) ?? text);
-    const slot = this.slots.get(name) ?? this.slots.size;
-    this.slots.set(name, slot);
+    const slot = this.#slot(name);
     if (kind === 'word' && text === 'JMSPriority')
       return {
         type: 'number',
@@ -275,7 +322,7 @@ export function compileSqlFilter(text: string): Filter | InvalidFilter {
   if (oversized !== null) return oversized;
   if (text.trim() === '') return MATCH_ALL;
   const tokens = new TokenReader(text);
-  const parser = new Parser(tokens);
+  const parser = new Parser(tokens, text.startsWith(JMS_DIALECT));
   const evaluate = parser.filter();
   if (tokens.failure !== null) return invalidFilter(tokens.failure);
   const { slots } = parser;

@@ -1,11 +1,10 @@
 /** ActiveMQ's and RabbitMQ's destination names, and the routing keys and queue names that they stand for. */
+import { isTemporaryQueue, NAME_BYTES_MAX, TOPIC_EXCHANGE } from '../../queue/activemq/index.ts';
 import { quoted, refusal } from './frame.ts';
 import type { Refusal } from './frame.ts';
 
-/** `/topic/NAME` is the routing key NAME of this exchange, so AMQP clients can take part. */
-export const TOPIC_EXCHANGE = 'amq.topic';
-export const DEAD_LETTER_QUEUE = 'ActiveMQ.DLQ';
-const NAME_BYTES_MAX = 255;
+export { hasWildcard, TOPIC_EXCHANGE, virtualTopicOf } from '../../queue/activemq/index.ts';
+
 const KINDS = ['queue', 'topic', 'temp-queue', 'temp-topic', 'remote-temp-queue', 'remote-temp-topic'] as const;
 
 /** A `temp-` name is private to its connection. Other connections reach the same queue by its `remote-temp-` name. */
@@ -77,32 +76,13 @@ export function isTemporary({ kind }: Destination): boolean {
   return kind === 'temp-queue' || kind === 'temp-topic';
 }
 
-export function hasWildcard(name: string): boolean {
-  return /(^|\.)[*>](\.|$)/.test(name);
-}
-
-/** `*` matches one word, and `>` the rest of the name. */
-export function bindingKey(pattern: string): string {
-  return pattern.replace(/(^|\.)>(\..*)?$/s, '$1#');
-}
-
-/** The topic that feeds a queue named `Consumer.NAME.VirtualTopic.…`, else null. */
-export function virtualTopicOf(queue: string): string | null {
-  return /^Consumer\.[^.]+\.(VirtualTopic\..+)$/s.exec(queue)?.[1] ?? null;
-}
-
-export function durableQueueName(clientId: string, subscription: string): string {
-  return `stomp-durable.${clientId.replaceAll('%', '%25').replaceAll('.', '%2E')}.${subscription}`;
-}
-
 /** A queue is stored by its bare name, which is what an AMQP client needs for its reply. */
 export function storedReplyTo(destination: Destination): string {
   const isQueue = destination.kind === 'queue' || destination.kind === 'remote-temp-queue';
   return isQueue && !destination.name.startsWith('/') ? destination.name : formatDestination(destination);
 }
 
-/** The server names temporary queues `amq.…`. */
 export function shownReplyTo(stored: string): string {
   if (stored.startsWith('/')) return stored;
-  return formatDestination({ kind: stored.startsWith('amq.') ? 'remote-temp-queue' : 'queue', name: stored });
+  return formatDestination({ kind: isTemporaryQueue(stored) ? 'remote-temp-queue' : 'queue', name: stored });
 }

@@ -2,22 +2,26 @@
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import * as message from '../../message/index.ts';
-import { HEADERS, headerText, ROUTING_HEADER_PREFIX, textHeader } from '../../message/index.ts';
+import { HEADERS, headerText, textHeader } from '../../message/index.ts';
+import {
+  DELAY,
+  deliveryHeaders,
+  expiryOf,
+  FIRST_OF_GROUP,
+  flagHeaders,
+  isHidden,
+  REPEAT_OPTIONS,
+} from '../../queue/activemq/index.ts';
 import type { Delivery, NewMessage } from '../../queue/service/index.ts';
 import { shownReplyTo } from './destination.ts';
 import { isWritable, quoted, refusal, wholeNumber } from './frame.ts';
 import type { Frame, Header, Refusal, Version } from './frame.ts';
 
-/** `text`: sent without content-length. `transient`: sent without persistent:true. */
-const FLAGS = 'stomp-flags';
-/** The exact `expires`, which `flotilla-ttl` only approximates. */
-const EXPIRES = 'stomp-expires';
-/** The producer's `timestamp`. */
-const TIMESTAMP = 'stomp-timestamp';
-const DELAY = 'AMQ_SCHEDULED_DELAY';
+export { endsGroup, hasExpired } from '../../queue/activemq/index.ts';
+
+const { flags: FLAGS, expires: EXPIRES, timestamp: TIMESTAMP } = message.JMS_HEADERS;
 export const GROUP = 'JMSXGroupID';
-const FIRST_OF_GROUP = 'JMSXGroupFirstForConsumer';
-const UNSUPPORTED = ['AMQ_SCHEDULED_PERIOD', 'AMQ_SCHEDULED_REPEAT', 'AMQ_SCHEDULED_CRON', 'transformation'];
+const UNSUPPORTED = [...REPEAT_OPTIONS, 'transformation'];
 
 const RECORD_PREFIX = 'record-';
 const KEY = 'flotilla-key';
@@ -26,22 +30,6 @@ const FRAME_HEADERS: ReadonlySet<string> = new Set(
   `ack content-length destination expires original-destination persistent priority receipt redelivered subscription timestamp
   transaction ${DELAY} ${GROUP} ${UNSUPPORTED.join(' ')}`.split(/\s+/),
 );
-/** Shown in another form, or of no use to a consumer. */
-const HIDDEN: ReadonlySet<string> = new Set([
-  ...[
-    FLAGS,
-    EXPIRES,
-    TIMESTAMP,
-    FIRST_OF_GROUP,
-    'message-id',
-    HEADERS.priority,
-    HEADERS.ttl,
-    HEADERS.deadLetterErrors,
-    HEADERS.delay,
-    HEADERS.deliverAt,
-  ],
-  ...[HEADERS.delayLevel, HEADERS.orderKey, HEADERS.forwardId, HEADERS.forwardPath],
-]);
 
 function numberHeader({ headers }: Frame, name: string, max: number, fallback: number): number | Refusal {
   const text = headers.get(name);
@@ -56,14 +44,7 @@ function deliveryOptions(frame: Frame, now: number): RecordHeader[] | Refusal {
   if (typeof priority !== 'number') return priority;
   if (typeof delay !== 'number') return delay;
   if (typeof expires !== 'number') return expires;
-  const options = message.optionHeaders({
-    priority: priority === message.JMS_DEFAULT_PRIORITY ? undefined : message.fromJmsPriority(priority),
-    delay: delay === 0 ? undefined : delay,
-    // As in ActiveMQ, a scheduled message lives as long after its delay as it would have without one.
-    ttl: expires === 0 ? undefined : Math.min(Math.max(1, Math.ceil(expires - now)) + delay, message.DURATION_MAX_MS),
-    orderKey: frame.headers.get(GROUP) || undefined,
-  });
-  return expires === 0 ? options : [...options, textHeader(EXPIRES, expires + delay)];
+  return deliveryHeaders({ priority, delay, expires, group: frame.headers.get(GROUP) ?? null }, now);
 }
 
 /** @param replyTo replaces the frame's own */
@@ -81,30 +62,11 @@ export function recordOf(frame: Frame, replyTo: string | null, now: number): Omi
   if (timestamp !== null) headers.push(textHeader(TIMESTAMP, timestamp));
   const type = frame.headers.get('amq-msg-type');
   const isText = type === 'text' || (type !== 'bytes' && !frame.headers.has('content-length'));
-  const flags = `${isText ? 'text ' : ''}${frame.headers.get('persistent') === 'true' ? '' : 'transient'}`.trim();
-  if (flags !== '') headers.push(textHeader(FLAGS, flags));
+  headers.push(...flagHeaders(isText, frame.headers.get('persistent') === 'true'));
   const invalid = message.invalidHeaders(headers, now);
   if (invalid !== null) return refusal(invalid.replace(HEADERS.orderKey, frame.headers.has(GROUP) ? GROUP : '$&'));
   const key = frame.headers.get(KEY);
   return { value: frame.body, key: key === undefined ? null : Buffer.from(key), headers };
-}
-
-/** Whether its `expires` has passed. Such a message may have been sent with the shortest TTL, which a waiting consumer beats. */
-export function hasExpired(delivery: Delivery, now: number): boolean {
-  return (expiryOf(delivery) || Infinity) <= now && headerText(delivery.headers, EXPIRES) !== null;
-}
-
-/** As in ActiveMQ, a negative sequence number closes the group. */
-export function endsGroup({ headers }: Delivery): boolean {
-  return headerText(headers, 'JMSXGroupSeq')?.startsWith('-') === true;
-}
-
-/** In milliseconds since 1970; 0: never. A dead letter has no TTL, whatever it was sent with. */
-function expiryOf({ headers, timestamp }: Delivery): number {
-  if (!headers.some(({ key }) => key === HEADERS.ttl)) return 0;
-  const { ttl } = message.readOptions(headers).options;
-  const exact = wholeNumber(headerText(headers, EXPIRES) ?? '', Number.MAX_SAFE_INTEGER);
-  return exact ?? (ttl === undefined ? 0 : Math.ceil(timestamp + ttl));
 }
 
 /** A value that is not text, or that the version cannot express, is sent as `NAME.base64`. */
@@ -138,7 +100,7 @@ export function addMessageHeaders(frame: Header[], delivery: Delivery, id: strin
     if (name === HEADERS.orderKey) frame.push(shown(GROUP, header.value, version));
     else if (name === 'message-id' && headerText([header], name) !== id)
       frame.push(shown('original-message-id', header.value, version));
-    else if (!HIDDEN.has(name) && !name.startsWith(ROUTING_HEADER_PREFIX))
+    else if (!isHidden(name))
       frame.push(shown(name === '' || FRAME_HEADERS.has(name) ? RECORD_PREFIX + name : name, header.value, version));
   }
 }

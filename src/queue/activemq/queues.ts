@@ -1,0 +1,131 @@
+/** Creates queues and topic subscriptions on first use, with ActiveMQ's behaviour as their policy. A queue that exists keeps its own. */
+import { queueMode, topicConfig } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { JMS_DIALECT } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { Security } from '../../security/index.ts';
+import { topicOfQueue } from '../routing/index.ts';
+import type { BindingDeclaration, RoutingResult, Session } from '../routing/index.ts';
+import { ok } from '../service/index.ts';
+import { bindingKey, DEAD_LETTER_QUEUE, TOPIC_EXCHANGE, virtualTopicOf } from './names.ts';
+
+const FILTER = 'x-filter-sql';
+/** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */
+export const BACKLOG_LIMITS = { 'x-max-length': 20_000, 'x-max-length-bytes': 8 << 20, 'x-overflow': 'drop-head' };
+
+interface Host {
+  readonly security: Pick<Security, 'crypto'>;
+  image(): MetadataImage;
+}
+
+interface SubscriptionOptions {
+  readonly selector: string | null;
+  /** Waiting messages; 0: the default. */
+  readonly backlogMax: number;
+}
+
+type QueueName = Promise<RoutingResult<string>>;
+
+const withoutDialect = (selector: unknown): string | null =>
+  typeof selector === 'string' ? selector.replace(JMS_DIALECT, '') : null;
+
+export function topicBinding(queue: string, pattern: string, selector: string | null = null): BindingDeclaration {
+  return {
+    source: TOPIC_EXCHANGE,
+    destinationType: 'queue',
+    destination: queue,
+    routingKey: bindingKey(pattern),
+    arguments: selector === null ? {} : { [FILTER]: selector },
+  };
+}
+
+export class ActiveMqQueues {
+  readonly #node: Host;
+  readonly #session: Session;
+  readonly #vhost: string;
+
+  constructor(node: Host, session: Session, vhost: string) {
+    this.#node = node;
+    this.#session = session;
+    this.#vhost = vhost;
+  }
+
+  topicOf(queue: string): string {
+    return topicOfQueue(this.#node.security.crypto, this.#vhost, queue);
+  }
+
+  replicated(name: string, configs: Readonly<Record<string, string>> = {}): Promise<RoutingResult<unknown>> {
+    const deadLetters =
+      name === DEAD_LETTER_QUEUE || this.#vhost !== '/'
+        ? { 'queue.dead.letter': 'bury' }
+        : { 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': DEAD_LETTER_QUEUE };
+    return this.#session.declareQueue({
+      name,
+      ifMissing: true,
+      configs: {
+        ...deadLetters,
+        'queue.delivery.limit': '-1',
+        'queue.order': this.#node.image().featureLevel >= FeatureLevel.V3 ? 'group' : 'key',
+        'queue.overflow': 'reject',
+        ...configs,
+      },
+    });
+  }
+
+  /** Whether the queue exists and does not keep message groups in order. */
+  ignoresGroups(queue: string): boolean {
+    const image = this.#node.image();
+    const topic = image.topicsByName.get(this.topicOf(queue));
+    return topic !== undefined && queueMode(topic) === 'queue' && topicConfig(image, topic, 'queue.order') === 'none';
+  }
+
+  async bind(binding: BindingDeclaration): QueueName {
+    const result = await this.#session.bind(binding);
+    return result.kind === 'error' ? result : ok(binding.destination);
+  }
+
+  /** Does nothing unless the queue's name says that a virtual topic feeds it. */
+  async bindVirtualTopic(queue: string): QueueName {
+    const topic = virtualTopicOf(queue);
+    return topic === null ? ok(queue) : this.bind(topicBinding(queue, topic));
+  }
+
+  /** The temporary queue of a subscription that is not durable. */
+  async subscription(
+    pattern: string,
+    { selector, backlogMax }: SubscriptionOptions,
+    source = TOPIC_EXCHANGE,
+  ): QueueName {
+    const created = await this.#session.declareQueue({
+      name: '',
+      durable: false,
+      exclusive: true,
+      arguments: {
+        ...BACKLOG_LIMITS,
+        ...(backlogMax > 0 && { 'x-max-length': Math.min(backlogMax, BACKLOG_LIMITS['x-max-length']) }),
+      },
+      ...(selector !== null && { selector }),
+    });
+    if (created.kind === 'error') return created;
+    const bound = await this.bind({ ...topicBinding(created.value.name, pattern), source });
+    // If this fails too, the queue ends with its connection.
+    if (bound.kind === 'error') void this.#session.deleteQueue(created.value.name);
+    return bound;
+  }
+
+  /** As in JMS, subscribing with another topic or selector discards the old subscription. */
+  async durable(name: string, pattern: string, selector: string | null): QueueName {
+    const binding = topicBinding(name, pattern, selector);
+    const bindings = this.#node.image().routing.byDestination.get(this.topicOf(name))?.values() ?? [];
+    const existing = [...bindings].filter(({ source }) => source === TOPIC_EXCHANGE);
+    const same = existing.find(
+      (each) =>
+        each.routingKey === binding.routingKey && withoutDialect(each.arguments[FILTER]) === withoutDialect(selector),
+    );
+    const deleted =
+      same !== undefined || existing.length === 0 ? null : await this.#session.deleteQueue(name, { ifUnused: true });
+    if (deleted?.kind === 'error') return deleted;
+    const created = await this.replicated(name);
+    return created.kind === 'error' ? created : this.bind({ ...binding, ...(same && { arguments: same.arguments }) });
+  }
+}
