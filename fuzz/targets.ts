@@ -11,6 +11,7 @@ import { rocketmq } from './rocketmq.ts';
 import { rocketmqGrpc } from './rocketmq-grpc.ts';
 import { schemas } from './schemas.ts';
 import { sessions } from './sessions.ts';
+import { openwire } from './openwire.ts';
 import { stomp } from './stomp.ts';
 import type { Target } from './target.ts';
 import { logins } from './logins.ts';
@@ -29,6 +30,7 @@ export const TARGETS: readonly Target[] = [
   amqp,
   beanstalk,
   stomp,
+  openwire,
   rocketmq,
   rocketmqGrpc,
   sessions,
