@@ -42,7 +42,7 @@ export function viewOf(batches: readonly Buffer[], range: Range): LogView {
     const records = recordsOf(batch).filter(({ offset }) => offset >= range.start);
     if (!transactional) visible.push(...records);
     else if (!control) open.set(producerId, [...(open.get(producerId) ?? []), ...records]);
-    else {
+    else if (readControlBatch(batch) !== null) {
       if (readControlBatch(batch)?.[0]?.type === 'commit') visible.push(...(open.get(producerId) ?? []));
       open.delete(producerId);
     }

@@ -24,6 +24,7 @@ import { schemaRegistry } from './schema/schema-registry-request.ts';
 import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { mirrorControl, mirrorDescribe, mirrorSet } from './schema/mirror-requests.ts';
 import {
+  queueCommit,
   queueControl,
   queueDescribe,
   queueOperation,
@@ -191,6 +192,7 @@ export const API_TABLE = {
   halfCheckBacks: whole(halfCheckBacks),
   messageGet: whole(messageGet),
   queueOperation: whole(queueOperation),
+  queueCommit: whole(queueCommit),
   scheduleSet: whole(scheduleSet),
   scheduleDelete: whole(scheduleDelete),
   scheduleList: whole(scheduleList),

@@ -33,7 +33,7 @@ import {
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { memoryBudget } from '../config/index.ts';
-import { Coordinators } from '../coordinators/index.ts';
+import { Coordinators, TransactionPool } from '../coordinators/index.ts';
 import {
   CLIENT_SETTINGS,
   ControllerRequests,
@@ -287,7 +287,7 @@ export class ClusterNode implements NodeServices {
 
   #makeQueues(producerIds: ProducerIds): NodeQueues {
     const { config, ports, incarnation } = this.options;
-    return new NodeQueues({
+    const queues: NodeQueues = new NodeQueues({
       self: config.node,
       incarnation,
       ports,
@@ -299,9 +299,13 @@ export class ClusterNode implements NodeServices {
       bufferBytes: memoryBudget(config, ports.host).publishes,
       engine: () => this.queueEngine,
       image: () => this.image(),
+      transactions: () => pool,
       producerId: () => producerIds.next(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
     });
+    const { transactions: coordinator, verifier } = this.coordinators;
+    const pool = new TransactionPool({ self: config.node, incarnation, router: queues.leaders, coordinator, verifier });
+    return queues;
   }
 
   #makeRouting(): NodeRouting {
@@ -527,6 +531,8 @@ export class ClusterNode implements NodeServices {
     const { config, ports } = this.options;
     const served = this.#serving;
     this.health.stop();
+    const commits = this.queues.committer.stop();
+    if (commits !== null) await commits;
     await this.lifecycle.shutdown(config.timing.controlledShutdown);
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
@@ -618,6 +624,7 @@ export class ClusterNode implements NodeServices {
     this.hosting.apply(image);
     this.queueEngine.onImage(image);
     this.queues.onImage(image);
+    this.coordinators.transactions.onImage(image);
     this.routing.onImage(image);
     this.mirrors.reconcile();
     this.failed.onImage();

@@ -46,6 +46,8 @@ export type BatchOrigin =
       readonly verify?: VerifyTransaction;
       /** A node's queue service or an operator's tool has built it, so the headers that the broker asserts are true. */
       readonly isVerified?: boolean;
+      /** It is part of a queue transaction, not of a Kafka client's. */
+      readonly isQueueCommit?: boolean;
       /** Asked just before the append. True: the batch is not appended. */
       readonly isWithdrawn?: () => boolean;
       /** The result of {@link admitClientBatch}, when the caller has run it within the work budget. */

@@ -3,6 +3,7 @@
  *
  * ```
  *  data batch, producer id ≥ 0, a sequence or a transaction ─▶ data
+ *  a queue's control batch in a transaction                 ─▶ data
  *  forwarded batch                                          ─▶ forward
  *  control batch commit | abort                             ─▶ marker       anything else ─▶ null
  * ```
@@ -37,7 +38,8 @@ export function sequencedOf(header: BatchHeader): SequencedBatch | null {
 export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
   const header = readBatchHeader(batch);
   if (header.producerId < 0) return null;
-  if (header.control) return markerOf(batch, header);
+  const marker = header.control ? markerOf(batch, header) : null;
+  if (marker !== null || (header.control && !header.transactional)) return marker;
   const sequenced = sequencedOf(header);
   if (sequenced === null) return forwardOf(batch, header);
   const { producerId, producerEpoch, firstSequence, lastSequence, timestamp, transactional } = sequenced;

@@ -11,7 +11,7 @@
  * Words: `producerEpoch` is the wire's word for the life of a producer; it is no term.
  */
 import { offset as toOffset } from '../../raft/index.ts';
-import { AbortedIndex } from './aborted-index.ts';
+import { AbortedIndex, overlapping } from './aborted-index.ts';
 import { ForwardMarks } from './forward-marks.ts';
 import { OpenTransactions } from './open-transactions.ts';
 import { decodeProducers, encodeProducers } from './producer-snapshot.ts';
@@ -98,6 +98,13 @@ export class ProducerState {
   isOpen({ producerId, producerEpoch }: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>): boolean {
     const known = this.#producers.get(producerId);
     return known !== undefined && known.openFrom !== null && known.producerEpoch === producerEpoch;
+  }
+
+  /** What has become of the transaction of this producer's batch at `base`. */
+  outcomeAt(producerId: number, base: number): 'open' | 'committed' | 'aborted' {
+    if ((this.#producers.get(producerId)?.openFrom ?? Infinity) <= base) return 'open';
+    const aborted = overlapping(this.#aborted.entries, base, base + 1);
+    return aborted.some((each) => each.producerId === producerId) ? 'aborted' : 'committed';
   }
 
   /** Whether a batch that a client sent may be appended now. */

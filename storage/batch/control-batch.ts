@@ -6,6 +6,7 @@
  * Types 0 (abort) and 1 (commit) end transactions: body is version i16 (0) │ coordinator epoch i32. Types 2 (leader
  * change, the no-op of a new leader) and 6 (voters) carry bodies that are opaque here.
  */
+import type { BatchHeader } from './batch-header.ts';
 import { Buffer } from 'node:buffer';
 import { buildBatch } from './batch-builder.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader } from './batch-header.ts';
@@ -83,4 +84,9 @@ export function readControlBatch(batch: Uint8Array): readonly ControlRecord[] | 
     controls.push({ type, body: value });
   }
   return controls;
+}
+
+/** Whether the batch ends a transaction. A queue's control record can be transactional too, and is then part of one. */
+export function isTransactionMarker(batch: Uint8Array, { control, transactional }: BatchHeader): boolean {
+  return control && transactional && readControlBatch(batch) !== null;
 }

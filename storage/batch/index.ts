@@ -26,6 +26,7 @@ export { compressedBatch, compressedBatchSteps } from './compressed-batch.ts';
 export {
   buildControlBatch,
   isControlBatch,
+  isTransactionMarker,
   markerBody,
   markerCoordinatorEpoch,
   readControlBatch,

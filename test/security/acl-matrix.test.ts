@@ -32,6 +32,7 @@ const CASES = [
   ['queueEraseHistory', 'read topic, delete group'],
   ['queueDuplicates', 'write topic'],
   ['queueOperation', 'read topic', { operation: 'findJob', group: '', input: Buffer.from('{"jobId":"j"}') }],
+  ['queueCommit', 'write topic, read topic, read group'],
   ['halfPrepare', 'write transactional-id, write topic'],
   ['halfDecide halfCheckBacks', 'write transactional-id'],
   ['queueDescribe', 'describe topic'],

@@ -5,7 +5,13 @@
  */
 import { Buffer } from 'node:buffer';
 import { offset, term } from '../../../raft/index.ts';
-import { buildBatch, buildControlBatch, markerBody, stampBatch } from '../../../storage/batch/index.ts';
+import {
+  buildBatch,
+  buildControlBatch,
+  isTransactionMarker,
+  markerBody,
+  stampBatch,
+} from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { batchesIn } from '../batch-runs.ts';
 import type { PlacedBatch } from '../batch-runs.ts';
@@ -67,15 +73,15 @@ export class Bridge {
     const { producerId, baseOffset, recordCount } = header;
     if (!header.transactional) return bytes;
     const known = this.#open.get(producerId)?.span;
-    if (header.control && known !== undefined && this.doomed.has(producerId))
-      return this.#abort(known, header, baseOffset);
-    if (header.control) this.#open.delete(producerId);
+    const isMarker = header.control && (recordCount === 0 || isTransactionMarker(bytes, header));
+    if (isMarker && known !== undefined && this.doomed.has(producerId)) return this.#abort(known, header, baseOffset);
+    if (isMarker) this.#open.delete(producerId);
     else if (recordCount > 0) {
       const span = {
         producerId,
         first: known?.first ?? baseOffset,
         last: end - 1,
-        records: (known?.records ?? 0) + recordCount,
+        records: (known?.records ?? 0) + (header.control ? 0 : recordCount),
       };
       this.#open.set(producerId, { span, header });
     }

@@ -8,5 +8,6 @@ export { RemoteVerifier } from './remote-verifier.ts';
 export { addOffsetsToTxn, addPartitionsForLeaders, addPartitionsToTxn, endTxn, initTransactions } from './requests.ts';
 export { DEFAULT_TRANSACTION_SETTINGS } from './settings.ts';
 export { TransactionCoordinator, TRANSACTIONS_TOPIC } from './transaction-coordinator.ts';
+export { TransactionPool } from './transaction-pool.ts';
 export { decodeTransactionRecord } from './transaction-record.ts';
 export type { Transaction } from './transaction.ts';

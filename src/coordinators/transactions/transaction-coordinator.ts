@@ -17,6 +17,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
 import type { MarkerPort } from './marker-job.ts';
+import { isPooledId } from './pooled-ids.ts';
 import type { TransactionSettings } from './settings.ts';
 import { TransactionPartition } from './transaction-partition.ts';
 import type { Decide, TransactionAnswer } from './transaction-partition.ts';
@@ -47,6 +48,7 @@ export class TransactionCoordinator {
   readonly topic: InternalTopic;
   readonly #codec = new WireCodec();
   readonly #led = new LedPartitions((log) => this.#make(log));
+  #brokers: MetadataImage['brokers'] | null = null;
 
   constructor(options: TransactionCoordinatorOptions) {
     this.options = options;
@@ -59,14 +61,20 @@ export class TransactionCoordinator {
   }
 
   #make(log: PartitionLog): TransactionPartition {
-    const { settings, clock, sink, markers, freshProducerId } = this.options;
+    const { settings, clock, sink, markers, freshProducerId, image } = this.options;
     const codec = this.#codec;
-    return new TransactionPartition({ log, settings, clock, sink, codec, markers, freshProducerId });
+    return new TransactionPartition({ log, settings, clock, sink, codec, markers, freshProducerId, metadata: image });
   }
 
   /** This node does not lead the partition any more, or not in `term`. Does nothing when a later term has begun already. */
   resign(partition: number, term: Term): void {
     this.#led.resign(partition, term);
+  }
+
+  onImage({ brokers }: MetadataImage): void {
+    if (brokers === this.#brokers) return;
+    this.#brokers = brokers;
+    for (const partition of this.partitions()) partition.abortAbandoned();
   }
 
   /** Ends all; every waiting request is answered with 16. */
@@ -89,6 +97,9 @@ export class TransactionCoordinator {
 
   /** Decides about a request where the coordinator of `transactionalId` is here and ready; see `TransactionPartition`. */
   carryOut(transactionalId: string, decide: Decide): Promise<TransactionAnswer> {
+    // A client could commit half of a node's queue transaction.
+    if (isPooledId(transactionalId))
+      return Promise.resolve({ error: ERROR_CODES.INVALID_REQUEST.code, producerId: -1, producerEpoch: -1 });
     const found = this.find(transactionalId);
     if (found.kind === 'here') return found.partition.carryOut(transactionalId, decide);
     return Promise.resolve({ error: found.error, producerId: -1, producerEpoch: -1 });

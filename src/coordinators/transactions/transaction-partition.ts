@@ -13,6 +13,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { PartitionLog } from '../log/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
@@ -27,6 +28,7 @@ import type { TransactionSettings } from './settings.ts';
 import { TransactionImage } from './transaction-image.ts';
 import type { TransactionName } from './transaction-image.ts';
 import { OpenTransactions } from './open-transactions.ts';
+import { isAbandoned } from './pooled-ids.ts';
 import { transactionRecord } from './transaction-record.ts';
 import { isEnded, isEnding } from './transaction.ts';
 import type { Transaction } from './transaction.ts';
@@ -38,6 +40,7 @@ export interface TransactionPartitionOptions {
   readonly sink: LogSink;
   readonly codec: WireCodec;
   readonly markers: MarkerPort;
+  readonly metadata: () => MetadataImage;
   /** A producer id that nobody has; null when there is none in time. */
   readonly freshProducerId: () => Promise<number | null>;
 }
@@ -149,6 +152,31 @@ export class TransactionPartition {
     }
   }
 
+  /** After a decision: whether its markers are all committed. Waits a little for that. */
+  async untilMarked(transactionalId: string): Promise<boolean> {
+    const isMarked = (): boolean => {
+      const { transaction } = this.image.ahead(transactionalId) ?? this.image.known(transactionalId);
+      return transaction === null || !isEnding(transaction);
+    };
+    if (!isMarked() && this.unavailable() === 0)
+      await this.#nextTransition(transactionalId, millis(this.options.settings.endingWaitMs));
+    return isMarked();
+  }
+
+  /** Aborts the queue transactions of nodes that are fenced or have restarted, in a later turn. */
+  abortAbandoned(): void {
+    const { clock, sink, metadata } = this.options;
+    if (this.image.size === 0) return;
+    clock.defer(() => {
+      for (const { transactionalId, transaction, pending } of this.image.transactions()) {
+        if (this.unavailable() !== 0) return;
+        if (pending || transaction.status !== 'Ongoing' || !isAbandoned(metadata(), transactionalId)) continue;
+        sink.log('info', 'queue transaction lost its node; aborting', { transactionalId });
+        void this.#write(transactionalId, interrupted(transaction, clock.wallNow()).next);
+      }
+    });
+  }
+
   /** Decides from what is committed; or, when that has to wait for CompleteX only, what is to be written behind it. */
   #decideAhead(transactionalId: string, known: Known, decide: (known: Known) => Decision): Decision {
     const ahead = known.pending ? this.image.ahead(transactionalId) : null;
@@ -176,6 +204,7 @@ export class TransactionPartition {
         this.#sendMarkers(transactionalId, transaction);
       }
     this.#setAlarm();
+    this.abortAbandoned();
     return { transactions: this.image.size, ending };
   }
 
@@ -228,6 +257,7 @@ export class TransactionPartition {
   #committed(transactionalId: string, next: Transaction | null): void {
     if (next !== null && isEnding(next)) return this.#sendMarkers(transactionalId, next);
     this.#wakeWaiting(transactionalId);
+    if (next?.status === 'Ongoing' && isAbandoned(this.options.metadata(), transactionalId)) this.abortAbandoned();
     if (this.image.size > 0) this.#setAlarm();
   }
 
@@ -284,6 +314,7 @@ export class TransactionPartition {
     if (this.#timeoutScan <= now) {
       this.#timeoutScan = millis(now + settings.timeoutScanMs);
       this.#abortTimedOut();
+      this.abortAbandoned();
     }
     if (this.#expiryScan <= now) {
       this.#expiryScan = millis(now + settings.expiryScanMs);

@@ -183,4 +183,26 @@ export const queueOperation = {
   response: { ...STATUS, output: 'bytes? = null' },
 } as const satisfies ApiSchema;
 
+/** Applies all sends and acks or none, on any node. REQUEST_TIMED_OUT: the outcome is unknown. Any other error: nothing is applied. */
+export const queueCommit = {
+  key: 21_013,
+  name: 'QueueCommit',
+  ...FIRST,
+  request: {
+    /** With -1, the node chooses the partition or the timestamp. */
+    sends: struct('[]', { topic: 'string', partition: 'int32 = -1', timestamp: 'int64 = -1', ...CONTENT }),
+    /** `consumerId`, `withholdsResult` and `report` are as in QueueSettle. */
+    acks: struct('[]', {
+      ...SOURCE,
+      consumerId: 'string',
+      ...POSITION,
+      token: 'int64',
+      withholdsResult: 'bool',
+      report: 'bytes? = null',
+    }),
+  },
+  /** One message for each send. */
+  response: { ...STATUS, messages: struct('[]', POSITION) },
+} as const satisfies ApiSchema;
+
 export type QueueReceiveResponse = Decoded<typeof queueReceive.response>;

@@ -8,7 +8,15 @@
  */
 import type { Arguments, ExchangeType, Parameter, ParameterId, Policy } from '../../cluster/metadata/routing/index.ts';
 import type { Caller } from '../../security/index.ts';
-import type { ConsumerOptions, Delivery, NewMessage, QueueConsumer } from '../service/index.ts';
+import type {
+  CommitOutcome,
+  ConsumerOptions,
+  Delivery,
+  NewMessage,
+  QueueConsumer,
+  Settlement,
+  SourcedReceipt,
+} from '../service/index.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 
 export type { QueueConsumer };
@@ -110,6 +118,11 @@ export interface Session {
    * The message's buffers must not change afterwards.
    */
   publish(message: RoutedMessage): Promise<RoutingResult<'routed' | 'unroutable'>>;
+  /**
+   * Applies all of it or nothing, and tells for each send whether it was routed. Temporary queues get their part after the decision.
+   * Below feature level 4 the sends go first, then the settlements. After an error, the consumers still hold their deliveries.
+   */
+  commit(transaction: RoutedTransaction): Promise<CommitResult<readonly ('routed' | 'unroutable')[]>>;
   /** The error that `publish` would give for this exchange now, if any. For transactions, and to close a channel without delay. */
   checkPublish(exchange: string, routingKey: string): RoutingError | null;
   /** Null while the node's publish buffers have room. Otherwise stop reading from the client until the promise resolves. */
@@ -247,7 +260,22 @@ type SharedOption =
   | 'onDeliveries'
   | 'onRevoked';
 
-export type Settling = Pick<QueueConsumer, 'settle'>;
+export type Settling = Pick<QueueConsumer, 'settle' | 'enlist'>;
+
+export interface RoutedTransaction {
+  /** `mustRoute`: the commit fails if the message has no target. */
+  readonly sends: readonly (RoutedMessage & { readonly mustRoute?: boolean })[];
+  readonly settlements: readonly {
+    readonly consumer: Settling;
+    readonly receipt: SourcedReceipt;
+    readonly settlement: Settlement;
+  }[];
+}
+
+/** `unroutable` has the indexes of the sends that failed by `mustRoute`. */
+export type CommitResult<Value> =
+  | { readonly kind: 'ok'; readonly value: Value }
+  | (RoutingError & { readonly outcome: CommitOutcome; readonly unroutable?: readonly number[] });
 
 export interface Fetched extends Settling {
   readonly delivery: Delivery;

@@ -7,6 +7,10 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
 import type { Action, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
+import type { CommitPlan, PlannedBatch } from './commit/commit-plan.ts';
+import type { Committer } from './commit/committer.ts';
+import { aborted } from './commit/types.ts';
+import type { Committed, QueueTransaction } from './commit/types.ts';
 import { denied, deniedCreation } from './denials.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
 import { MESSAGES_MAX, outOfRange, overlongGroup } from './limits.ts';
@@ -20,16 +24,22 @@ import type { AdminContext } from './queue-admin.ts';
 import type * as api from './queue-service.ts';
 import { NEEDS_UPGRADE } from './relay/router.ts';
 import { mapResult, ok, queueError } from './result.ts';
-import type { Result } from './result.ts';
+import type { QueueError, Result } from './result.ts';
 import { findTopic, wrongMode } from './topics.ts';
 
 export interface ServiceParts extends AdminContext, ConsumerContext {
   readonly image: () => MetadataImage;
   readonly publisher: Publisher;
+  readonly committer: Committer;
   readonly calls: SubscriptionCalls;
   /** Records an administrative change in the audit log. */
   readonly audit?: (change: string) => void;
 }
+
+const NO_TRANSACTIONS = queueError(
+  'unsupported',
+  'queue transactions need feature level 4: run `flotilla cluster upgrade`',
+);
 
 const infoOf = ({ name, id, partitions, configs }: Topic): api.QueueInfo => ({
   topic: name,
@@ -149,6 +159,36 @@ export class CallerQueues implements api.Queues {
     if (!Number.isSafeInteger(receipt.offset) || receipt.offset < 0)
       return Promise.resolve(queueError('invalid', 'offset must be an integer of at least 0'));
     return this.#parts.settler.settle(topic.value.id, source.group ?? QUEUE_GROUP, receipt, settlement);
+  }
+
+  async commit({ sends, settlements }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
+    const { committer, image } = this.#parts;
+    if (image().featureLevel < FeatureLevel.V4) return aborted(NO_TRANSACTIONS);
+    const plan = committer.plan();
+    const places: (readonly [PlannedBatch, number])[] = [];
+    for (const send of sends) {
+      const batch = this.#planSend(plan, send);
+      if ('kind' in batch) return aborted(batch);
+      places.push([batch, batch.records.length - 1]);
+    }
+    for (const { receipt, settlement } of settlements) {
+      const topic = this.#source(receipt.source, 'read');
+      const refusal = topic.kind === 'error' ? topic : plan.settle(topic.value.id, receipt, settlement);
+      if (refusal !== null) return aborted(refusal);
+    }
+    const enlisted = settlements.map(({ consumer, receipt }) => consumer?.enlist(receipt));
+    const result = await committer.admit(() => committer.commit(plan), false);
+    for (const each of enlisted) if (each?.kind === 'ok') each.value?.end(result.kind === 'ok');
+    if (result.kind === 'error') return result;
+    return { kind: 'ok', value: places.map(([{ partition, base }, index]) => ({ partition, offset: base + index })) };
+  }
+
+  #planSend(plan: CommitPlan, send: QueueTransaction['sends'][number]): PlannedBatch | QueueError {
+    const { topic: name, partition, timestamp, headers = [] } = send;
+    const topic = outOfRange({ timestamp }) ?? this.#topic(name, 'write');
+    if (topic.kind === 'error') return topic;
+    if (topic.value.internal) return queueError('invalid', `topic ${name} is internal`);
+    return plan.send(name, plan.record({ ...send, headers: withoutAsserted(headers) }, timestamp), partition);
   }
 
   async read(name: string, partition: number, range: api.ReadOptions): Promise<Result<messages.RecordRange>> {

@@ -3,6 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { IDLE_STATUS } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
+import type { Enlistment } from './commit/types.ts';
 import { CONSUME } from './leader-consume.ts';
 import type { Announcement, ConsumeCommand, ConsumeEvent, ConsumeRequest, RelayedDelivery } from './leader-consume.ts';
 import type { Source } from './messages.ts';
@@ -51,6 +52,8 @@ export class ConsumerLane implements SettlementOwner {
   readonly #held = new Map<number, number>();
   /** The offsets in `held` whose locks have ended. */
   readonly #revoked = new Set<number>();
+  /** Tokens by offset of the deliveries in a commit. The leader reports them as lost if it has settled them already. */
+  readonly #committing = new Map<number, number>();
   /** Tokens by offset of the deliveries that it took over from another consumer. */
   readonly #adopted = new Map<number, number>();
   /** Deliveries whose settlement timed out, until the leader has heard of that. */
@@ -110,6 +113,20 @@ export class ConsumerLane implements SettlementOwner {
     if (this.#held.get(offset) !== token) return void this.#adopted.delete(offset);
     this.#held.delete(offset);
     if (this.#revoked.size > 0) this.#revoked.delete(offset);
+  }
+
+  /** The delivery counts as settling, but keeps its place in the prefetch until its commit has succeeded. */
+  enlist({ offset, token }: engine.Receipt): Enlistment {
+    const receipts = [{ offset, token }];
+    this.settling.add(receipts);
+    this.#committing.set(offset, token);
+    const end = (isCommitted: boolean): void => {
+      this.settling.delete(receipts);
+      if (this.#committing.get(offset) === token) this.#committing.delete(offset);
+      if (isCommitted && this.has(offset, token)) this.drop({ offset, token });
+      this.#owner.schedule();
+    };
+    return { topicId: this.target.topicId, end };
   }
 
   adopt(receipt: engine.Receipt): void {
@@ -263,7 +280,8 @@ export class ConsumerLane implements SettlementOwner {
     for (const { offset, token } of receipts) if (this.#adopted.get(offset) === token) this.#adopted.delete(offset);
     const own = receipts.filter(({ offset, token }) => this.#held.get(offset) === token);
     for (const { offset } of own) this.#revoked.add(offset);
-    if (own.length > 0) this.#owner.onRevoked(this, own);
+    const lost = own.filter(({ offset, token }) => this.#committing.get(offset) !== token);
+    if (lost.length > 0) this.#owner.onRevoked(this, lost);
   }
 
   #onAcquired(offset: number, delivery: RelayedDelivery | null): void {

@@ -24,3 +24,6 @@ export type { LeaderMethod, Router } from './relay/router.ts';
 export { UserBytes, WITH_RESERVE } from './user-bytes.ts';
 export { PublishBuffer } from './publish-buffer.ts';
 export type { BufferShare } from './publish-buffer.ts';
+export type { CommitPlan, PlannedRecord } from './commit/commit-plan.ts';
+export { aborted } from './commit/types.ts';
+export type { CommitOutcome, Enlistment, OpenTransaction, Participant, TransactionPort } from './commit/types.ts';

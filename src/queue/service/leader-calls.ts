@@ -20,10 +20,7 @@ export interface SubscriptionRef {
   readonly start?: StartPosition | undefined;
 }
 
-export interface SettleRun {
-  readonly settlement: engine.Settlement;
-  readonly receipts: engine.Receipt[];
-}
+export type SettleRun = engine.SettleRun;
 
 export type Selection = { readonly offset: number } | { readonly state: MessageState; readonly max: number };
 

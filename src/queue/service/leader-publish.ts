@@ -12,7 +12,7 @@ import type { QueueError } from './result.ts';
 
 export const PUBLISH: LeaderMethod<null, Uint8Array, BatchOutcome> = { name: 'publish' };
 /** Batches are checked like those of this Produce version. */
-const PRODUCE_VERSION = 11;
+export const PRODUCE_VERSION = 11;
 
 export type BatchOutcome =
   | { readonly kind: 'committed'; readonly base: number }

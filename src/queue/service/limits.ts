@@ -14,6 +14,7 @@ const RANGES = {
   max: [0, 2 ** 32 - 1],
   offset: [0, Number.MAX_SAFE_INTEGER],
   priority: [0, 2 ** 32 - 1],
+  timestamp: [0, Number.MAX_SAFE_INTEGER - 1],
   waitMs: [0, 2 ** 31 - 1],
 } as const;
 

@@ -13,6 +13,7 @@ import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
+import type { Enlistment } from './commit/types.ts';
 import { ConsumerLane } from './consumer-lane.ts';
 import type { LaneOwner } from './consumer-lane.ts';
 import { Isolation } from './isolation.ts';
@@ -67,6 +68,8 @@ export class NodeConsumer implements Consumer, LaneOwner {
   /** While it runs, nothing is taken until every lane knows its next message. */
   #probe: Timer | null = null;
   #draining: { readonly timer: Timer; readonly waiting: ((isComplete: boolean) => void)[] } | null = null;
+  /** Of its latest lane. A session's consumer has only one queue. */
+  #topicId = '';
   #cancelled = false;
   #closed = false;
 
@@ -164,6 +167,15 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const settled = lane === null ? this.#settleUnheld(receipt, settlement) : this.#settle(lane, receipt, settlement);
     if (settlement.kind !== 'ack' || settlement.mayLinger !== true) this.#options.session?.onSettling(settled);
     return settled;
+  }
+
+  enlist(receipt: SourcedReceipt): Result<Enlistment | null> {
+    const { topicsById } = this.#context.router.context.image();
+    // As in RabbitMQ, settling a message of a deleted queue succeeds.
+    if (this.#options.session !== undefined && !topicsById.has(this.#topicId)) return OK;
+    const topic = this.#resolve(receipt.source);
+    if (topic.kind === 'error') return topic;
+    return ok(this.#holderOf(receipt)?.enlist(receipt) ?? { topicId: topic.value.id, end: () => undefined });
   }
 
   forget(receipt: SourcedReceipt): void {
@@ -275,6 +287,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const lane = new ConsumerLane(this.#context.router, { source, target: { topicId, partition } }, request, this);
     lane.isActive = false;
     this.#lanes.add(lane);
+    this.#topicId = topicId;
     return lane;
   }
 

@@ -10,6 +10,8 @@ import type { Caller, Security } from '../../security/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
 import { CallerQueues } from './caller-queues.ts';
 import type { ServiceParts } from './caller-queues.ts';
+import { Committer } from './commit/committer.ts';
+import type { TransactionPort } from './commit/types.ts';
 import { ForwardingWait } from './forwarding-wait.ts';
 import { defineSubscriptionCalls } from './leader-calls.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
@@ -35,6 +37,7 @@ export interface NodeQueuesOptions
   readonly hosting: Pick<Hosting, 'partition'>;
   readonly security: Security;
   readonly engine: () => QueueEngine;
+  readonly transactions: () => TransactionPort;
   readonly image: () => MetadataImage;
 }
 
@@ -44,6 +47,7 @@ export class NodeQueues implements QueueService {
   readonly forwardingWait: ForwardingWait;
   /** For routing, which authorizes its messages and writes their envelopes itself. */
   readonly publisher: Publisher;
+  readonly committer: Committer;
   /** For the queue operations, which authorize their callers themselves. */
   readonly calls: SubscriptionCalls;
   readonly #security: Security;
@@ -64,12 +68,14 @@ export class NodeQueues implements QueueService {
     this.calls = calls;
     let holders = 0;
     this.publisher = new Publisher({ ...options, router, turn });
+    this.committer = new Committer({ ...options, router, publisher: this.publisher });
     this.#parts = {
       ...options,
       router,
       turn,
       calls,
       publisher: this.publisher,
+      committer: this.committer,
       settler: new Settler(turn, calls.settle),
       consumers: new Set(),
       newHolder: () => `${self}.${incarnation.slice(0, 10)}.${(holders += 1)}`,
@@ -102,5 +108,6 @@ export class NodeQueues implements QueueService {
   close(): void {
     this.#parts.turn.run();
     this.leaders.close();
+    this.committer.close();
   }
 }

@@ -10,8 +10,10 @@ import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
 import type { PublisherContext } from './partition-publisher.ts';
 import { PublishBuffer } from './publish-buffer.ts';
+import type { PartitionRef } from './queue-service.ts';
 import { queueError } from './result.ts';
-import type { Result } from './result.ts';
+import type { QueueError, Result } from './result.ts';
+import { findTopic } from './topics.ts';
 
 const BATCH_BYTES_TARGET = 512 << 10;
 /** Upper bounds of what the batch format adds. */
@@ -35,7 +37,7 @@ interface TopicPublishers {
   isRotating: boolean;
 }
 
-function sizeOf({ key, value, headers = [] }: NewMessage): number {
+export function sizeOf({ key, value, headers = [] }: NewMessage): number {
   let bytes = RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers) bytes += HEADER_OVERHEAD + Buffer.byteLength(header.key) + (header.value?.length ?? 0);
   return bytes;
@@ -87,6 +89,21 @@ export class Publisher {
     return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, user, fanOut, resolve }));
   }
 
+  /** For a transaction: where `publish` would store the message, and how large batches may be there. */
+  place(
+    name: string,
+    message: NewMessage,
+    bytes: number,
+    wanted?: number,
+  ): (PartitionRef & { readonly batchBytes: number }) | QueueError {
+    const topic = findTopic(this.#options.router.context.image(), name);
+    if (topic.kind === 'error') return topic;
+    const topicId = topic.value.id;
+    const partition = wanted ?? this.#choosePartition(topic.value, this.#publishersOf(topicId), message);
+    const batchBytes = this.#context.batchBytes({ topicId, partition });
+    return this.#refuse(topic.value, partition, bytes) ?? { topicId, partition, batchBytes };
+  }
+
   onImage(image: MetadataImage): void {
     for (const [topicId, publishers] of this.#topics) {
       publishers.batchBytesMax = null;
@@ -94,7 +111,7 @@ export class Publisher {
     }
   }
 
-  #refuse(topic: Topic, partition: number, bytes: number): Result<never> | null {
+  #refuse(topic: Topic, partition: number, bytes: number): QueueError | null {
     if (topic.partitions[partition] === undefined)
       return queueError('not-found', `partition: topic ${topic.name} has no partition ${partition}`);
     const bytesMax = this.#batchBytesMax(topic.id);

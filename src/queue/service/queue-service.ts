@@ -16,6 +16,7 @@ import type {
   SourcedReceipt,
   StartPosition,
 } from './messages.ts';
+import type { Committed, Enlisting, QueueTransaction } from './commit/types.ts';
 import type { CopyBudget } from './copy-budget.ts';
 import type { QueueError, Result } from './result.ts';
 
@@ -72,6 +73,8 @@ export interface Queues {
   receive(source: Source, options: ReceiveOptions): Promise<Result<readonly Delivery[]>>;
   /** Resolves once committed. Calls of one turn share a request and a commit. Acking a finished message succeeds. */
   settle(source: Source, receipt: Receipt, settlement: Settlement): Promise<Result>;
+  /** Applies all sends and settlements or none, with the permissions of `publish` and `settle`. Needs feature level 4. */
+  commit(transaction: QueueTransaction): Promise<Committed<readonly MessageId[]>>;
   /** Committed records of any topic, without control records. */
   read(topic: string, partition: number, range: ReadOptions): Promise<Result<RecordRange>>;
 }
@@ -152,6 +155,8 @@ export interface QueueConsumer {
   readonly holders?: readonly string[];
   /** Frees a place in the prefetch whatever the result, except for `renew`. Requeue with `{ kind: 'release', delayMs: 0 }`. */
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<Result>;
+  /** For commits. Absent unless it consumes replicated queues. */
+  readonly enlist?: Enlisting['enlist'] | undefined;
   setPrefetch(prefetch: number): void;
   /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
   setCredit(credit: number): void;
@@ -163,6 +168,7 @@ export interface QueueConsumer {
 
 /** The consumer of replicated queues. Survives leader changes. If its node dies, its messages are released. */
 export interface Consumer extends QueueConsumer {
+  readonly enlist: Enlisting['enlist'];
   /** Frees the place of a delivery that was settled elsewhere or whose lock has expired. */
   forget(delivery: SourcedReceipt): void;
   /** Takes over a delivery of a consumer that has gone, outside the prefetch, so that closing this one releases it. */
@@ -186,6 +192,8 @@ export type LeaderCall<Request, Response> = (
   to: PartitionRef,
   request: Request,
   timeoutMs?: number,
+  /** An attempt has failed, and may have taken effect. */
+  onRepeat?: () => void,
 ) => Promise<Result<Response>>;
 
 /** `unavailable` makes the caller try again, possibly at another leader. */

@@ -35,7 +35,7 @@ interface Waiting {
   reportBytes: number;
 }
 
-function engineSettlement(settlement: Settlement): engine.Settlement {
+export function engineSettlement(settlement: Settlement): engine.Settlement {
   if (settlement.kind === 'ack' && (settlement.endsGroup === true || settlement.filtered === true)) return settlement;
   if (settlement.kind === 'ack' && settlement.withholdsResult === true) return WITHHOLDING_ACK;
   if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;

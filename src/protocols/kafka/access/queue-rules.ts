@@ -17,6 +17,15 @@ const checkProducerGroup = (request: { readonly transactionalId: string }, acces
 export const QUEUE_RULES = {
   queueReceive: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
   queueSettle: whole(checkRead, (denial) => ({ ...denial, results: [] })),
+  queueCommit: whole(
+    ({ sends, acks }, access) => {
+      let denial: Denial | null = null;
+      for (const { topic } of sends) denial ??= check(access, 'write', 'topic', topic);
+      for (const ack of acks) denial ??= checkRead(ack, access);
+      return denial;
+    },
+    (denial) => ({ ...denial, messages: [] }),
+  ),
   /** A list leaves out the topics and groups that the caller may not describe. */
   queueDescribe: whole(
     ({ topic }, access) => (topic === null ? null : check(access, 'describe', 'topic', topic)),

@@ -26,7 +26,11 @@ const FETCHES: ReadonlySet<number> = new Set(
     API_TABLE.halfCheckBacks,
   ].map(({ schema }) => schema.key),
 );
-const PUBLISHES: ReadonlySet<number> = new Set([API_TABLE.produce.schema.key, API_TABLE.halfPrepare.schema.key]);
+const PUBLISHES: ReadonlySet<number> = new Set([
+  API_TABLE.produce.schema.key,
+  API_TABLE.halfPrepare.schema.key,
+  API_TABLE.queueCommit.schema.key,
+]);
 
 export class ConnectionThrottle {
   readonly #quotas: Quotas;

@@ -18,6 +18,8 @@ export type DedupeEvent =
       readonly time: number;
       readonly duplicates: Duplicates;
     }
+  /** From feature level 4: the transaction of the batch at `base` was aborted, so its messages are finished without a claim. */
+  | { readonly type: 'aborted'; readonly base: number; readonly end: number }
   /** Later messages have replaced these debounced ones. */
   | { readonly type: 'replaced'; readonly offsets: readonly number[] };
 
@@ -28,7 +30,7 @@ export interface DedupeEntry {
   readonly event: DedupeEvent;
 }
 
-const TYPES = ['ids', 'verdict', 'replaced'] as const;
+const TYPES = ['ids', 'verdict', 'replaced', 'aborted'] as const;
 
 export function writeDedupeEvent(encoder: Encoder, event: DedupeEvent): void {
   encoder.number(TYPES.indexOf(event.type));
@@ -42,6 +44,9 @@ export function writeDedupeEvent(encoder: Encoder, event: DedupeEvent): void {
       return encoder.numbers(event.duplicates);
     case 'replaced':
       return encoder.numbers(event.offsets);
+    case 'aborted':
+      encoder.number(event.base);
+      return encoder.number(event.end);
   }
 }
 
@@ -60,5 +65,7 @@ export function readDedupeEvent(decoder: Decoder): DedupeEvent {
       };
     case 'replaced':
       return { type, offsets: decoder.numbers() };
+    case 'aborted':
+      return { type, base: decoder.number(), end: decoder.number() };
   }
 }

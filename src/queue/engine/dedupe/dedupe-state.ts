@@ -78,6 +78,7 @@ export class DedupeState {
   /** The event is logged at `position` or later. Each subscription gets it through {@link applyToMessages}. */
   apply(event: DedupeEvent, position: number): void {
     if (event.type === 'verdict') this.#applyVerdict(event);
+    if (event.type === 'aborted') this.#undecided.delete(event.base, 0);
     if (event.type !== 'ids') return;
     this.ids.dropBelow(event.keepFrom);
     this.ids.append(event.chunk, event.rows, position);
@@ -120,7 +121,8 @@ export function applyToMessages(
       beforeReplacing?.(change);
       state.apply(change);
     }
-  } else if (event.type === 'verdict') {
+  } else if (event.type === 'aborted') state.apply({ ...finishing(event.base, 'aborted'), last: event.end - 1 });
+  else if (event.type === 'verdict') {
     const { duplicates, base, end } = event;
     for (const change of duplicateChanges(duplicates)) state.apply(change);
     for (const { first, last, mark, state: from } of state.runs(base, end - 1)) {

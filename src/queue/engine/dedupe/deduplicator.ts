@@ -290,13 +290,25 @@ export class Deduplicator {
         this.#waitFor(batchEnd > limit ? this.#untilCommitted(batchEnd) : this.#untilRead(base, read));
         return null;
       }
+      if (read.header.transactional && !this.#isCommitted(read, batchEnd)) break;
       const end = Math.min(batchEnd, next + room);
       this.#loaded = end < batchEnd ? { base, batch: read } : null;
       appendClaims(read, next, end, source, writer);
       parts.push({ base, end });
       room -= end - next;
     }
-    return { rows: writer.rows, parts };
+    return parts.length === 0 ? null : { rows: writer.rows, parts };
+  }
+
+  /** Only a committed message may claim its id. An aborted batch is finished here, and the marker of an open one causes a turn. */
+  #isCommitted(batch: ScannedBatch, end: number): boolean {
+    const { producers } = this.#host.partition;
+    const { producerId, baseOffset: base } = batch.header;
+    const outcome = producers.covers ? producers.state.outcomeAt(producerId, base) : null;
+    if (outcome === null) producers.whenReady(() => (producers.covers ? this.#host.schedule() : undefined));
+    if (outcome === 'open') this.#loaded = { base, batch };
+    if (outcome === 'aborted') this.#host.write({ type: 'aborted', base, end });
+    return outcome === 'committed';
   }
 
   async #untilCommitted(end: number): Promise<void> {

@@ -3,14 +3,17 @@ export { CAUSES, MESSAGE_STATES, UNCOUNTED } from './types.ts';
 export type {
   Cause,
   Change,
+  CommitProducer,
   FlowLimits,
   ForwardCause,
+  GroupSettlements,
   MessageInfo,
   MessageState,
   Outcome,
   Permits,
   Receipt,
   Settlement,
+  SettleRun,
   SubscriptionPolicy,
   SubscriptionStats,
 } from './types.ts';

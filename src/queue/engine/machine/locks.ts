@@ -40,6 +40,8 @@ const SCAN_INTERVAL_MS = 20;
 
 export class Locks {
   readonly #byOffset = new Map<number, Lock>();
+  /** Offsets whose settlement is prepared in a transaction. Only its outcome ends their locks. */
+  readonly #pinned = new Set<number>();
   #nextScan = Infinity;
   #orphans = 0;
   #inGrace = 0;
@@ -71,6 +73,22 @@ export class Locks {
       this.#byOffset.set(offset, lock);
     }
     this.#count(lock, last - first + 1);
+    this.#nextScan = Math.min(this.#nextScan, lock.deadline);
+  }
+
+  get hasPinned(): boolean {
+    return this.#pinned.size > 0;
+  }
+
+  isPinned(offset: number): boolean {
+    return this.#pinned.size > 0 && this.#pinned.has(offset);
+  }
+
+  setPinned({ offset, token }: Receipt, isPinned: boolean): void {
+    const lock = this.#byOffset.get(offset);
+    if (lock?.token !== token) return;
+    if (isPinned) this.#pinned.add(offset);
+    else this.#pinned.delete(offset);
     this.#nextScan = Math.min(this.#nextScan, lock.deadline);
   }
 
@@ -122,7 +140,7 @@ export class Locks {
       return deadline <= now;
     });
     this.#nextScan = Math.max(earliest, now + SCAN_INTERVAL_MS);
-    return expired;
+    return this.hasPinned ? expired.filter(({ offset }) => !this.#pinned.has(offset)) : expired;
   }
 
   /** For checkers. Null if exactly the acquired messages are locked, with their tokens, and the counters are right. */
@@ -134,7 +152,7 @@ export class Locks {
       const run = state.at(offset);
       if (run?.state !== 'acquired' || run.mark !== token)
         return `the lock of message ${offset} matches no acquisition`;
-      if (isUnsent !== true && deadline + SCAN_INTERVAL_MS < this.#nextScan)
+      if (isUnsent !== true && !this.isPinned(offset) && deadline + SCAN_INTERVAL_MS < this.#nextScan)
         return `the lock of message ${offset} expires before the next scan`;
       held.set(consumer, (held.get(consumer) ?? 0) + 1);
     }

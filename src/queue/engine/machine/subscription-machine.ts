@@ -251,6 +251,11 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#transitions.settle(receipts, settlement);
   }
 
+  /** A pinned message stays acquired under its token, whatever happens to its lock or its consumer. */
+  setPinned(receipts: readonly Receipt[], isPinned: boolean): void {
+    for (const receipt of receipts) this.locks.setPinned(receipt, isPinned);
+  }
+
   /** Moves each of these messages that is in one of the states `from`, without a token. */
   move(offsets: readonly number[], from: readonly MessageState[], to: Target, cause: Cause): Outcome[] {
     return this.#transitions.forceOffsets(offsets, from, to, cause);
@@ -282,6 +287,11 @@ export class SubscriptionMachine extends SubscriptionView {
       if (steps === 0) return { count, next: run.first };
       steps -= 1;
       if (!states.includes(run.state)) continue;
+      if (run.state === 'acquired' && this.locks.hasPinned) {
+        const offsets = Array.from({ length: run.last - run.first + 1 }, (_each, at) => run.first + at);
+        count += this.move(offsets, states, 'done', cause).filter((outcome) => outcome === 'ok').length;
+        continue;
+      }
       count += run.last - run.first + 1;
       this.#transitions.force(run, 'done', cause);
     }

@@ -158,6 +158,15 @@ export class SubscriptionState {
     return this.#bytes[countsValues ? UNDECIDED_VALUES : UNDECIDED_BYTES] ?? 0;
   }
 
+  /** Of the messages that wait for the marker of their transaction. */
+  transactionalBytes(countsValues: boolean): number {
+    if (!countsValues) return this.bytes(['uncommitted']) - this.undecidedBytes(false);
+    let bytes = 0;
+    for (let run = this.first('uncommitted'); run !== null && run.owner < UNDECIDED_OWNER; run = this.after(run))
+      bytes += (run.last - run.first + 1) * run.valueSize;
+    return bytes;
+  }
+
   get urgent(): number {
     return this.#urgent;
   }

@@ -77,6 +77,10 @@ export abstract class SubscriptionView {
     return this.locks.get(offset)?.token === token;
   }
 
+  isPinned(offset: number): boolean {
+    return this.locks.isPinned(offset);
+  }
+
   info(offset: number): MessageInfo | null {
     const run = this.state.at(offset);
     return run === null ? null : this.#describe(run, offset);

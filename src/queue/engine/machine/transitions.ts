@@ -124,7 +124,7 @@ export class Transitions {
     return offsets.map((offset) => {
       const run = this.state.at(offset);
       if (run === null) return 'finished';
-      if (!from.includes(run.state)) return 'stale';
+      if (!from.includes(run.state) || this.locks.isPinned(offset)) return 'stale';
       run.first = offset;
       run.last = offset;
       this.force(run, state, cause);
@@ -161,6 +161,12 @@ export class Transitions {
       if (lock?.token !== token) {
         flush();
         outcomes.push(this.state.at(offset) === null ? 'finished' : 'stale');
+        continue;
+      }
+      if (this.locks.isPinned(offset) && settlement.kind !== 'renew') {
+        // The holder has given it up, so it is requeued as soon as its transaction aborts.
+        this.locks.set(offset, offset, { ...lock, consumer: null, deadline: this.#clock.now(), isInGrace: true });
+        outcomes.push('stale');
         continue;
       }
       outcomes.push('ok');

@@ -150,6 +150,20 @@ export type Settlement =
   /** Restarts the lock, by default with its previous duration. */
   | { readonly kind: 'renew'; readonly lockMs?: number | undefined };
 
+export interface SettleRun {
+  readonly settlement: Settlement;
+  readonly receipts: Receipt[];
+}
+
+/** Runs by group. */
+export type GroupSettlements = readonly (readonly [group: string, runs: readonly SettleRun[]])[];
+
+/** Names one transaction: every marker raises the epoch. */
+export interface CommitProducer {
+  readonly id: number;
+  readonly epoch: number;
+}
+
 /**
  * The result for one message. `finished`: there is no such unfinished message, for example after an earlier ack.
  * `stale`: the token is not the current one, or the message is in a state that the operation does not apply to.

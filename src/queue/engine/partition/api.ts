@@ -11,8 +11,10 @@ import type { SubscriptionFlow } from '../flow/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import type {
   Change,
+  CommitProducer,
   ConsumerStatus,
   ForwardCause,
+  GroupSettlements,
   Head,
   MachineConsumerOptions,
   MessageInfo,
@@ -180,6 +182,11 @@ export interface QueueLeader extends SealableLeader {
   putNote(key: string, value: Uint8Array | null): void;
   /** Resolves to true once everything done so far is committed. */
   commit(): Promise<boolean>;
+  /**
+   * Settles all of these messages in one record, or none. With a `producer` they are prepared, and its next marker decides.
+   * `finished`: none of them is left. Null: try again.
+   */
+  settleTogether(settlements: GroupSettlements, producer: CommitProducer | null): Promise<Outcome | null>;
   readonly history: PartitionHistory;
   /** Null until a message has had a deduplication id. */
   readonly dedupe: Deduplicator | null;

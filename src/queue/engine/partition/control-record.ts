@@ -23,7 +23,7 @@ import {
   UNCOUNTED,
   writeTotals,
 } from '../machine/index.ts';
-import type { Change, Run, Totals } from '../machine/index.ts';
+import type { Change, CommitProducer, Run, Totals } from '../machine/index.ts';
 import { readReports, writeReports } from './report-record.ts';
 import type { Report } from './report-record.ts';
 
@@ -162,7 +162,13 @@ function readEntry(decoder: Decoder): ControlEntry {
   }
 }
 
-export function buildQueueControl(entries: readonly ControlEntry[], wallNow: number, isErasureMark = false): Buffer {
+/** With a `producer`, which needs feature level 4, the record opens that producer's transaction in the partition. */
+export function buildQueueControl(
+  entries: readonly ControlEntry[],
+  wallNow: number,
+  isErasureMark = false,
+  producer?: CommitProducer,
+): Buffer {
   const encoder = new Encoder();
   for (const entry of entries) writeEntry(encoder, entry);
   const records = [{ key: KEY, value: encoder.finish(), timestamp: Math.floor(wallNow) }];
@@ -176,6 +182,7 @@ export function buildQueueControl(entries: readonly ControlEntry[], wallNow: num
     timestampType: 'append',
     ...barrier,
     ...(isErasureMark && { producer: ERASURE_MARK }),
+    ...(producer && { producer: { ...producer, baseSequence: -1 }, transactional: true }),
   });
   return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
 }

@@ -24,6 +24,7 @@ import type {
   Outcome,
   Receipt,
   Settlement,
+  SettleRun,
   SubscriptionPolicy,
   SubscriptionStats,
 } from '../machine/index.ts';
@@ -34,6 +35,7 @@ import { Location } from './message-reader.ts';
 import type { MessageReader } from './message-reader.ts';
 import { applyEntry } from './partition-state.ts';
 import type { StoredSubscription } from './partition-state.ts';
+import { PreparedSettlements } from './prepared-settlements.ts';
 import { ReportReader } from './report-reader.ts';
 import type { JobQuery, JobStatus } from './job-status.ts';
 import { ReportWriter } from './report-writer.ts';
@@ -78,6 +80,7 @@ function filterOf({ tagFilter, sqlFilter }: SubscriptionPolicy): HeaderTest | nu
 export class LedSubscription implements Subscription {
   readonly stored: StoredSubscription;
   readonly flow: SubscriptionFlow;
+  readonly prepared: PreparedSettlements;
   readonly #host: SubscriptionHost;
   readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
   readonly #watchers = new Set<() => void>();
@@ -120,6 +123,16 @@ export class LedSubscription implements Subscription {
     this.#reportWriter = new ReportWriter({ clock: host.clock, policy: () => this.policy }, stored);
     this.#reportReader = new ReportReader(host, stored);
     this.#machine.observe(this.#reportWriter);
+    this.prepared = new PreparedSettlements({
+      notes: stored.notes,
+      machine: this.#machine,
+      finish: (key, runs) => {
+        this.settleRuns(runs);
+        this.putNote(key, null);
+        void this.commit();
+        if (this.hasManyReports) host.flush();
+      },
+    });
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
     const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS) : 0;
@@ -128,7 +141,7 @@ export class LedSubscription implements Subscription {
 
   /** For checkers. */
   inconsistency(): string | null {
-    return this.#machine.inconsistency();
+    return this.#machine.inconsistency() ?? this.prepared.inconsistency();
   }
 
   get partition(): Partition {
@@ -148,6 +161,11 @@ export class LedSubscription implements Subscription {
   }
   get notes(): ReadonlyMap<string, Uint8Array> {
     return this.stored.notes;
+  }
+
+  /** They should be appended before more are added. */
+  get hasManyReports(): boolean {
+    return this.#reportWriter.isFull;
   }
 
   attach(options: ConsumerOptions): Consumer {
@@ -210,6 +228,18 @@ export class LedSubscription implements Subscription {
       return Promise.resolve(null);
     if (hasReports && writer.isFull) this.#host.flush();
     return this.#reported(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);
+  }
+
+  /** What settling would give. Null: the message waits for the outcome of a transaction. */
+  check({ offset, token }: Receipt): Outcome | null {
+    if (this.#machine.holds(offset, token)) return this.#machine.isPinned(offset) ? null : 'ok';
+    return this.info(offset) === null ? 'finished' : 'stale';
+  }
+
+  /** All changes go into one record. */
+  settleRuns(runs: readonly SettleRun[]): void {
+    for (const { receipts, settlement } of runs)
+      this.#change((machine) => this.#reportWriter.settle(machine, receipts, settlement));
   }
 
   delete(offsets: readonly number[], states = REVOCABLE): Promise<readonly Outcome[] | null> {
@@ -376,6 +406,7 @@ export class LedSubscription implements Subscription {
 
   /** Runs the timers and pushes messages. Returns the milliseconds until the next turn is needed. */
   turn(): number {
+    this.prepared.turn();
     const machine = this.#machine;
     machine.tick();
     this.flow.turn();

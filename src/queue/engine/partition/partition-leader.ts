@@ -11,7 +11,7 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import type { SubscriptionPolicy } from '../machine/index.ts';
+import type { CommitProducer, GroupSettlements, Outcome, SettleRun, SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import type { QueueLeader, Subscription } from './api.ts';
 import { buildQueueControl, PARTITION_ID } from './control-record.ts';
@@ -24,6 +24,7 @@ import { MessageReader } from './message-reader.ts';
 import type { MessageCache } from './message-reader.ts';
 import { setNote } from './partition-state.ts';
 import type { PartitionState, StoredSubscription } from './partition-state.ts';
+import { preparedNote } from './prepared-settlements.ts';
 import { SEAL_NOTE } from './seal.ts';
 
 export const SUBSCRIPTIONS_MAX = 100;
@@ -208,6 +209,42 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return (await this.commit()) ? stored !== undefined : null;
   }
 
+  async settleTogether(settlements: GroupSettlements, producer: CommitProducer | null): Promise<Outcome | null> {
+    const parts: (readonly [LedSubscription, readonly SettleRun[]])[] = [];
+    const outcomes = new Set<Outcome | null>();
+    for (const [group, runs] of settlements) {
+      const subscription = this.subscription(group);
+      if (subscription === null) outcomes.add(this.groups().includes(group) ? null : 'stale');
+      else if (producer === null || !subscription.prepared.has(producer)) {
+        parts.push([subscription, runs]);
+        for (const { receipts } of runs) for (const receipt of receipts) outcomes.add(subscription.check(receipt));
+      }
+    }
+    if (outcomes.has(null)) return null;
+    if (outcomes.has('stale') || outcomes.has('finished')) {
+      if (!(await this.confirmLeadership())) return null;
+      return outcomes.has('stale') || outcomes.has('ok') ? 'stale' : 'finished';
+    }
+    if (parts.some(([{ hasManyReports }]) => hasManyReports) && !this.flush()) return null;
+    if (producer === null) for (const [subscription, runs] of parts) subscription.settleRuns(runs);
+    else if (parts.length > 0 && !this.#prepare(parts, producer)) return null;
+    return (await this.commit()) ? 'ok' : null;
+  }
+
+  /** False if it has to wait. */
+  #prepare(parts: readonly (readonly [LedSubscription, readonly SettleRun[]])[], producer: CommitProducer): boolean {
+    if (parts.some(([{ prepared }]) => prepared.isFull) || !this.flush()) return false;
+    const { logEnd } = this.partition;
+    const notes = parts.map(([{ id }, runs]) => ({
+      kind: 'note' as const,
+      id,
+      ...preparedNote(producer, logEnd, runs),
+    }));
+    if (!this.append(notes, false, producer)) return false;
+    for (const [at, { key, value }] of notes.entries()) parts[at]?.[0].prepared.add(key, value);
+    return true;
+  }
+
   isForwarding(group: string): boolean {
     const subscription = this.subscription(group);
     if (subscription === null) return false;
@@ -342,8 +379,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   }
 
   /** Appends one control record at the log end. The caller applies it to the state, except to the index of reports. */
-  append(entries: readonly ControlEntry[], isErasureMark = false): boolean {
-    const bytes = buildQueueControl(entries, this.clock.wallNow(), isErasureMark);
+  append(entries: readonly ControlEntry[], isErasureMark = false, producer?: CommitProducer): boolean {
+    const bytes = buildQueueControl(entries, this.clock.wallNow(), isErasureMark, producer);
     const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }]);
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;

@@ -4,19 +4,20 @@
  * Replaying the log from its start gives the whole state. Entries about messages below the log start are ignored, and
  * the leader repeats whatever is still needed before it moves the log start (reclaimer.ts).
  */
-import { readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
+import { isTransactionMarker, readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
 import { applyToMessages, DedupeState } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
 import { isReplayBatch, replayedOffset } from '../../../message/index.ts';
 import { Decoder, Encoder, Pager } from '../index-store/index.ts';
 import type { PagerPosition, PageWrites } from '../index-store/index.ts';
-import { SubscriptionState } from '../machine/index.ts';
+import { SubscriptionState, UNDECIDED_OWNER } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import { PARTITION_ID, readQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
+import { decidePrepared } from './prepared-settlements.ts';
 import { ReportIndex } from './report-index.ts';
 import { noteRun } from './schedule-notes.ts';
 
@@ -206,9 +207,10 @@ export class PartitionState {
         this.startDedupe(baseOffset).addBatch(baseOffset, baseOffset + header.lastOffsetDelta + 1);
       for (const subscription of targets) publish(subscription, batch, ids);
       if (lagging === null && this.notes.size > 0) noteRun(this.notes, batch);
-    } else if (header.transactional) {
+    } else if (isTransactionMarker(bytes, header)) {
       const committed = readControlBatch(bytes)?.[0]?.type === 'commit';
       for (const { state } of targets) state.endTransaction(header.producerId, committed);
+      for (const { notes } of targets) decidePrepared(notes, header.producerId, baseOffset, committed);
     } else {
       const open = targets.filter(({ writtenEnd }) => baseOffset >= writtenEnd);
       const managed = lagging === null && baseOffset >= this.writtenEnd;
@@ -257,7 +259,8 @@ function publish({ state, shape, group, start }: StoredSubscription, batch: Mess
         state.history.remove(replayedOffset(headers) ?? -1);
     if (run.last < start) continue;
     run.first = Math.max(run.first, start);
-    if (batch.header.transactional) {
+    // The verdict on an id waits for the marker.
+    if (batch.header.transactional && run.owner !== UNDECIDED_OWNER) {
       run.state = 'uncommitted';
       run.owner = batch.header.producerId;
     }

@@ -46,6 +46,7 @@ export function refuseMessages(
   wallNow: number,
   marksAsserted: boolean,
   featureLevel: number,
+  isQueueCommit = false,
 ): PartitionRefusal | null {
   const isBelowLevel3 = featureLevel < FeatureLevel.V3;
   const batch = new MessageBatch(bytes);
@@ -57,7 +58,7 @@ export function refuseMessages(
   }
   if (batch.isPlain()) return null;
   const ids = batch.idUse();
-  if (ids !== 'none' && batch.header.transactional)
+  if (ids !== 'none' && batch.header.transactional && !isQueueCommit)
     return {
       kind: 'invalid-record',
       reason: `${HEADERS.dedupeId} and ${HEADERS.jobId} cannot be used in a Kafka transaction`,

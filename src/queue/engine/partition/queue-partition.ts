@@ -151,7 +151,7 @@ export class QueuePartition implements QueueHooks {
     this.#gate.pass(publish);
   }
 
-  refuse({ batch, offsets }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
+  refuse({ batch, offsets, producer }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
     const wallNow = this.#options.clock.wallNow();
     if (origin.internal) {
       stampTimestamp(batch, 'append', Math.floor(wallNow));
@@ -160,11 +160,14 @@ export class QueuePartition implements QueueHooks {
     if (this.#leader === null) this.#readTail();
     const featureLevel = this.#options.featureLevel();
     const marksAsserted = origin.isVerified !== true && featureLevel >= FeatureLevel.V3;
+    // An open transaction reserves room for its messages. That of a Kafka client may itself exceed the limit.
+    const reserves =
+      featureLevel >= FeatureLevel.V4 && (producer?.transactional !== true || origin.isQueueCommit === true);
     return (
-      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel) ??
+      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel, origin.isQueueCommit) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
-      this.#refuseLength(batch, offsets) ??
+      this.#refuseLength(batch, offsets, reserves) ??
       this.#refuseUnserved()
     );
   }
@@ -213,18 +216,27 @@ export class QueuePartition implements QueueHooks {
     return lag > LAG_MAX ? { kind: 'storage', reason: `the queue index is ${lag} records behind the log` } : null;
   }
 
-  #refuseLength(batch: Uint8Array, count: number): PartitionRefusal | null {
+  #refuseLength(batch: Uint8Array, count: number, reserves: boolean): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
+    const reserved = new Map<LedSubscription, readonly [count: number, bytes: number]>();
+    this.#guard(() => {
+      for (const subscription of reserves ? (this.#leader?.subscriptions() ?? []) : []) {
+        const { state } = subscription.stored;
+        const open = state.count('uncommitted') - state.undecidedCount;
+        if (open > 0) reserved.set(subscription, [open, state.transactionalBytes(countsValues)]);
+      }
+    });
     // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
     const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
+        const [open = 0, openBytes = 0] = reserved.get(subscription) ?? [];
         // Messages that wait for the verdict on their ids are about to be ready.
-        const messages = added + state.undecidedCount;
-        const bytes = addedBytes + state.undecidedBytes(countsValues);
+        const messages = added + state.undecidedCount + open;
+        const bytes = addedBytes + state.undecidedBytes(countsValues) + openBytes;
         const leaving = state.count('forwarding');
         return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))

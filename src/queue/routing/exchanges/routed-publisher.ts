@@ -4,7 +4,15 @@ import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { queueSettings } from '../../../cluster/metadata/routing/index.ts';
 import { HEADERS, spendDedupeId, textHeader } from '../../../message/index.ts';
 import { OK, PublishBuffer, queueError } from '../../service/index.ts';
-import type { BufferShare, FanOut, NewMessage, Result } from '../../service/index.ts';
+import type {
+  BufferShare,
+  CommitPlan,
+  FanOut,
+  NewMessage,
+  PlannedRecord,
+  QueueError,
+  Result,
+} from '../../service/index.ts';
 import type { RoutedMessage } from '../api.ts';
 import type { RoutingContext } from '../context.ts';
 import { NONE, publishedHeaders, withPriority, withTtl } from './copy-headers.ts';
@@ -24,6 +32,10 @@ type Payload = Pick<NewMessage, 'key' | 'value'>;
 
 /** Of the messages that wait for the table, or are on their way to temporary queues. */
 const BUFFER_BYTES = 64 << 20;
+const NO_DELAYED_TOPIC = queueError(
+  'unavailable',
+  `topic ${DELAYED_TOPIC} is missing: declare the delayed exchange again`,
+);
 
 /** A queue that was deleted meanwhile refuses nothing. */
 export const isRefusal = (result: Result<unknown>): boolean => result.kind === 'error' && result.code !== 'not-found';
@@ -91,14 +103,35 @@ export class RoutedPublisher {
     const { publisher } = this.#context.queues;
     if (targets.length === 1 && holders.length === 0 && only?.temporary === null && only.deadLettersRefused !== true)
       return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
-    const held = holders.map((exchange) =>
-      this.#hold(
-        message,
-        [...published, heldHeader(this.#context.image(), vhost, exchange, ttlMs, message.bcc ?? NONE)],
-        user,
-      ),
-    );
+    const held = holders.map((exchange) => this.#hold(this.#heldCopy(vhost, exchange, message, published), user));
     return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message, user)]);
+  }
+
+  /** Adds the replicated copies of a message to a transaction. */
+  plan(plan: CommitPlan, vhost: string, route: Route, message: RoutedMessage): QueueError | null {
+    const { key = null, value, priority, ttlMs } = message;
+    const published = publishedHeaders(message, route);
+    for (const exchange of route.holders) {
+      const added = plan.send(DELAYED_TOPIC, plan.record(this.#heldCopy(vhost, exchange, message, published)));
+      if ('kind' in added) return isRefusal(added) ? added : NO_DELAYED_TOPIC;
+    }
+    const shared = withTtl(published, ttlMs);
+    const records = new Map<string, PlannedRecord>();
+    for (const target of route.targets) {
+      if (target.temporary !== null) continue;
+      const id = `${target.priorityMax} ${target.priorityDefault}`;
+      const record = records.get(id) ?? plan.record({ key, value, headers: withPriority(shared, priority, target) });
+      records.set(id, record);
+      const added = plan.send(target.topic, record);
+      if ('kind' in added) return added;
+    }
+    return null;
+  }
+
+  /** Like `publish`, for some of the route's targets. */
+  publishTo(targets: readonly Target[], route: Route, message: RoutedMessage, user: string | null): Sent {
+    const headers = withTtl(publishedHeaders(message, route), message.ttlMs);
+    return this.#send({ targets, headers, priority: message.priority }, message, user);
   }
 
   /** For copies whose publisher is not waiting, so a refusal can only be counted. */
@@ -173,15 +206,14 @@ export class RoutedPublisher {
     return result;
   }
 
-  async #hold(
-    { key = null, value, delayMs = 0 }: RoutedMessage,
-    headers: readonly RecordHeader[],
-    user: string | null,
-  ): Sent {
-    const delayed = [...headers, textHeader(HEADERS.delay, Math.ceil(delayMs))];
-    const result = await this.#context.queues.publisher.publish(DELAYED_TOPIC, { key, value, headers: delayed }, user);
-    return result.kind === 'ok' || isRefusal(result)
-      ? result
-      : queueError('unavailable', `topic ${DELAYED_TOPIC} is missing: declare the delayed exchange again`);
+  #heldCopy(vhost: string, exchange: string, message: RoutedMessage, published: readonly RecordHeader[]): NewMessage {
+    const { key = null, value, ttlMs, delayMs = 0, bcc = NONE } = message;
+    const held = heldHeader(this.#context.image(), vhost, exchange, ttlMs, bcc);
+    return { key, value, headers: [...published, held, textHeader(HEADERS.delay, Math.ceil(delayMs))] };
+  }
+
+  async #hold(copy: NewMessage, user: string | null): Sent {
+    const result = await this.#context.queues.publisher.publish(DELAYED_TOPIC, copy, user);
+    return result.kind === 'ok' || isRefusal(result) ? result : NO_DELAYED_TOPIC;
   }
 }

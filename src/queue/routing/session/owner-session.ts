@@ -25,6 +25,7 @@ import {
 } from './queue-operations.ts';
 import { routingError } from '../result.ts';
 import type { RoutingError, RoutingResult } from '../result.ts';
+import { SessionCommit } from './session-commit.ts';
 import { SessionPublishes } from './session-publishes.ts';
 import { NO_CONTROLLER } from '../table/table-lease.ts';
 import { TemporaryConsumer } from '../temporary/temporary-consumer.ts';
@@ -104,6 +105,11 @@ export class OwnerSession extends SessionPublishes implements api.Session {
 
   unbind(binding: api.BindingDeclaration): Promise<RoutingResult> {
     return this.#onQueue(binding.destination, () => changeBinding(this.#parts, 'unbind', binding));
+  }
+
+  commit(transaction: api.RoutedTransaction): ReturnType<api.Session['commit']> {
+    const commit = new SessionCommit(this.#parts, this, transaction);
+    return this.#parts.context.queues.committer.admit(() => commit.run(), true);
   }
 
   async flush(): Promise<void> {
@@ -320,6 +326,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
       delivery,
       remaining: status.value.messages - 1,
       settle: (receipt, settlement) => consumer.settle(receipt, settlement),
+      enlist: consumer instanceof TemporaryConsumer ? undefined : (receipt) => consumer.enlist(receipt),
     });
   }
 

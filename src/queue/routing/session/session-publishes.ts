@@ -65,6 +65,13 @@ export class SessionPublishes {
     return this.#parts.publisher.backpressure(this.#parts.access.user);
   }
 
+  /** Authorized. The table must be current. */
+  routeOf(message: RoutedMessage): Route | RoutingError {
+    const route = this.#route(message.exchange, message.routingKey, message);
+    if ((message.priority || message.delayMs) && !('kind' in route)) this.#reportIgnored(route, message);
+    return route;
+  }
+
   protected flushPublishes(): Promise<unknown> {
     const group = this.#group;
     if (group.pending === 0) return this.#flushed;
@@ -77,9 +84,8 @@ export class SessionPublishes {
   }
 
   #publish(message: RoutedMessage, isRepeat = false): Promise<Outcome> {
-    const route = this.#route(message.exchange, message.routingKey, message);
+    const route = this.routeOf(message);
     if ('kind' in route) return isRepeat && route.code === 'not-found' ? UNROUTABLE : Promise.resolve(route);
-    if (message.priority || message.delayMs) this.#reportIgnored(route, message);
     if (route.targets.length === 0 && route.holders.length === 0) return UNROUTABLE;
     const group = this.#group;
     group.pending += 1;
@@ -87,14 +93,14 @@ export class SessionPublishes {
     const refusal = route.holders.length === 0 ? null : refuseHeld(this.#parts, vhost, route, message);
     return (refusal ?? publisher.publish(vhost, route, message, access.user)).then((result) => {
       if (result.kind === 'ok') return group.finish(ROUTED);
-      if (result.code !== 'not-found') return group.finish(this.#withoutHiddenNames(route, result));
+      if (result.code !== 'not-found') return group.finish(this.withoutHiddenNames(route, result));
       // Its queues were deleted first, so it takes the route that is left: an alternate exchange, a new queue of that name, or none.
       return (isRepeat ? UNROUTABLE : this.#publish(message, true)).then(group.finish);
     });
   }
 
   /** A refusal may name its queue, while the publisher may know only the exchange. Other reasons are kept, such as a bad header. */
-  #withoutHiddenNames({ targets, holders }: Route, error: RoutingError): RoutingError {
+  withoutHiddenNames({ targets, holders }: Route, error: RoutingError): RoutingError {
     const { access } = this.#parts;
     const isHidden = ({ name, topic }: Target): boolean =>
       (error.message.includes(topic) || error.message.includes(name)) && !access.allows('describe', 'topic', topic);

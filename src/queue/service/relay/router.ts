@@ -26,7 +26,7 @@ const BACKOFF_MIN_MS = 5;
 const BACKOFF_MAX_MS = 200;
 
 export const NEEDS_UPGRADE = queueError('unsupported', 'queues need feature level 2: run `flotilla cluster upgrade`');
-const SHUTTING_DOWN = queueError('unavailable', 'the node is shutting down');
+export const SHUTTING_DOWN = queueError('unavailable', 'the node is shutting down');
 
 export type LeaderMethod<Request, Command = never, Event = never> = StreamMethod<
   Request,
@@ -206,8 +206,8 @@ export class Router implements LeaderCalls {
   ): LeaderCall<Request, Response> {
     const method: LeaderMethod<Request> = { name, isRequest };
     this.serve(method, (partition, request) => handler(partition, request));
-    return (target, request, timeoutMs = REQUEST_TIMEOUT_MS) =>
-      this.#call(method, target, request, timeoutMs) as Promise<Result<Response>>;
+    return (target, request, timeoutMs, onRepeat) =>
+      this.#call(method, target, request, timeoutMs ?? REQUEST_TIMEOUT_MS, onRepeat) as Promise<Result<Response>>;
   }
 
   onImage(): void {
@@ -225,6 +225,7 @@ export class Router implements LeaderCalls {
     target: PartitionRef,
     request: unknown,
     timeoutMs: number,
+    onRepeat: (() => void) | undefined,
   ): Promise<Result<unknown>> {
     return new Promise((resolve) => {
       let reason = 'the leader did not respond';
@@ -235,6 +236,7 @@ export class Router implements LeaderCalls {
         request: () => request,
         onInterrupted: (error) => {
           reason = error.message;
+          onRepeat?.();
         },
         onEnd: (result) => {
           timer.cancel();

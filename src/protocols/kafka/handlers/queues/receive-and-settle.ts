@@ -5,9 +5,10 @@ import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
-import type { Result, Settlement } from '../../../../queue/service/index.ts';
+import type { Consumer, Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler, RequestContext } from '../../server/index.ts';
+import { commitHandler } from './commit.ts';
 import { ConsumerSession } from './consumer-session.ts';
 import type { Polled } from './consumer-session.ts';
 import { checkedReport, reportSupport } from './job-reports.ts';
@@ -17,6 +18,7 @@ import type { QueueBroker } from './queue-responses.ts';
 type ReceiveRequest = Decoded<typeof API_TABLE.queueReceive.schema.request>;
 type SettleRequest = Decoded<typeof API_TABLE.queueSettle.schema.request>;
 type SettleResponse = Encodable<typeof API_TABLE.queueSettle.schema.response>;
+type ConsumerName = Pick<SettleRequest, 'topic' | 'group' | 'consumerId'>;
 
 const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
@@ -39,7 +41,7 @@ function settlementOf({ action, durationMs }: SettleRequest['settlements'][numbe
 }
 
 /** An id is private to its principal and subscription. */
-function sessionKey({ topic, group, consumerId }: ReceiveRequest | SettleRequest, { caller }: RequestContext): string {
+function sessionKey({ topic, group, consumerId }: ConsumerName, { caller }: RequestContext): string {
   return JSON.stringify([caller.principal, topic, group, consumerId]);
 }
 
@@ -65,6 +67,10 @@ class QueueConsumers {
     const prefetch = this.#prefetchOf(request);
     const session = this.#session(request, prefetch, context);
     return session.kind === 'error' ? session : session.value.poll(prefetch, maxBytes, waitMs);
+  }
+
+  find(name: ConsumerName, context: RequestContext): Consumer | undefined {
+    return this.#sessions.get(sessionKey(name, context))?.consumer ?? undefined;
   }
 
   async settle(request: SettleRequest, context: RequestContext): Promise<SettleResponse> {
@@ -186,5 +192,6 @@ export function receiveAndSettleHandlers(broker: QueueBroker): readonly ApiHandl
     apiHandler(API_TABLE.queueSettle, async (request, context) => respond(await consumers.settle(request, context)), {
       pipelined: true,
     }),
+    commitHandler(broker, (ack, context) => consumers.find(ack, context)),
   ];
 }

@@ -1,0 +1,66 @@
+/** QueueCommit: sends and acknowledgements that take effect together. */
+import { API_TABLE, errorCode, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
+import type { Decoded } from '../../../../kafka-wire/index.ts';
+import { REPORT_LIMITS } from '../../../../message/index.ts';
+import { aborted } from '../../../../queue/service/index.ts';
+import type { Consumer, Settlement } from '../../../../queue/service/index.ts';
+import { apiHandler, respond } from '../../server/index.ts';
+import type { ApiHandler, RequestContext } from '../../server/index.ts';
+import { checkedReport } from './job-reports.ts';
+import { NO_ERROR, outOfRange, sourceOf, statusOf } from './queue-responses.ts';
+import type { QueueBroker } from './queue-responses.ts';
+
+type Ack = Decoded<typeof API_TABLE.queueCommit.schema.request>['acks'][number];
+
+const ACK: Settlement = { kind: 'ack' };
+const WITHHOLDING_ACK: Settlement = { kind: 'ack', withholdsResult: true };
+
+export function commitHandler(
+  broker: QueueBroker,
+  consumerOf: (ack: Ack, context: RequestContext) => Consumer | undefined,
+): ApiHandler {
+  return apiHandler(
+    API_TABLE.queueCommit,
+    async ({ sends, acks }, context) => {
+      const reports = acks.map(({ report }) => report && checkedReport(report, ACK, context));
+      const reportBytes = acks.reduce((sum, { report }) => sum + (report?.length ?? 0), 0);
+      const refusal =
+        outOfRange('the number of sends', sends.length, 0, QUEUE_LIMITS.messages) ??
+        outOfRange('the number of acks', acks.length, 0, QUEUE_LIMITS.messages) ??
+        reports.find((report) => report?.kind === 'error') ??
+        outOfRange('the bytes of all results', reportBytes, 0, REPORT_LIMITS.request) ??
+        broker.fencedError();
+      const result =
+        (refusal && aborted(refusal)) ??
+        (await broker.queues.as(context.caller, 'QueueCommit').commit({
+          sends: sends.map(({ partition, timestamp, ...send }) => ({
+            ...send,
+            ...(partition !== -1 && { partition }),
+            ...(timestamp !== -1 && { timestamp }),
+          })),
+          settlements: acks.map((ack) => ({
+            consumer: consumerOf(ack, context),
+            receipt: {
+              source: sourceOf(ack),
+              partition: ack.partition,
+              offset: ack.offset,
+              token: ack.token,
+              report: ack.report === null ? undefined : Buffer.from(ack.report),
+            },
+            settlement: ack.withholdsResult ? WITHHOLDING_ACK : ACK,
+          })),
+        }));
+      if (result.kind === 'ok') return respond({ ...NO_ERROR, messages: result.value });
+      // REQUEST_TIMED_OUT is kept for an unknown outcome.
+      if (result.code === 'unavailable' && result.outcome === 'aborted')
+        return respond({
+          errorCode: errorCode('COORDINATOR_NOT_AVAILABLE'),
+          errorMessage: result.message,
+          messages: [],
+        });
+      const missing = [...sends, ...acks].find(({ topic }) => !broker.image().topicsByName.has(topic));
+      return respond({ ...statusOf(broker, missing?.topic ?? null, result), messages: [] });
+    },
+    { pipelined: true },
+  );
+}

@@ -1,0 +1,102 @@
+/** Sorts the sends and settlements of one transaction by partition. Nothing is encoded or sent yet. */
+import type { NewRecord } from '../../../../storage/batch/index.ts';
+import { QUEUE_GROUP } from '../../engine/index.ts';
+import type { SettleRun } from '../../engine/index.ts';
+import { outOfRange } from '../limits.ts';
+import type { NewMessage, Settlement, SourcedReceipt } from '../messages.ts';
+import { sizeOf } from '../publisher.ts';
+import type { Publisher } from '../publisher.ts';
+import { queueError } from '../result.ts';
+import type { QueueError } from '../result.ts';
+import { engineSettlement } from '../settler.ts';
+import type { Participant } from './types.ts';
+
+const COPIES_MAX = 2_000_000;
+const TOO_MANY = queueError('too-large', `a transaction stores at most ${COPIES_MAX} messages, counting each copy`);
+
+/** The copies of a message share one. */
+export interface PlannedRecord extends NewRecord {
+  readonly bytes: number;
+}
+
+export interface PlannedBatch {
+  readonly partition: number;
+  readonly records: PlannedRecord[];
+  bytes: number;
+  /** Its offset, once it is stored. */
+  base: number;
+}
+
+export interface PlannedPart {
+  readonly participant: Participant;
+  readonly batches: PlannedBatch[];
+  /** By group. */
+  readonly settlements: Map<string, SettleRun[]>;
+}
+
+export class CommitPlan {
+  readonly parts: PlannedPart[] = [];
+  bytes = 0;
+  readonly #publisher: Publisher;
+  readonly #time: number;
+  /** By topic id and partition. */
+  readonly #parts = new Map<string, Map<number, PlannedPart>>();
+  #copies = 0;
+
+  constructor(publisher: Publisher, wallNow: number) {
+    this.#publisher = publisher;
+    this.#time = Math.floor(wallNow);
+  }
+
+  record(message: NewMessage, timestamp = this.#time): PlannedRecord {
+    const { key = null, value, headers = [] } = message;
+    return { key, value, headers, timestamp, bytes: sizeOf(message) };
+  }
+
+  /** Returns the batch that now ends with the record. */
+  send(name: string, record: PlannedRecord, wanted?: number): PlannedBatch | QueueError {
+    if ((this.#copies += 1) > COPIES_MAX) return TOO_MANY;
+    const place = this.#publisher.place(name, record, record.bytes, wanted);
+    if ('kind' in place) return place;
+    const { topicId, partition, batchBytes } = place;
+    const { batches } = this.#part(topicId, name, partition);
+    let batch = batches.at(-1);
+    if (batch === undefined || batch.bytes + record.bytes > batchBytes) {
+      batch = { partition, records: [], bytes: 0, base: -1 };
+      batches.push(batch);
+    }
+    batch.records.push(record);
+    batch.bytes += record.bytes;
+    this.bytes += record.bytes;
+    return batch;
+  }
+
+  settle(
+    topicId: string,
+    { source, partition, offset, token, report }: SourcedReceipt,
+    how: Settlement,
+  ): QueueError | null {
+    if (how.kind === 'renew') return queueError('invalid', 'a transaction cannot renew a lock');
+    const invalid = outOfRange({ ...how, offset });
+    if (invalid !== null) return invalid;
+    const { topic, group = QUEUE_GROUP } = source;
+    const { settlements } = this.#part(topicId, topic, partition);
+    const runs = settlements.get(group) ?? [];
+    settlements.set(group, runs);
+    const [settlement, run] = [engineSettlement(how), runs.at(-1)];
+    const receipt = report instanceof Uint8Array ? { offset, token, report } : { offset, token };
+    if (run?.settlement === settlement) run.receipts.push(receipt);
+    else runs.push({ settlement, receipts: [receipt] });
+    return null;
+  }
+
+  #part(topicId: string, topic: string, index: number): PlannedPart {
+    const partitions = this.#parts.get(topicId) ?? new Map<number, PlannedPart>();
+    const known = partitions.get(index);
+    if (known !== undefined) return known;
+    const part = { participant: { topicId, topic, index }, batches: [], settlements: new Map() };
+    this.#parts.set(topicId, partitions.set(index, part));
+    this.parts.push(part);
+    return part;
+  }
+}

@@ -1,0 +1,205 @@
+/**
+ * Commits queue transactions, on the node that the client is connected to (docs/internals/queue-transactions.md).
+ *
+ * A transaction that is one append needs no coordinator. Any other is prepared in all its partitions, and then decided by the
+ * transaction coordinator. Only this node asks for the commit, so a failure before that is certain to end in an abort.
+ */
+import { buildBatch } from '../../../../storage/batch/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
+import type { CommitProducer, QueueEngine } from '../../engine/index.ts';
+import type { Publisher } from '../publisher.ts';
+import type { PartitionRef } from '../queue-service.ts';
+import { REQUEST_TIMEOUT_MS, SHUTTING_DOWN } from '../relay/router.ts';
+import type { Router } from '../relay/router.ts';
+import { ok, queueError } from '../result.ts';
+import type { QueueError } from '../result.ts';
+import { CommitPlan } from './commit-plan.ts';
+import type { PlannedPart } from './commit-plan.ts';
+import { defineCommitCalls } from './leader-commit.ts';
+import type { CommitCalls, TransactionRef } from './leader-commit.ts';
+import { aborted, unknownOutcome } from './types.ts';
+import type { Committed, TransactionPort } from './types.ts';
+
+/** The coordinator aborts a transaction when it sees this node fenced, or its clock jumps. Neither is the client's fault. */
+const ATTEMPTS_MAX = 3;
+/** How long a refusal waits for the abort markers, after which its messages can be settled again. */
+const ABORT_WAIT_MS = 2000;
+const STOP_WAIT_MS = 5000;
+/** A large transaction gets a longer timeout. */
+const BYTES_PER_MS = 1000;
+const ID_RETRY_MS = 100;
+const EPOCH_MAX = 32_767;
+
+const COMMITTED = ok(null) as Committed;
+const INTERRUPTED = queueError('unavailable', 'the transaction timed out, or this node was fenced');
+const LOCK_LOST = queueError('stale', 'a message is no longer held: its lock has expired, or it is finished');
+
+export interface CommitterOptions {
+  readonly router: Router;
+  readonly publisher: Publisher;
+  readonly engine: () => QueueEngine;
+  readonly transactions: () => TransactionPort;
+  readonly producerId: () => Promise<number | null>;
+}
+
+interface Attempt {
+  readonly transaction: TransactionRef;
+  /** A call ended without a response and was repeated. */
+  isRepeated: boolean;
+  hasFailed: boolean;
+}
+
+const targetOf = ({ participant: { topicId, index } }: PlannedPart): PartitionRef => ({ topicId, partition: index });
+
+/** Does not wait for the others once one has failed. */
+function firstError(steps: readonly Promise<QueueError | null>[]): Promise<QueueError | null> {
+  return new Promise((resolve, reject) => {
+    const watched = steps.map((step) => step.then((error) => error && resolve(error)));
+    Promise.all(watched).then(() => resolve(null), reject);
+  });
+}
+
+export class Committer {
+  readonly #options: CommitterOptions;
+  readonly #calls: CommitCalls;
+  /** Unused idempotent producers. Each commit of one batch takes the next epoch of one. */
+  readonly #producers: CommitProducer[] = [];
+  readonly #onIdle = new Set<() => void>();
+  readonly #onClosed = new Set<() => void>();
+  #running = 0;
+  #isStopping = false;
+
+  constructor(options: CommitterOptions) {
+    this.#options = options;
+    this.#calls = defineCommitCalls(options.router, options.engine, options.transactions);
+  }
+
+  plan(): CommitPlan {
+    return new CommitPlan(this.#options.publisher, this.#options.router.context.clock.wallNow());
+  }
+
+  /**
+   * Runs all the work of one commit, unless the node is stopping.
+   * @param outwaitsStop the refusal waits until the connection is closed, which is what sends its client to another node
+   */
+  async admit<Value>(work: () => Promise<Value>, outwaitsStop: boolean): Promise<Value | Committed<never>> {
+    const { router } = this.#options;
+    if (this.#isStopping) {
+      if (outwaitsStop && !router.closed) await sleep(router.context.clock, REQUEST_TIMEOUT_MS, this.#onClosed);
+      return aborted(SHUTTING_DOWN);
+    }
+    this.#running += 1;
+    try {
+      return await work();
+    } finally {
+      this.#running -= 1;
+      // In a later turn, when the response has been written.
+      if (this.#running === 0) for (const wake of this.#onIdle) router.context.clock.defer(wake);
+    }
+  }
+
+  /** Admits no more commits, and waits for those that have begun. */
+  stop(): Promise<void> | null {
+    this.#isStopping = true;
+    return this.#running === 0 ? null : sleep(this.#options.router.context.clock, STOP_WAIT_MS, this.#onIdle);
+  }
+
+  close(): void {
+    for (const wake of this.#onClosed) wake();
+  }
+
+  /** Needs feature level 4. */
+  async commit(plan: CommitPlan): Promise<Committed> {
+    const [part, other] = plan.parts;
+    if (part === undefined) return COMMITTED;
+    if (other === undefined && part.batches.length + Math.sign(part.settlements.size) === 1)
+      return this.#commitAlone(part);
+    for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
+      const result = await this.#commitCoordinated(plan);
+      if (result !== null) return result;
+    }
+    return aborted(INTERRUPTED);
+  }
+
+  async #commitAlone(part: PlannedPart): Promise<Committed> {
+    const attempt: Attempt = { transaction: null, isRepeated: false, hasFailed: false };
+    let error: QueueError | null;
+    if (part.batches.length === 0) error = await this.#settle(part, attempt);
+    else {
+      const producer = this.#producers.pop() ?? (await this.#newProducer());
+      if (producer === null) return aborted(queueError('unavailable', 'no controller is reachable'));
+      error = await this.#append(part, producer, attempt);
+      if (producer.epoch < EPOCH_MAX) this.#producers.push({ id: producer.id, epoch: producer.epoch + 1 });
+    }
+    if (error === null) return COMMITTED;
+    return error.code === 'unavailable' || attempt.isRepeated ? unknownOutcome(error) : aborted(error);
+  }
+
+  async #newProducer(): Promise<CommitProducer | null> {
+    const { router, producerId } = this.#options;
+    const { clock } = router.context;
+    for (const deadline = clock.now() + REQUEST_TIMEOUT_MS; !router.closed && clock.now() < deadline;) {
+      const id = await producerId();
+      if (id !== null) return { id, epoch: 0 };
+      await sleep(clock, ID_RETRY_MS);
+    }
+    return null;
+  }
+
+  /** Null: the coordinator has aborted it. */
+  async #commitCoordinated({ parts, bytes }: CommitPlan): Promise<Committed | null> {
+    const { router, transactions } = this.#options;
+    const participants = parts.map(({ participant }) => participant);
+    const open = await transactions().begin(participants, REQUEST_TIMEOUT_MS + Math.ceil(bytes / BYTES_PER_MS));
+    if (open.kind === 'error') return aborted(open);
+    const { transactionalId, producer } = open.value;
+    const attempt: Attempt = { transaction: { transactionalId, producer }, isRepeated: false, hasFailed: false };
+    const error = await firstError(
+      parts.flatMap((part) => [this.#settle(part, attempt), this.#append(part, producer, attempt)]),
+    );
+    if (error === null) {
+      const isCommitted = await open.value.end(true);
+      if (isCommitted.kind === 'error') return unknownOutcome(isCommitted);
+      return isCommitted.value ? COMMITTED : null;
+    }
+    attempt.hasFailed = true;
+    const timers = new Set<() => void>();
+    await Promise.race([open.value.end(false), sleep(router.context.clock, ABORT_WAIT_MS, timers)]);
+    for (const cancel of timers) cancel();
+    return error === INTERRUPTED ? null : aborted(error);
+  }
+
+  /** One batch at a time, because a partition accepts any sequence number from a producer that it does not know. */
+  async #append(part: PlannedPart, producer: CommitProducer, attempt: Attempt): Promise<QueueError | null> {
+    const { transaction } = attempt;
+    const onRepeat = (): void => void (attempt.isRepeated = true);
+    let sequence = 0;
+    for (const planned of part.batches) {
+      const { records, bytes } = planned;
+      const sequenced = { ...producer, baseSequence: sequence };
+      const result = await this.#options.publisher.copies.run(bytes, false, async () => {
+        if (attempt.hasFailed) return INTERRUPTED;
+        const batch = buildBatch({ records, producer: sequenced, transactional: transaction !== null });
+        return this.#calls.append(targetOf(part), { transaction, batch }, REQUEST_TIMEOUT_MS, onRepeat);
+      });
+      if (result.kind === 'error') return result;
+      if (result.value === 'fenced') return INTERRUPTED;
+      planned.base = result.value;
+      sequence += records.length;
+    }
+    return null;
+  }
+
+  async #settle(part: PlannedPart, attempt: Attempt): Promise<QueueError | null> {
+    if (part.settlements.size === 0) return null;
+    const [{ transaction }, settlements] = [attempt, [...part.settlements]];
+    const onRepeat = (): void => void (attempt.isRepeated = true);
+    const result = await this.#calls.settle(targetOf(part), { transaction, settlements }, REQUEST_TIMEOUT_MS, onRepeat);
+    if (result.kind === 'error') return result;
+    if (result.value === 'ok') return null;
+    if (result.value === 'fenced') return INTERRUPTED;
+    const onlyAcks = settlements.every(([, runs]) => runs.every(({ settlement }) => settlement.kind === 'ack'));
+    // As with a plain ack whose response was lost: the messages are finished, and the commit asked for nothing else.
+    return transaction === null && attempt.isRepeated && onlyAcks && result.value === 'finished' ? null : LOCK_LOST;
+  }
+}

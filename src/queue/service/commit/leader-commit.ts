@@ -1,0 +1,72 @@
+/** What a partition's leader does for a commit: append a batch, and settle or prepare messages. Both calls tolerate repeats. */
+import type { Partition, ProduceOutcome } from '../../../partition/index.ts';
+import type { CommitProducer, GroupSettlements, Outcome, QueueEngine } from '../../engine/index.ts';
+import { defineOnLeader } from '../leader-calls.ts';
+import { errorOfRefusal, PRODUCE_VERSION } from '../leader-publish.ts';
+import type { LeaderCall, LeaderCalls } from '../queue-service.ts';
+import { ok, queueError } from '../result.ts';
+import type { Result } from '../result.ts';
+import type { TransactionPort } from './types.ts';
+
+/** Null in a request that is the whole commit. */
+export type TransactionRef = { readonly transactionalId: string; readonly producer: CommitProducer } | null;
+
+/** `fenced`: the coordinator has aborted the transaction. */
+export interface CommitCalls {
+  readonly append: LeaderCall<{ readonly transaction: TransactionRef; readonly batch: Uint8Array }, number | 'fenced'>;
+  readonly settle: LeaderCall<
+    { readonly transaction: TransactionRef; readonly settlements: GroupSettlements },
+    Outcome | 'fenced'
+  >;
+}
+
+const ORIGIN = { internal: false, version: PRODUCE_VERSION, isVerified: true, isQueueCommit: true } as const;
+const FENCED = ok('fenced' as const);
+const LOADING = queueError('unavailable', 'the producer state is being loaded');
+const BUSY = queueError('unavailable', 'the leader changed, or an undecided transaction holds the message');
+
+/** Every marker raises the epoch. Nothing would end a write that came after the marker of its transaction. */
+function refuseLate({ producers }: Partition, { id, epoch }: CommitProducer): Result<'fenced'> | null {
+  if (!producers.covers) return LOADING;
+  return (producers.state.get(id)?.producerEpoch ?? epoch) > epoch ? FENCED : null;
+}
+
+export function defineCommitCalls(
+  leaders: LeaderCalls,
+  queues: () => QueueEngine,
+  port: () => TransactionPort,
+): CommitCalls {
+  /** Only a partition that does not know the producer may have forgotten the marker, and has to ask the coordinator. */
+  const verify = async ({ producers, id }: Partition, ref: TransactionRef): Promise<Result<'fenced'> | null> => {
+    if (ref === null || (producers.covers && producers.state.get(ref.producer.id) !== null)) return null;
+    const isOpen = await port().verify(ref.transactionalId, ref.producer, id);
+    if (isOpen.kind === 'error') return isOpen;
+    return isOpen.value ? null : FENCED;
+  };
+  const append: CommitCalls['append'] = leaders.define(
+    'commit-append',
+    async (partition, { transaction, batch }): Promise<Result<number | 'fenced'>> => {
+      const refusal = await verify(partition, transaction);
+      if (refusal !== null) return refusal;
+      // The partition keeps and stamps its buffer, and a local caller may send this one again.
+      const bytes = Buffer.from(batch);
+      const outcome = await new Promise<ProduceOutcome>((done) => partition.produce(bytes, 'all', ORIGIN, done));
+      if (outcome.kind === 'acknowledged') return ok(outcome.base);
+      return outcome.kind === 'producer-fenced' ? FENCED : errorOfRefusal(outcome);
+    },
+  );
+  const settle: CommitCalls['settle'] = defineOnLeader(
+    leaders,
+    queues,
+    'commit-settle',
+    async (leader, { transaction, settlements }): Promise<Result<Outcome | 'fenced'>> => {
+      const { partition } = leader;
+      const producer = transaction?.producer ?? null;
+      const refusal = producer && ((await verify(partition, transaction)) ?? refuseLate(partition, producer));
+      if (refusal !== null) return refusal;
+      const outcome = await leader.settleTogether(settlements, producer);
+      return outcome === null ? BUSY : ok(outcome);
+    },
+  );
+  return { append, settle };
+}

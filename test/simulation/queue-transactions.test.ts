@@ -1,0 +1,236 @@
+/** Queue transactions in a simulated cluster, stopped between their steps while something else happens. */
+import { afterEach, expect, it, vi } from 'vitest';
+import { MarkerSender, TransactionPool, TRANSACTIONS_TOPIC } from '../../src/coordinators/transactions/index.ts';
+import { optionHeaders } from '../../src/message/index.ts';
+import { Rig } from './forwarding-rig.ts';
+import { Backup } from './restore-rig.ts';
+import { ACK, bodies, REJECT, routingStory } from './routing-rig.ts';
+
+afterEach(() => vi.restoreAllMocks());
+
+const send = (routingKey, body = routingKey, more = {}) => ({
+  exchange: '',
+  routingKey,
+  value: Buffer.from(body),
+  ...more,
+});
+const failure = (code, outcome = 'aborted') => ({ kind: 'error', code, outcome });
+
+/** Stops the next transaction when it is prepared. `decide(false)` aborts it, as a timeout would. */
+function holdDecision() {
+  const held = { decide: null, transactionalId: '' };
+  const spy = vi.spyOn(TransactionPool.prototype, 'begin').mockImplementation(async function (...given) {
+    spy.mockRestore();
+    const { value } = await this.begin(...given);
+    held.transactionalId = value.transactionalId;
+    const end = () => new Promise((resolve) => (held.decide = (commits = true) => resolve(value.end(commits))));
+    return { kind: 'ok', value: { ...value, end } };
+  });
+  return held;
+}
+
+function story(options, plot) {
+  return routingStory(options, async (tools) => {
+    const { cluster, rig, ok } = tools;
+    const leaderOf = (topic) => cluster.image().topicsByName.get(topic).partitions[0].leader;
+    const partitionOf = (topic) => cluster.replica(leaderOf(topic), topic, 0);
+    /** Publishes to the queue, and returns the settlement of its next message. */
+    const input = async (client, queue = 'in', settlement = ACK, lock = {}) => {
+      await ok(client.publish('', queue));
+      const consumer = await ok(client.session.get(queue, lock));
+      return { consumer, receipt: consumer.delivery, settlement };
+    };
+    const commit = (client, sends, ...settlements) => client.session.commit({ sends, settlements });
+    const prepare = async (...given) => {
+      const held = holdDecision();
+      const result = commit(...given);
+      await cluster.until(() => held.decide !== null, 10_000, 'the transaction is prepared');
+      return { ...held, result };
+    };
+    const counts = async (topic, from = rig) =>
+      Object.fromEntries(Object.entries((await from.stats(topic)).counts).filter(([, count]) => count > 0));
+    for (const name of ['in', 'out'])
+      await rig.queue(name, name === 'in' ? { 'segment.bytes': '1048576' } : { 'max.message.bytes': '16384' });
+    await plot({ ...tools, leaderOf, partitionOf, input, commit, prepare, counts });
+  });
+}
+
+it('a commit in one partition is one append, and needs no coordinator', () =>
+  story({ nodes: 1 }, async ({ cluster, connect, ok, input, commit, partitionOf, counts }) => {
+    const client = connect();
+    const [first, second, third] = [await input(client), await input(client), await input(client)];
+    const appends = ['in', 'out'].map((topic) => vi.spyOn(partitionOf(topic).replica, 'propose'));
+    await ok(commit(client, [], first, second));
+    await ok(commit(client, [send('out', 'a'), send('out', 'b')]));
+    expect(appends.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
+    expect(await cluster.wait(commit(client, [], third, first))).toMatchObject(failure('stale'));
+    expect(await counts('in')).toEqual({ acquired: 1 });
+    await ok(commit(client, [send('out', 'c')]));
+    expect(bodies(await client.take('out'))).toEqual(['a', 'b', 'c']);
+    expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
+  }));
+
+it('commits to every kind of target with one pooled id, and fails whole', () =>
+  story({ nodes: 1 }, async ({ cluster, connect, ok, rig, input, commit, prepare, counts }) => {
+    const client = connect();
+    await rig.topic('events');
+    await client.queue('temporary', {}, { exclusive: true });
+    await client.queue('full', { 'x-max-length': 1, 'x-overflow': 'reject-publish' });
+    await client.queue('ring', { 'x-max-length': 1 });
+    await client.queue('source', { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'out' });
+    await client.exchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'fanout' } });
+    await client.bind('later', 'out');
+    for (const target of ['out', 'events', 'temporary', 'ring']) await client.bind('amq.fanout', target);
+    await ok(client.publish('', 'ring', 'old'));
+    const sends = [
+      send('', 'all', { exchange: 'amq.fanout' }),
+      send('', 'late', { exchange: 'later', delayMs: 500 }),
+      send('nowhere'),
+      send('out', 'once', { headers: optionHeaders({ dedupeId: 'id' }) }),
+    ];
+    const held = [await input(client), await input(client, 'source', REJECT), await input(client, 'temporary')];
+    const expired = await input(client, 'in', ACK, { lockMs: 50 });
+    await cluster.run(100);
+    for (const [code, more, ...settlements] of [
+      ['full', [send('full'), send('full')]],
+      ['stale', [], expired],
+      ['too-large', [send('out', 'x'.repeat(20_000))]],
+      ['not-found', [send('missing', '', { mustRoute: true })]],
+      ['not-found', [send('', '', { exchange: 'missing' })]],
+    ])
+      expect(await cluster.wait(commit(client, [...sends, ...more], ...held, ...settlements))).toMatchObject(
+        failure(code),
+      );
+    await cluster.run(1000);
+    expect([await counts('out'), await rig.values('events'), await client.count('temporary')]).toEqual([{}, [], 0]);
+    expect(bodies(await client.take('ring'))).toEqual(['old']);
+
+    const { decide, result, transactionalId } = await prepare(client, [...sends, sends[3], send('full')], ...held);
+    expect(await cluster.wait(client.publish('', 'full'))).toMatchObject({ code: 'full' });
+    const { transactions } = rig.node().coordinators;
+    expect(await transactions.carryOut(transactionalId, () => expect.unreachable())).toMatchObject({ error: 42 });
+    decide();
+    expect(await ok(result)).toEqual(['routed', 'routed', 'unroutable', 'routed', 'routed', 'routed']);
+    expect([await counts('in'), await rig.values('events')]).toEqual([{ ready: 1 }, ['all']]);
+    expect(bodies(await client.take('temporary'))).toEqual(['all']);
+    await cluster.run(1000);
+    expect(bodies(await client.take('out'))).toEqual(['all', 'once', 'source', 'late']);
+
+    const many = Array.from({ length: 12 }, (_, index) => String(index).padEnd(9000));
+    await ok(
+      commit(
+        client,
+        many.map((body) => send('out', body)),
+      ),
+    );
+    expect(bodies(await client.take('out'))).toEqual(many);
+    expect(transactions.partitions().flatMap(({ image }) => image.transactions())).toHaveLength(1);
+  }));
+
+it('a prepared ack outlasts its lock, its consumer, a purge, reclaim and a failover', () =>
+  story({}, async ({ cluster, connect, ok, rig, input, prepare, counts, leaderOf, partitionOf }) => {
+    const leader = leaderOf('in');
+    const [client, other] = [connect((leader % 3) + 1), connect((leader % 3) + 1)];
+    const held = await input(client, 'in', ACK, { lockMs: 3000 });
+    for (let count = 0; count < 12; count += 1) await ok(other.publish('', 'in', 'x'.repeat(600_000)));
+    const { decide, result } = await prepare(client, [send('out')], held);
+    const queue = rig.node(leader).queueEngine.leader(partitionOf('in')).subscription('');
+    expect(await cluster.wait(queue.purge(['ready', 'acquired']))).toBe(12);
+    expect(await cluster.wait(queue.delete([held.receipt.offset]))).toEqual(['stale']);
+    expect(await cluster.wait(queue.settle([held.receipt], { kind: 'release' }))).toEqual(['stale']);
+    await cluster.wait(client.session.close());
+    await cluster.run(4000);
+    expect(partitionOf('in').logStart).toBeGreaterThan(held.receipt.offset);
+    // A new TTL makes every replica rebuild its index from the log start.
+    const changes = [{ operation: 'set', key: 'queue.ttl.ms', value: '1' }];
+    const resources = [{ resource: { kind: 'topic', name: 'in' }, replaceAll: false, changes }];
+    await cluster.wait(rig.node().commands().submit({ kind: 'alter-configs', resources, validateOnly: false }, 5000));
+    await cluster.run(100);
+    cluster.kill(leader);
+    await cluster.run(12_000);
+    expect([await counts('in'), await counts('out')]).toEqual([{ acquired: 1 }, { uncommitted: 1 }]);
+    decide();
+    await ok(result);
+    expect([await counts('in'), await counts('out')]).toEqual([{}, { ready: 1 }]);
+  }));
+
+it('resolves the transactions of a dead node within seconds, and a stopping node finishes its own', () =>
+  story({}, async ({ cluster, connect, ok, rig, input, commit, prepare, counts }) => {
+    const doomed = connect(3);
+    await prepare(doomed, [send('out', 'aborted')], await input(doomed));
+    cluster.kill(3);
+    await cluster.run(3000);
+    expect(await counts('out')).toEqual({});
+    await cluster.run(6000);
+    expect(await counts('in')).toEqual({ ready: 1 });
+    cluster.startDead();
+    await cluster.untilReady();
+    await cluster.run(1000);
+
+    const leaving = connect(2);
+    const { decide, result } = await prepare(leaving, [send('out', 'begun')], await input(leaving));
+    const stopped = rig.node(2).stop();
+    const late = commit(leaving, [send('out', 'late')]);
+    await cluster.run(1000);
+    decide();
+    await ok(result);
+    await cluster.wait(stopped);
+    expect(await cluster.wait(late)).toMatchObject(failure('unavailable'));
+    expect(bodies(await connect(1).take('out'))).toEqual(['begun']);
+  }));
+
+it('commits while a node is down, repeats what the coordinator aborted, and reports an unknown outcome', () =>
+  story({}, async ({ cluster, connect, ok, input, prepare, counts }) => {
+    cluster.kill(3);
+    await cluster.run(3000);
+    const client = connect(1);
+    const repeated = await prepare(client, [send('out')], await input(client));
+    repeated.decide(false);
+    await ok(repeated.result);
+    expect([await counts('in'), await counts('out')]).toEqual([{}, { ready: 1 }]);
+
+    const { decide, result } = await prepare(client, [send('out')], await input(client));
+    cluster.kill(2);
+    decide();
+    expect(await cluster.wait(result, 40_000)).toMatchObject(failure('unavailable', 'unknown'));
+    cluster.startDead();
+    await cluster.untilReady();
+    await cluster.run(3000);
+    expect([
+      [{}, { ready: 2 }],
+      [{ ready: 1 }, { ready: 1 }],
+    ]).toContainEqual([await counts('in'), await counts('out')]);
+  }));
+
+it('a backup holds a decided transaction wholly, and an undecided one not at all', () =>
+  story({ nodes: 1 }, async ({ cluster, connect, rig, input, prepare, counts }) => {
+    const client = connect();
+    await prepare(client, [send('out', 'undecided')], await input(client));
+    const { decide } = await prepare(client, [send('out', 'decided')], await input(client));
+    const markers = vi.spyOn(MarkerSender.prototype, 'send').mockReturnValue(undefined);
+    decide();
+    await cluster.until(() => markers.mock.calls.length > 0, 1000, 'the decision');
+    const backup = await Backup.of(rig.stage);
+    const target = new Rig(await backup.replacement());
+    await backup.restore(target.stage);
+    await target.stage.cluster.run(10_000);
+    expect([await counts('in', target), await counts('out', target)]).toEqual([{ ready: 1 }, { ready: 1 }]);
+    expect(await target.values('out')).toEqual(['decided']);
+  }));
+
+it('below feature level 4 a session sends and then settles, and the queue service refuses', () =>
+  story(
+    { nodes: 1, settings: ['feature.level.initial=3'] },
+    async ({ cluster, connect, ok, rig, input, commit, counts }) => {
+      const client = connect();
+      expect(await ok(commit(client, [send('out'), send('nowhere')], await input(client)))).toEqual([
+        'routed',
+        'unroutable',
+      ]);
+      const refused = commit(client, [send('out'), send('out', 'x'.repeat(20_000))], await input(client));
+      expect(await cluster.wait(refused)).toMatchObject(failure('too-large', 'partial'));
+      expect([await counts('in'), await counts('out')]).toEqual([{ acquired: 1 }, { ready: 2 }]);
+      expect(await rig.queues.commit({ sends: [], settlements: [] })).toMatchObject(failure('unsupported'));
+      expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
+    },
+  ));
