@@ -23,6 +23,8 @@ import type { RoutingError } from '../result.ts';
 import type { Route, Routes, Target } from './routes.ts';
 import { NO_CONTROLLER } from '../table/table-lease.ts';
 import type { TableLease } from '../table/table-lease.ts';
+import { refuseHeaders } from '../temporary/temporary-queue.ts';
+import type { Demand } from '../temporary/temporary-queue.ts';
 import { TemporarySender } from '../temporary/temporary-sender.ts';
 import type { LocalQueues } from '../temporary/temporary-sender.ts';
 import { memoryOf } from '../temporary/temporary-totals.ts';
@@ -126,6 +128,33 @@ export class RoutedPublisher {
       if ('kind' in added) return added;
     }
     return null;
+  }
+
+  /** Why the temporary queues would refuse their copies of a transaction's messages now. */
+  async refuseTemporary(
+    sends: readonly { readonly route: Route; readonly message: RoutedMessage }[],
+  ): Promise<QueueError | null> {
+    const byNode = new Map<NodeId, Map<string, Demand>>();
+    for (const { route, message } of sends) {
+      const homes = route.targets.flatMap(({ temporary }) => temporary ?? []);
+      if (homes.length === 0) continue;
+      const headers = withTtl(publishedHeaders(message, route), message.ttlMs);
+      const invalid = refuseHeaders(headers, this.#context.ports.clock.wallNow());
+      if (invalid?.kind === 'error') return invalid;
+      const bytes = memoryOf({ ...message, headers });
+      for (const { node, address } of homes) {
+        const demands = byNode.get(node) ?? new Map<string, Demand>();
+        const demand = demands.get(address) ?? { count: 0, bytes: 0, bodyBytes: 0 };
+        byNode.set(node, demands.set(address, demand));
+        demand.count += 1;
+        demand.bytes += bytes;
+        demand.bodyBytes += message.value?.length ?? 0;
+      }
+    }
+    const refusals = await Promise.all(
+      [...byNode].map(([node, demands]) => this.#sender.checkRoom(node, [...demands])),
+    );
+    return refusals.find((refusal) => refusal !== null) ?? null;
   }
 
   /** Like `publish`, for some of the route's targets. */

@@ -1,6 +1,6 @@
 /**
  * The commit of a session's transaction. Messages are routed at one instant, and all that is replicated is committed atomically.
- * Temporary queues have no log to prepare in, so they get their part after the decision.
+ * Temporary queues have no log to prepare in, so they are checked for room first, and get their part after the decision.
  */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { aborted } from '../../service/index.ts';
@@ -101,7 +101,8 @@ export class SessionCommit {
       const refusal = held === null ? publisher.plan(plan, vhost, route, message) : await held;
       if (refusal !== null) return aborted(this.#session.withoutHiddenNames(route, refusal));
     }
-    const result = await context.queues.committer.commit(plan);
+    const full = await publisher.refuseTemporary(this.#sends);
+    const result = full === null ? await context.queues.committer.commit(plan) : aborted(full);
     if (result.kind === 'ok') return null;
     let error: RoutingError = result;
     for (const route of new Set(this.#sends.map((send) => send.route)))

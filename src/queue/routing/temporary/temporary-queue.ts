@@ -82,6 +82,20 @@ function insert(list: Kept[], message: Kept, isBefore: (left: Kept, right: Kept)
   else list.splice(low, 0, message);
 }
 
+/** What a transaction would add to one queue. */
+export interface Demand {
+  count: number;
+  /** Of memory. */
+  bytes: number;
+  bodyBytes: number;
+}
+
+export function refuseHeaders(headers: Kept['headers'], wallNow: number): Result<never> | null {
+  const invalid = invalidHeaders(headers, wallNow);
+  if (invalid !== null) return queueError('invalid', invalid);
+  return headers.some(isJobId) ? queueError('invalid', `${HEADERS.jobId} cannot be used in a temporary queue`) : null;
+}
+
 export class TemporaryQueue {
   readonly name: string;
   readonly source: Source;
@@ -148,9 +162,8 @@ export class TemporaryQueue {
     const given = message.headers ?? [];
     if (this.#ended || this.#options.filter?.matches(given) === false) return OK;
     const timestamp = Math.floor(this.#host.clock.wallNow());
-    const invalid = invalidHeaders(given, timestamp);
-    if (invalid !== null) return queueError('invalid', invalid);
-    if (given.some(isJobId)) return queueError('invalid', `${HEADERS.jobId} cannot be used in a temporary queue`);
+    const invalid = refuseHeaders(given, timestamp);
+    if (invalid !== null) return invalid;
     const bytes = memoryOf(message);
     const addedBytes = bytes - (body?.chargedBytes ?? 0);
     if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes, addedBytes)) {
@@ -186,6 +199,14 @@ export class TemporaryQueue {
     if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
       this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
     return OK;
+  }
+
+  /** Why these messages would not fit now. It reserves nothing, and cannot tell what a selector would let in. */
+  refuseDemand({ count, bytes, bodyBytes }: Demand): Result | null {
+    if (this.#ended || this.#options.filter !== null || this.#settings?.overflow === 'drop-head') return null;
+    const taken = this.#able().reduce((sum, { room }) => sum + room, 0);
+    const left = Math.max(count - taken, -this.#ready.length);
+    return this.#refuse(bytes, bytes, (bodyBytes * left) / count, left);
   }
 
   purge(reason: DiscardReason = 'purged'): number {
@@ -276,8 +297,8 @@ export class TemporaryQueue {
   }
 
   /** `bytes` count against this queue's memory, and `addedBytes` against the node's. */
-  #refuse(bytes: number, addedBytes: number, bodyBytes: number): Result | null {
-    if (this.#settings?.overflow === 'reject' && this.#exceedsLimit(1, bodyBytes))
+  #refuse(bytes: number, addedBytes: number, bodyBytes: number, count = 1): Result | null {
+    if (this.#settings?.overflow === 'reject' && this.#exceedsLimit(count, bodyBytes))
       return { ...queueError('full', `queue '${this.name}' is at its length limit`), isLengthLimit: true };
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
     if (this.#bytes + bytes > queueBytes)

@@ -132,13 +132,16 @@ export class TemporaryQueues {
     let result: Result | null = null;
     const body = addresses.length > 1 && message.value ? new SharedBody(message.value, this.totals) : null;
     for (const address of addresses) {
-      const queue = this.#owned.get(address)?.queue ?? this.#replies.get(address) ?? this.#byName.get(address);
-      const enqueued = queue?.enqueue(message, body);
+      const enqueued = this.find(address)?.enqueue(message, body);
       if (enqueued === undefined) this.#countMiss(address);
       else if (enqueued.kind === 'error' || result === null) result = enqueued;
     }
     return result ?? GONE;
   };
+
+  find(address: string): TemporaryQueue | undefined {
+    return this.#owned.get(address)?.queue ?? this.#replies.get(address) ?? this.#byName.get(address);
+  }
 
   counts(home: QueueHome): Promise<Result<QueueCounts>> {
     return this.#context.streams.call(home.node as NodeId, COUNTS, homeInstance(home), REQUEST_TIMEOUT_MS / 6);

@@ -9,6 +9,7 @@ import { ok, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
 import type { BufferShare, NewMessage, PublishBuffer, QueueError, Result } from '../../service/index.ts';
 import { isServing, RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
+import type { Demand, TemporaryQueue } from './temporary-queue.ts';
 import { memoryOf } from './temporary-totals.ts';
 import type { TemporaryTotals } from './temporary-totals.ts';
 
@@ -34,15 +35,20 @@ interface Waiting extends Parcel {
 /** Null for a parcel that every queue accepted. */
 type Refusals = readonly (QueueError | null)[];
 
+type Demands = readonly (readonly [address: string, demand: Demand])[];
+
 export interface LocalQueues {
   readonly totals: TemporaryTotals;
   enqueue(addresses: readonly string[], message: NewMessage): Result;
+  find(address: string): TemporaryQueue | undefined;
 }
 
 const BATCH_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 1000;
 
 const ENQUEUE: StreamMethod<Batch, Result<Refusals>> = { name: 'routing-enqueue' };
+/** Needs feature level 4. */
+const CHECK_ROOM: StreamMethod<Demands, Result<Refusals>> = { name: 'routing-check-room' };
 
 export class TemporarySender {
   readonly #context: RoutingContext;
@@ -59,6 +65,19 @@ export class TemporarySender {
     this.#buffer = buffer;
     this.#local = local;
     context.streams.serve(ENQUEUE, (batch) => ok(this.#receive(batch)));
+    context.streams.serve(CHECK_ROOM, (demands) => ok(this.#refuse(demands)));
+  }
+
+  /** For a transaction: an error if one of the node's queues lacks the room, or the node does not respond. */
+  async checkRoom(node: NodeId, demands: Demands): Promise<QueueError | null> {
+    const result =
+      node === this.#context.self ? ok(this.#refuse(demands)) : await this.#call(node, CHECK_ROOM, demands);
+    return result?.kind === 'ok' ? (result.value[0] ?? null) : result;
+  }
+
+  #refuse(demands: Demands): Refusals {
+    const results = demands.map(([address, demand]) => this.#local.find(address)?.refuseDemand(demand));
+    return results.filter((result) => result?.kind === 'error');
   }
 
   send(node: NodeId, addresses: readonly string[], message: NewMessage, user: string | null): Promise<Result> {
@@ -93,18 +112,30 @@ export class TemporarySender {
   }
 
   async #transfer(node: NodeId, sent: readonly Waiting[]): Promise<Result<Refusals>> {
-    const { self: from, incarnation, image, ports, queues } = this.#context;
+    const { self: from, incarnation } = this.#context;
     const parcels = sent.map(({ addresses, message }) => ({ addresses, message }));
     const batch = { from, incarnation, sequence: (this.#sequence += 1), parcels };
+    const result = await this.#call(node, ENQUEUE, batch);
+    if (result !== null) return result;
+    for (const { addresses } of sent) this.#local.totals.discard('undeliverable', addresses.length);
+    return ok([]);
+  }
+
+  /** Null: the node is fenced. */
+  async #call<Request>(
+    node: NodeId,
+    method: StreamMethod<Request, Result<Refusals>>,
+    request: Request,
+  ): Promise<Result<Refusals> | null> {
+    const { image, ports, queues } = this.#context;
     const deadline = ports.clock.now() + REQUEST_TIMEOUT_MS;
     for (let timeoutMs = CALL_TIMEOUT_MS; isServing(image(), node); timeoutMs += CALL_TIMEOUT_MS) {
-      const result = await this.#context.streams.call(node, ENQUEUE, batch, Math.min(timeoutMs, 5 * CALL_TIMEOUT_MS));
+      const result = await this.#context.streams.call(node, method, request, Math.min(timeoutMs, 5 * CALL_TIMEOUT_MS));
       if (result.kind === 'ok' || queues.leaders.closed) return result;
       if (ports.clock.now() >= deadline) return timedOut(REQUEST_TIMEOUT_MS, result.message);
       await sleep(ports.clock, RETRY_MS);
     }
-    for (const { addresses } of sent) this.#local.totals.discard('undeliverable', addresses.length);
-    return ok([]);
+    return null;
   }
 
   #receive({ from, incarnation, sequence, parcels }: Batch): Refusals {
