@@ -18,13 +18,16 @@ import type { InternalTopicSettings, NodeConfig } from '../config/index.ts';
 import type { RpcClient } from '../replication/rpc/index.ts';
 import type { Partition } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
+import type { Router, TransactionPort } from '../queue/service/index.ts';
 import { DEFAULT_COORDINATOR_SETTINGS, GroupCoordinator, OFFSETS_TOPIC } from './groups/index.ts';
 import { coordinatorLog } from './log/index.ts';
 import {
   DEFAULT_TRANSACTION_SETTINGS,
+  LostMarkers,
   MarkerSender,
   RemoteVerifier,
   TransactionCoordinator,
+  TransactionPool,
   TRANSACTIONS_TOPIC,
 } from './transactions/index.ts';
 import { ConsumerLag } from './consumer-lag.ts';
@@ -47,6 +50,7 @@ export class Coordinators {
   readonly lag: ConsumerLag;
   readonly transactions: TransactionCoordinator;
   readonly verifier: RemoteVerifier;
+  #lostMarkers: LostMarkers | null = null;
 
   constructor(options: CoordinatorsOptions) {
     const { config, ports, image, rpc, producerIds, ensureTopic } = options;
@@ -95,11 +99,19 @@ export class Coordinators {
     });
   }
 
+  /** Call it once. The queue service commits its transactions through the result. */
+  serveQueues(router: Router, incarnation: string): TransactionPort {
+    const { transactions: coordinator, verifier } = this;
+    this.#lostMarkers = new LostMarkers(router, coordinator);
+    return new TransactionPool({ self: router.context.self, incarnation, router, coordinator, verifier });
+  }
+
   /** This node leads the partition in a new term, or leads it no more. */
   onLeadership(partition: Partition): void {
     const { leading, id } = partition;
     const coordinator = id.topic === OFFSETS_TOPIC ? this.groups : this.transactions;
-    if (id.topic !== OFFSETS_TOPIC && id.topic !== TRANSACTIONS_TOPIC) return;
+    if (id.topic !== OFFSETS_TOPIC && id.topic !== TRANSACTIONS_TOPIC)
+      return this.#lostMarkers?.onLeadership(partition);
     if (leading === null) coordinator.resign(id.index, partition.replica.term);
     else coordinator.lead(coordinatorLog(partition, leading.term, leading.termStart));
   }

@@ -1,4 +1,3 @@
 /** Public API of the coordinators of a node, composed. */
 export { Coordinators } from './coordinators.ts';
 export type { LagReport } from './consumer-lag.ts';
-export { TransactionPool } from './transactions/index.ts';

@@ -33,7 +33,7 @@ import {
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { memoryBudget } from '../config/index.ts';
-import { Coordinators, TransactionPool } from '../coordinators/index.ts';
+import { Coordinators } from '../coordinators/index.ts';
 import {
   CLIENT_SETTINGS,
   ControllerRequests,
@@ -303,8 +303,7 @@ export class ClusterNode implements NodeServices {
       producerId: () => producerIds.next(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
     });
-    const { transactions: coordinator, verifier } = this.coordinators;
-    const pool = new TransactionPool({ self: config.node, incarnation, router: queues.leaders, coordinator, verifier });
+    const pool = this.coordinators.serveQueues(queues.leaders, incarnation);
     return queues;
   }
 

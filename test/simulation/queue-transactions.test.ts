@@ -76,6 +76,7 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
     await rig.topic('events');
     await client.queue('temporary', {}, { exclusive: true });
     await client.queue('full', { 'x-max-length': 1, 'x-overflow': 'reject-publish' });
+    await client.queue('small', { 'x-max-length': 1, 'x-overflow': 'reject-publish' }, { exclusive: true });
     await client.queue('ring', { 'x-max-length': 1 });
     await client.queue('source', { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'out' });
     await client.exchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'fanout' } });
@@ -93,6 +94,7 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
     await cluster.run(100);
     for (const [code, more, ...settlements] of [
       ['full', [send('full'), send('full')]],
+      ['full', [send('small'), send('small')]],
       ['stale', [], expired],
       ['too-large', [send('out', 'x'.repeat(20_000))]],
       ['not-found', [send('missing', '', { mustRoute: true })]],
@@ -180,11 +182,20 @@ it('resolves the transactions of a dead node within seconds, and a stopping node
   }));
 
 it('commits while a node is down, repeats what the coordinator aborted, and reports an unknown outcome', () =>
-  story({}, async ({ cluster, connect, ok, input, prepare, counts }) => {
+  story({}, async ({ cluster, connect, ok, input, commit, prepare, counts }) => {
     cluster.kill(3);
     await cluster.run(3000);
     const client = connect(1);
-    const repeated = await prepare(client, [send('out')], await input(client));
+    await connect(2).queue('remote', { 'x-max-length': 1, 'x-overflow': 'reject-publish' }, { exclusive: true });
+    expect(
+      await cluster.wait(
+        commit(
+          client,
+          ['out', 'remote', 'remote'].map((name) => send(name)),
+        ),
+      ),
+    ).toMatchObject(failure('full'));
+    const repeated = await prepare(client, [send('out'), send('remote')], await input(client));
     repeated.decide(false);
     await ok(repeated.result);
     expect([await counts('in'), await counts('out')]).toEqual([{}, { ready: 1 }]);
@@ -200,6 +211,20 @@ it('commits while a node is down, repeats what the coordinator aborted, and repo
       [{}, { ready: 2 }],
       [{ ready: 1 }, { ready: 1 }],
     ]).toContainEqual([await counts('in'), await counts('out')]);
+  }));
+
+it('a new leader replaces a marker that its log has lost', () =>
+  story({ nodes: 1 }, async ({ cluster, connect, ok, input, commit, counts }) => {
+    const client = connect();
+    vi.spyOn(MarkerSender.prototype, 'send').mockImplementation((job) => job.done());
+    await ok(commit(client, [send('out')], await input(client)));
+    await cluster.run(100);
+    cluster.kill(1);
+    cluster.startDead();
+    await cluster.untilReady();
+    expect([await counts('in'), await counts('out')]).toEqual([{ acquired: 1 }, { uncommitted: 1 }]);
+    await cluster.run(6000);
+    expect([await counts('in'), await counts('out')]).toEqual([{}, { ready: 1 }]);
   }));
 
 it('a backup holds a decided transaction wholly, and an undecided one not at all', () =>

@@ -3,6 +3,7 @@
  * question whether a partition is in one.
  */
 export { describeTransactions, listTransactions } from './describe.ts';
+export { LostMarkers } from './lost-markers.ts';
 export { MarkerSender } from './marker-sender.ts';
 export { RemoteVerifier } from './remote-verifier.ts';
 export { addOffsetsToTxn, addPartitionsForLeaders, addPartitionsToTxn, endTxn, initTransactions } from './requests.ts';

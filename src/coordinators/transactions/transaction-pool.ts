@@ -26,6 +26,8 @@ const IDS_MAX = 1024;
 const BEGIN_MS = 2000;
 /** An id whose coordinator did not respond, or whose markers are stuck, is left alone for this long. */
 const REST_MS = 30_000;
+/** Longer than a failover takes. */
+const MARKERS_MS = 10_000;
 const POLL_MS = 20;
 const NOT_OPEN: readonly number[] = [
   ERROR_CODES.INVALID_PRODUCER_EPOCH.code,
@@ -130,12 +132,12 @@ export class TransactionPool implements TransactionPort {
   /** Waits for the markers, so that the client's next message does not overtake these. The decision holds without them. */
   async #finish(slot: Slot, request: EndRequest): Promise<Result<boolean>> {
     const { clock } = this.#options.router.context;
-    const deadline = clock.now() + REQUEST_TIMEOUT_MS;
     const decided = await this.#end(slot.coordinator, request);
     if (decided.kind === 'error') {
       void this.#abortLater(slot, request);
       return decided;
     }
+    const deadline = clock.now() + MARKERS_MS;
     let last: Result<Ended> = decided;
     while (last.kind === 'ok' && !last.value.isMarked && clock.now() < deadline)
       last = await this.#end(slot.coordinator, request, Math.max(1, Math.ceil(deadline - clock.now())));
