@@ -23,7 +23,9 @@ import { findOpenTelemetry } from './open-telemetry.ts';
 import { PASSWORD_MECHANISMS, passwordLogin, tokenLogin } from './sasl.ts';
 import type { SaslLogin } from './sasl.ts';
 
+export type * from './api/atomic-types.ts';
 export type * from './api/client-types.ts';
+export { CommitError } from './queue/commit-error.ts';
 export type * from './api/dedupe-types.ts';
 export { deduplicate } from './api/deduplicate.ts';
 export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.ts';

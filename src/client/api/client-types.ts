@@ -1,4 +1,5 @@
 /** The public types of `flotilla/client` for connecting, and the client itself. */
+import type { AtomicTransaction } from './atomic-types.ts';
 import type { Fanout, Queue, QueueOptions } from './queue-types.ts';
 import type {
   ConsumeOptions,
@@ -58,6 +59,11 @@ export interface Client {
   queue<Data = unknown, Result = unknown>(name: string, options?: QueueOptions): Promise<Queue<Data, Result>>;
   /** Like `queue`, for a topic whose messages go to every subscribed group. */
   fanout<Data = unknown, Result = unknown>(name: string, options?: QueueOptions): Promise<Fanout<Data, Result>>;
+  /**
+   * Commits the sends and acks of `build` together or not at all, and resolves to its value. If it throws, nothing is sent.
+   * A failed commit rejects with a `CommitError`.
+   */
+  atomically<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value>;
   /** Joins a producer group, to send transactionally and to answer the group's check-backs. */
   transactions(group: string, options: TransactionOptions): Transactions;
   /** Stops consumers and workers gracefully, waits for pending sends and disconnects. */

@@ -7,11 +7,13 @@ import { Producer } from '../producer.ts';
 import { createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from '../queue/declare.ts';
 import { policyConfigs, QUEUE_OPTIONS } from '../queue/policy-configs.ts';
 import { checkFunction, checkOptions, instant, integer, oneOf, text } from './arguments.ts';
+import { AtomicCommits } from './atomic-commits.ts';
+import type { AtomicTransaction } from './atomic-types.ts';
 import { stopTimeout } from './background-task.ts';
 import type { BackgroundTask } from './background-task.ts';
 import type { Client } from './client-types.ts';
 import { DedupeSender } from './dedupe-sender.ts';
-import { encodeHeaders, encodeKey, encodeValue, sendRecord } from './message.ts';
+import { sendRecord, topicRecord } from './message.ts';
 import { Pacer } from './pacer.ts';
 import { FanoutHandle, QueueHandle } from './queue-handles.ts';
 import type { QueueContext } from './queue-handles.ts';
@@ -64,6 +66,7 @@ class ClusterClient implements Client {
   readonly #onWarning: WarningListener;
   readonly #producer: Producer;
   readonly #queues: QueueContext;
+  readonly #commits: AtomicCommits;
   readonly #tasks = new Set<BackgroundTask>();
   #closing: Promise<void> | null = null;
 
@@ -78,6 +81,7 @@ class ClusterClient implements Client {
       kafka,
       producer,
       dedupe: new DedupeSender(kafka, producer),
+      senders: new WeakSet(),
       idlePollers: [],
       pacer: new Pacer(kafka.ports),
       onWarning,
@@ -85,6 +89,7 @@ class ClusterClient implements Client {
       findTracer,
       start: (create) => this.#start(create),
     };
+    this.#commits = new AtomicCommits(this.#queues);
   }
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<boolean> {
@@ -94,25 +99,20 @@ class ClusterClient implements Client {
 
   async queue<Data, Result>(name: string, options: QueueOptions = {}): Promise<Queue<Data, Result>> {
     await this.#kafka.within(this.#declare('queue', name, options));
-    return new QueueHandle(this.#queues, { topic: name }) as Queue<Data, Result>;
+    return this.#own(new QueueHandle(this.#queues, { topic: name })) as Queue<Data, Result>;
   }
 
   async fanout<Data, Result>(name: string, options: QueueOptions = {}): Promise<Fanout<Data, Result>> {
     await this.#kafka.within(this.#declare('subscriptions', name, options));
-    return new FanoutHandle(this.#queues, name) as Fanout<Data, Result>;
+    return this.#own(new FanoutHandle(this.#queues, name)) as Fanout<Data, Result>;
   }
 
   async produce(topic: string, value: unknown, options: ProduceOptions = {}): Promise<Sent> {
-    checkOptions('produce', options, ['key', 'headers', 'partition', 'timestamp']);
-    const { partition, timestamp } = options;
-    return sendRecord(this.#producer, {
-      topic: text('topic', topic),
-      key: encodeKey(options.key),
-      value: encodeValue(value),
-      headers: encodeHeaders(options.headers),
-      ...(partition !== undefined && { partition: integer('partition', partition, 0, INT32_MAX) }),
-      ...(timestamp !== undefined && { timestamp: instant('timestamp', timestamp) }),
-    });
+    return sendRecord(this.#producer, topicRecord(topic, value, options));
+  }
+
+  atomically<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value> {
+    return this.#commits.run(build);
   }
 
   async consume(topic: string, handler: Handler, options: ConsumeOptions = {}): Promise<Runner> {
@@ -141,6 +141,7 @@ class ClusterClient implements Client {
     await Promise.all([...this.#tasks].map((task) => task.stop({ timeout })));
     await Promise.all([this.#producer.close(), this.#queues.producer.close()]);
     await this.#queues.dedupe.flush();
+    await this.#commits.flush();
     this.#kafka.close();
   }
 
@@ -156,6 +157,11 @@ class ClusterClient implements Client {
       ...(created ? [] : await ignoredLayout(this.#kafka, { ...topic, partitions })),
     ];
     for (const warning of warnings) this.#onWarning(warning);
+  }
+
+  #own<Handle extends object>(handle: Handle): Handle {
+    this.#queues.senders.add(handle);
+    return handle;
   }
 
   #start<Task extends BackgroundTask>(create: () => Task): Task {

@@ -9,6 +9,8 @@ import {
   SPENT_JOB_ID,
 } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
+import type { CommitAck } from '../queue/commit-call.ts';
+import { CommitError } from '../queue/commit-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
 import type { Report, SettleOutcome } from '../queue/settler.ts';
 import { describeError } from '../queue/thrown-error.ts';
@@ -29,7 +31,31 @@ export type Settle = (
   report?: Report,
 ) => void;
 
-type FailureListener = (error: ClientError, message: HeldMessage) => void;
+/** The worker or queue handle that a message came from. */
+export interface Holder {
+  /** Identifies the client. */
+  readonly host: object;
+  readonly settle: Settle;
+  /** Hears of a failed settlement, so one that nobody awaits need not end the process. */
+  readonly onFailure?: (error: ClientError, message: HeldMessage) => void;
+  /** Null if it has given the message back. */
+  ackOf(received: ReceivedMessage, result: Uint8Array | undefined): CommitAck | null;
+  onCommitted?(received: ReceivedMessage, ack: CommitAck, node: number): void;
+}
+
+/** A message's part in a transaction. It ends with `committed` or `failed`. */
+export interface Enlistment {
+  /** The commit is about to be sent. Throws if the message has been settled since. */
+  begin(): CommitAck;
+  committed(node: number): void;
+  failed(error: unknown): void;
+}
+
+export interface JobTransaction {
+  state: 'open' | 'committing' | 'committed' | 'failed';
+  error: unknown;
+  readonly ended: Promise<void>;
+}
 
 /** `messages.map(ack)` and `then(ack)` pass anything, so only an object with this field counts. */
 function optionOf(options: unknown, field: 'result' | 'error'): unknown {
@@ -40,6 +66,11 @@ function optionOf(options: unknown, field: 'result' | 'error'): unknown {
 function reportedError(options: unknown): Report | undefined {
   const error = options instanceof Error ? options : optionOf(options, 'error');
   return error === undefined ? undefined : describeError(error);
+}
+
+function settledMeanwhile(id: string): CommitError {
+  const message = `job ${id} was settled before the commit, or its handler had ended`;
+  return new CommitError('aborted', new ClientError('refused', message, { code: 'INVALID_RECORD_STATE' }));
 }
 
 export class QueuedMessage extends RecordMessage {
@@ -88,8 +119,8 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   #settledBy: SettleAction | null = null;
   #abortListeners: ((reason: JobAbortedError) => void)[] | null = null;
   readonly #received: ReceivedMessage;
-  readonly #settle: Settle;
-  readonly #onFailure: FailureListener | undefined;
+  readonly #holder: Holder;
+  #transaction: JobTransaction | null = null;
   #reportedFailure: string | null = null;
   #result: Promise<boolean> | null = null;
   /** One report is sent at a time. The next takes the latest value. */
@@ -98,12 +129,49 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   #controller: AbortController | null = null;
   #abortReason: JobAbortedError | null = null;
 
-  /** @param onFailure hears of a failed settlement, so one that nobody awaits need not end the process */
-  constructor(topic: string, received: ReceivedMessage, settle: Settle, onFailure?: FailureListener) {
+  constructor(topic: string, received: ReceivedMessage, holder: Holder) {
     super(topic, received);
-    this.#onFailure = onFailure;
     this.#received = received;
-    this.#settle = settle;
+    this.#holder = holder;
+  }
+
+  /** The latest one that acknowledges it. */
+  get transaction(): Readonly<JobTransaction> | null {
+    return this.#transaction;
+  }
+
+  belongsTo(host: object): boolean {
+    return this.#holder.host === host;
+  }
+
+  enlist(result: Uint8Array | undefined): Enlistment {
+    if (this.#result !== null) throw new TypeError(`job ${this.id} is settled already`);
+    if (this.#transaction !== null && this.#transaction.state !== 'failed')
+      throw new TypeError(`job ${this.id} is in a transaction already`);
+    let end: () => void;
+    let ack: CommitAck | null = null;
+    const transaction: JobTransaction = { state: 'open', error: null, ended: new Promise((done) => (end = done)) };
+    this.#transaction = transaction;
+    return {
+      begin: () => {
+        ack = this.#result === null ? this.#holder.ackOf(this.#received, result) : null;
+        if (ack === null) throw settledMeanwhile(this.id);
+        transaction.state = 'committing';
+        return ack;
+      },
+      committed: (node) => {
+        transaction.state = 'committed';
+        this.#settledBy = 'ack';
+        this.#result ??= Promise.resolve(true);
+        if (ack !== null) this.#holder.onCommitted?.(this.#received, ack, node);
+        end();
+      },
+      failed: (error) => {
+        transaction.state = 'failed';
+        transaction.error = error;
+        end();
+      },
+    };
   }
 
   get signal(): AbortSignal {
@@ -129,7 +197,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
 
   get isUnfinished(): boolean {
     if (this.#settledBy !== null) return this.#settledBy !== 'ack';
-    return this.#sawLockLost || (this.usesSignal && this.#abortReason !== null);
+    return this.#transaction !== null || this.#sawLockLost || (this.usesSignal && this.#abortReason !== null);
   }
 
   onAbort(listener: (reason: JobAbortedError) => void): void {
@@ -159,7 +227,8 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   loseLock(): void {
-    if (this.#isLockLost) return;
+    // Its own commit ends the lock too.
+    if (this.#isLockLost || this.#transaction?.state === 'committing') return;
     this.#isLockLost = true;
     this.abort(new JobAbortedError('lock-lost', 'the lock of the job expired, or the job was cancelled'));
   }
@@ -232,7 +301,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   #settled(result: Promise<boolean>): Promise<boolean> {
-    const onFailure = this.#onFailure;
+    const { onFailure } = this.#holder;
     if (onFailure !== undefined)
       result.catch((error: unknown) => {
         this.#reportedFailure = describeError(error).message;
@@ -242,9 +311,13 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   #send(action: SettleAction, durationMs?: number, report?: Report): Promise<boolean> {
+    const transaction = this.#transaction;
+    // The commit came first, and only the first settlement counts.
+    if (transaction?.state === 'committing' && action !== 'renew')
+      return transaction.ended.then(() => transaction.state === 'committed' || this.#send(action, durationMs, report));
     if (action !== 'renew') this.#settledBy ??= action;
     return new Promise((resolve, reject) => {
-      this.#settle(
+      this.#holder.settle(
         this.#received,
         action,
         durationMs,

@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
-import { invalid } from './arguments.ts';
-import type { Message, MessageHeaders, Sent } from './topic-types.ts';
+import { checkOptions, instant, integer, invalid, text } from './arguments.ts';
+import type { Message, MessageHeaders, ProduceOptions, Sent } from './topic-types.ts';
 
 const view = (bytes: ArrayBufferView): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
@@ -37,6 +37,19 @@ export function encodeHeaders(headers: MessageHeaders | undefined): RecordHeader
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers)
     throw invalid('headers', 'a plain object', headers);
   return Object.entries(headers).map(([key, value]) => ({ key, value: encodeText(`headers.${key}`, value) }));
+}
+
+export function topicRecord(topic: string, value: unknown, options: ProduceOptions): OutgoingRecord {
+  checkOptions('produce', options, ['key', 'headers', 'partition', 'timestamp']);
+  const { partition, timestamp } = options;
+  return {
+    topic: text('topic', topic),
+    key: encodeKey(options.key),
+    value: encodeValue(value),
+    headers: encodeHeaders(options.headers),
+    ...(partition !== undefined && { partition: integer('partition', partition, 0, 0x7fff_ffff) }),
+    ...(timestamp !== undefined && { timestamp: instant('timestamp', timestamp) }),
+  };
 }
 
 export type StoredRecord = Pick<LogRecord, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>;

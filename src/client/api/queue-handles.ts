@@ -21,7 +21,7 @@ import type { BackgroundTask, TaskHost } from './background-task.ts';
 import { onlyIdHeaders } from './dedupe-sender.ts';
 import type { DedupeSender } from './dedupe-sender.ts';
 import { HeldMessage } from './held-message.ts';
-import type { Settle } from './held-message.ts';
+import type { Holder, Settle } from './held-message.ts';
 import type { FinishedMessage, HistoryOptions, Replayed, ReplayOptions } from './history-types.ts';
 import { readHistory, replayHistory } from './history.ts';
 import { checkedJobId, findJob } from './job-ids.ts';
@@ -63,6 +63,8 @@ export interface QueueContext extends TaskHost {
   /** Never creates a topic: a deleted queue must not come back as a plain one. */
   readonly producer: Producer;
   readonly dedupe: DedupeSender;
+  /** Its queues and fanouts. Those of another client may be in another cluster. */
+  readonly senders: WeakSet<object>;
   /** Connections that no long poll is using. */
   readonly idlePollers: KafkaClient[];
   readonly onError: ErrorListener;
@@ -146,7 +148,7 @@ class SourceHandle implements Receiver {
   readonly name: string;
   protected readonly context: QueueContext;
   readonly #source: QueueSource;
-  readonly #settle: Settle;
+  readonly #holder: Holder;
   #waiter: ResultWaiter | null = null;
 
   constructor(context: QueueContext, source: QueueSource) {
@@ -155,11 +157,13 @@ class SourceHandle implements Receiver {
     this.#source = source;
     const settler = new Settler(context.kafka, source);
     const deadlines = new Deadlines(context.kafka.ports.clock, context.kafka.strictTimeoutMs);
-    this.#settle = (receipt, action, durationMs, settled, report) => {
+    const settle: Settle = (receipt, action, durationMs, settled, report) => {
       const done: typeof settled = (outcome) => void (deadlines.end(pending) && settled(outcome));
       const pending = deadlines.start(() => done(context.kafka.timeoutError()));
       settler.push({ receipt, action, durationMs, report, done });
     };
+    const ackOf: Holder['ackOf'] = (receipt, report) => ({ source, receipt, session: null, report });
+    this.#holder = { host: context, settle, ackOf };
   }
 
   work(handler: Handler<QueueMessage> | URL, options: WorkOptions = {}): Runner {
@@ -186,7 +190,7 @@ class SourceHandle implements Receiver {
     const lockMs = durationWithin('lock', options.lock);
     const waitMs = milliseconds('wait', options.wait ?? 0);
     const received = await this.#withPoller((poller) => receiveWithin(poller, this.#source, { max, waitMs, lockMs }));
-    return received.map((each) => new HeldMessage(this.name, each, this.#settle));
+    return received.map((each) => new HeldMessage(this.name, each, this.#holder));
   }
 
   async get(job: JobRef): Promise<Job | null> {

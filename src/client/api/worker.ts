@@ -15,6 +15,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
+import type { CommitAck } from '../queue/commit-call.ts';
 import { applyConfigs } from '../queue/declare.ts';
 import { pollMessages, settleMessages } from '../queue/queue-requests.ts';
 import type { QueueSource, Receipt, ReceivedMessage } from '../queue/queue-requests.ts';
@@ -28,7 +29,7 @@ import type { HandlerModule } from '../threads/thread-pool.ts';
 import { BackgroundTask } from './background-task.ts';
 import type { TaskHost } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
-import type { Settle } from './held-message.ts';
+import type { Holder, Settle } from './held-message.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
 import { withTimeout } from './job-timeout.ts';
 import { AdaptivePrefetch } from './prefetch.ts';
@@ -93,6 +94,7 @@ export class QueueWorker extends BackgroundTask {
   readonly #handler: Handler<HeldMessage>;
   readonly #threads: ThreadPool | null = null;
   readonly #settler: Settler;
+  readonly #holder: Holder;
   readonly #results: WorkerResults;
   readonly #prefetch: AdaptivePrefetch;
   /** Waiting or running, and not settled yet. */
@@ -120,6 +122,13 @@ export class QueueWorker extends BackgroundTask {
     this.#settler = new Settler(this.kafka, plan.source);
     this.#results = new WorkerResults(this.#settler, () => this.#now());
     this.#settler.results = this.#results;
+    this.#holder = {
+      host,
+      settle: this.#settleHeld,
+      onFailure: this.#report,
+      ackOf: (received, result) => this.#ackOf(received, result),
+      onCommitted: (received, ack, node) => this.#onCommitted(received, ack, node),
+    };
     this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
     this.kafka.onClose(this.pacer.betweenHandlers(() => this.#sendDue()));
     this.kafka.onClose(() => {
@@ -295,7 +304,7 @@ export class QueueWorker extends BackgroundTask {
     const lockedAt = this.#now();
     [this.#waiting, this.#nextWaiting] = [this.#waiting.slice(this.#nextWaiting), 0];
     for (const received of messages) {
-      const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld, this.#report);
+      const message = new HeldMessage(this.#plan.source.topic, received, this.#holder);
       const lease = {
         received,
         message,
@@ -348,6 +357,7 @@ export class QueueWorker extends BackgroundTask {
         value = error;
         if (!message.hasReported(error)) this.onError(error, message);
       }
+      if (message.transaction !== null) await untilDecided(message, hasFailed);
       slot.message = null;
       this.#prefetch.finished(received.value?.length ?? 0);
       if (this.#leases.has(received)) this.#finish(lease, hasFailed, value);
@@ -361,6 +371,8 @@ export class QueueWorker extends BackgroundTask {
     const { received, message } = lease;
     if (value === NOT_STARTED) this.#return(received);
     else if (message.wasInterrupted) this.#return(received, true);
+    // An ack without its transaction would lose the sends.
+    else if (!hasFailed && message.transaction !== null) this.#finish(lease, true, message.transaction.error);
     else {
       const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
       this.#settle(
@@ -384,6 +396,20 @@ export class QueueWorker extends BackgroundTask {
   #resultOf(lease: Lease | undefined, value: unknown, given?: Report): Report | undefined {
     if (lease === undefined || lease.isLost) return undefined;
     return given ?? this.#results.report(lease.received, value);
+  }
+
+  #ackOf(receipt: ReceivedMessage, report: Uint8Array | undefined): CommitAck | null {
+    if (!this.#leases.has(receipt)) return null;
+    return { source: this.#plan.source, receipt, session: this.#session, report };
+  }
+
+  /** A consumer that the commit did not reach needs an ordinary ack to free its prefetch. */
+  #onCommitted(received: ReceivedMessage, { session, report }: CommitAck, node: number): void {
+    this.#leases.delete(received);
+    // Not before the commit: a remembered job is acknowledged again when results are turned on.
+    if (report === undefined) this.#results.report(received, undefined);
+    if (this.#session !== null && (this.#session !== session || session.node !== node))
+      this.#settle(received, 'ack', undefined, () => undefined);
   }
 
   /** For the calls of a handler, which may also come after its job was settled. */
@@ -472,8 +498,14 @@ export class QueueWorker extends BackgroundTask {
   }
 }
 
+/** For a handler that has not awaited its transaction. If it has failed, a transaction that was not sent yet fails with it. */
+async function untilDecided(message: HeldMessage, hasFailed: boolean): Promise<void> {
+  while (message.transaction?.state === 'committing' || (!hasFailed && message.transaction?.state === 'open'))
+    await message.transaction.ended;
+}
+
 function lose(lease: Lease): void {
-  lease.isLost = true;
+  lease.isLost ||= lease.message.transaction?.state !== 'committing';
   lease.message.loseLock();
 }
 

@@ -1,0 +1,82 @@
+/** The object that the callback of `atomically` fills. A call that throws fails the transaction, also if the callback catches it. */
+import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
+import { encodeReport } from '../../message/index.ts';
+import type { OutgoingRecord } from '../producer.ts';
+import { checkOptions, invalid } from './arguments.ts';
+import type { AtomicTransaction } from './atomic-types.ts';
+import { HeldMessage } from './held-message.ts';
+import type { Enlistment } from './held-message.ts';
+import { topicRecord } from './message.ts';
+import { queueRecord } from './queue-handles.ts';
+import type { QueueContext } from './queue-handles.ts';
+import type { QueueMessage, Sender, SendOptions } from './queue-types.ts';
+import type { ProduceOptions } from './topic-types.ts';
+
+/** Well below the default `socket.request.max.bytes`, at which a node would close the connection. */
+const BYTES_MAX = 32 << 20;
+const OWN_JOB = 'a job that this client has received, outside a worker thread';
+
+function sizeOf({ key, value, headers = [] }: OutgoingRecord): number {
+  const headerBytes = headers.reduce((sum, each) => sum + Buffer.byteLength(each.key) + (each.value?.length ?? 0), 0);
+  return (key?.length ?? 0) + (value?.length ?? 0) + headerBytes;
+}
+
+export interface DraftContent {
+  readonly sends: { readonly record: OutgoingRecord; readonly isQueue: boolean }[];
+  readonly acks: Enlistment[];
+  /** What its calls have thrown. */
+  readonly errors: unknown[];
+  isOpen: boolean;
+}
+
+export class AtomicDraft implements AtomicTransaction {
+  readonly #context: QueueContext;
+  readonly #content: DraftContent;
+  #bytes = 0;
+
+  constructor(context: QueueContext, content: DraftContent) {
+    this.#context = context;
+    this.#content = content;
+  }
+
+  send<Data>(queue: Sender<Data>, value: Data, options: SendOptions = {}): void {
+    this.#add(() => {
+      const { senders, kafka } = this.#context;
+      if (!senders.has(queue)) throw invalid('queue', 'a queue or fanout of this client', queue);
+      this.#addSend(queueRecord(queue.name, value, options, kafka.ports.clock.wallNow()), true);
+    });
+  }
+
+  produce(topic: string, value: unknown, options: ProduceOptions = {}): void {
+    this.#add(() => this.#addSend(topicRecord(topic, value, options), false));
+  }
+
+  ack(job: QueueMessage, options: { readonly result?: unknown } = {}): void {
+    this.#add(() => {
+      const { acks } = this.#content;
+      checkOptions('ack', options, ['result']);
+      if (!(job instanceof HeldMessage) || !job.belongsTo(this.#context)) throw invalid('job', OWN_JOB, job);
+      if (acks.length === QUEUE_LIMITS.messages)
+        throw new RangeError(`a transaction has at most ${QUEUE_LIMITS.messages} acks`);
+      acks.push(job.enlist(options.result === undefined ? undefined : encodeReport('result', options.result)));
+    });
+  }
+
+  #addSend(record: OutgoingRecord, isQueue: boolean): void {
+    const { sends } = this.#content;
+    this.#bytes += sizeOf(record);
+    if (sends.length === QUEUE_LIMITS.messages || this.#bytes > BYTES_MAX)
+      throw new RangeError(`a transaction sends at most ${QUEUE_LIMITS.messages} messages and ${BYTES_MAX} bytes`);
+    sends.push({ record, isQueue });
+  }
+
+  #add(step: () => void): void {
+    if (!this.#content.isOpen) throw new TypeError('the transaction has ended: await your work inside its callback');
+    try {
+      step();
+    } catch (error) {
+      this.#content.errors.push(error);
+      throw error;
+    }
+  }
+}
