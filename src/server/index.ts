@@ -3,6 +3,7 @@ export { checkCredentials, ClientLogin, requiresLogin } from './login.ts';
 export type { Credentials, LoginOutcome, LoginRefusal } from './login.ts';
 export { Admission, costsOf } from './quota.ts';
 export type { Traffic } from './quota.ts';
+export { commitFailure } from './commit-failure.ts';
 export { ClientWork } from './client-work.ts';
 export type { ReadPartition } from './client-work.ts';
 export { ClientServer } from './client-server.ts';

@@ -43,7 +43,7 @@ it('executes what a client sent before it hung up, and nothing after a refused f
   expect(bodies(await (await connect()).send([subscribe('/queue/q')]))).toEqual(['a', 'b', 'c']);
 });
 
-it('lets a transaction span the prefetch, and acknowledges nothing if one of its sends fails', async () => {
+it('lets a transaction span the prefetch, and applies nothing if one of its sends fails', async () => {
   const { cluster, connect } = await start(1);
   const client = await connect();
   await cluster.wait(
@@ -55,11 +55,37 @@ it('lets a transaction span the prefetch, and acknowledges nothing if one of its
   const next = await client.send([frameOf('BEGIN', inTransaction), frameOf('ACK', { id: a.ack, ...inTransaction })]);
   expect(bodies(next)).toEqual(['b']);
   const commit = [
+    send('/queue/q', 'c', inTransaction),
     send('/queue/small', 'x'.repeat(600), inTransaction),
     frameOf('COMMIT', { ...inTransaction, receipt: 1 }),
   ];
   expect(responses(await client.send(commit))).toEqual(['ERROR 1']);
   expect(bodies(await (await connect()).send([subscribe('/queue/q')]))).toEqual(['a', 'b']);
+});
+
+it('commits to missing, temporary and unsubscribed destinations, with the ack of an ended subscription', async () => {
+  const { connect } = await start(1);
+  const client = await connect();
+  const inTransaction = { transaction: 't' };
+  const [a] = await client.send([send('/queue/q', 'a'), subscribe('/queue/q', { id: 'in', ack: 'client' })]);
+  const targets = ['/queue/new', '/temp-queue/reply', '/topic/heard', '/topic/unheard'];
+  const frames = await client.send(
+    [
+      subscribe('/temp-queue/reply'),
+      subscribe('/topic/heard'),
+      frameOf('BEGIN', inTransaction),
+      frameOf('ACK', { id: a.ack, ...inTransaction }),
+      frameOf('UNSUBSCRIBE', { id: 'in' }),
+      ...targets.map((target) => send(target, target, inTransaction)),
+      frameOf('COMMIT', { ...inTransaction, receipt: 1 }),
+    ],
+    2000,
+  );
+  expect([responses(frames), bodies(frames).sort()]).toEqual([['RECEIPT 1'], ['/temp-queue/reply', '/topic/heard']]);
+  client.connection.destroy();
+  expect(bodies(await (await connect()).send([subscribe('/queue/q'), subscribe('/queue/new')]))).toEqual([
+    '/queue/new',
+  ]);
 });
 
 it('delivers any record in any version, and tells equal message ids apart', async () => {

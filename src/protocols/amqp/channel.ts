@@ -3,7 +3,7 @@
  * command starts. Commands that arrive meanwhile wait here, so that other channels continue.
  */
 import type { Session } from '../../queue/routing/index.ts';
-import { MemoryCharge } from '../../server/index.ts';
+import { commitFailure, MemoryCharge } from '../../server/index.ts';
 import type { ChannelDetails } from '../../server/index.ts';
 import type { ChannelContext, ConnectionContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
@@ -207,13 +207,13 @@ export class Channel {
     return this.#reply('tx.select-ok', {});
   }
 
-  /** Acknowledgements go last, so that a failure in between repeats the input instead of losing the output. */
+  /** A failure closes the channel, which requeues its deliveries. */
   async #commit(): Promise<Outcome> {
-    for (const part of [this.#publishing, this.consuming]) {
-      const failed = (await part.commit()).find((result) => result.kind === 'error');
-      if (failed !== undefined) return new AmqpError('PRECONDITION_FAILED', `partial tx completion: ${failed.message}`);
-      if (this.#state !== 'open') return undefined;
-    }
+    const transaction = { sends: this.#publishing.uncommitted(), settlements: this.consuming.uncommitted() };
+    const result = await this.session.commit(transaction);
+    if (result.kind === 'error') return new AmqpError('PRECONDITION_FAILED', commitFailure(result));
+    this.#publishing.onCommitted(result.value);
+    this.consuming.onCommitted();
     return this.#reply('tx.commit-ok', {});
   }
 

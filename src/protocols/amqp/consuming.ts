@@ -4,7 +4,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import { DIRECT_REPLY, readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
-import type { QueueConsumer, QueueTraits, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
+import type { QueueConsumer, QueueTraits, RoutedTransaction, RoutingError } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory, shownFields, UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
 import type { ChannelDetails, ConsumerDetails, ConsumerInfo } from '../../server/index.ts';
@@ -42,6 +42,9 @@ const EMPTY = Buffer.alloc(0);
 
 const keyOf = ({ source, partition, offset, token }: SourcedReceipt): string =>
   `${source.topic} ${partition} ${offset} ${token}`;
+
+const settlementOf = ({ isQuorum }: Held, asked: Settlement): Settlement =>
+  asked === REQUEUE && !isQuorum ? FAIL : asked;
 
 interface ChannelConsumer {
   readonly tag: string;
@@ -172,15 +175,15 @@ export class Consuming {
       output.method(id, 'basic.get-empty', {});
       return undefined;
     }
-    const { delivery, remaining: messageCount } = fetched;
+    const { delivery, remaining: messageCount, settle, enlist } = fetched;
     const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
     const deliveryTag = noAck
       ? this.#unacked.nextTag()
-      : this.#unacked.add(delivery, { settle: fetched.settle }, true, clock.now(), traits.isQuorum);
+      : this.#unacked.add(delivery, { settle, enlist }, true, clock.now(), traits.isQuorum);
     const redelivered = delivery.attempts > 1;
     output.method(id, 'basic.get-ok', { deliveryTag, redelivered, exchange, routingKey, messageCount });
     output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);
-    if (noAck) void fetched.settle(delivery, ACK);
+    if (noAck) void settle(delivery, ACK);
     else memory.force(CONSUMER_BYTES);
     this.#count(1, delivery.value?.length ?? 0);
     return undefined;
@@ -191,7 +194,7 @@ export class Consuming {
     const taken = this.#unacked.take(tag, multiple);
     if (taken === null) return new AmqpError('PRECONDITION_FAILED', `unknown delivery tag ${tag}`);
     if (settlement === ACK) this.#collect(taken);
-    else if (!isTransactional) this.#settleAll(taken, settlement, null);
+    else if (!isTransactional) this.#settleAll(taken, settlement);
     else if (taken.length > 0) this.#uncommitted.push({ taken, settlement });
     return undefined;
   }
@@ -201,14 +204,17 @@ export class Consuming {
     if (this.#collected.length === 0) return;
     const collected = this.#collected;
     this.#collected = [];
-    this.#settleAll(collected, ACK, null);
+    this.#settleAll(collected, ACK);
   }
 
-  /** Starts the settlements at once. */
-  commit(): Promise<RoutingResult[]> {
-    const results: Promise<RoutingResult>[] = [];
-    for (const { taken, settlement } of this.#uncommitted.splice(0)) this.#settleAll(taken, settlement, results);
-    return Promise.all(results);
+  uncommitted(): RoutedTransaction['settlements'] {
+    return this.#uncommitted.flatMap(({ taken, settlement }) =>
+      taken.map((held) => ({ consumer: held.holder, receipt: held, settlement: settlementOf(held, settlement) })),
+    );
+  }
+
+  onCommitted(): void {
+    this.#forget(this.#uncommitted.splice(0).flatMap(({ taken }) => taken));
   }
 
   rollback(): void {
@@ -300,11 +306,14 @@ export class Consuming {
     });
   }
 
-  #settleAll(taken: readonly Held[], settlement: Settlement, results: Promise<RoutingResult>[] | null): void {
+  #settleAll(taken: readonly Held[], settlement: Settlement): void {
+    for (const held of taken) void held.holder.settle(held, settlementOf(held, settlement));
+    this.#forget(taken);
+  }
+
+  #forget(taken: readonly Held[]): void {
     let bytes = 0;
     for (const held of taken) {
-      const result = held.holder.settle(held, settlement === REQUEUE && !held.isQuorum ? FAIL : settlement);
-      results?.push(result);
       if (!held.isFetched) this.#outstanding -= 1;
       // Each `basic.get` has a consumer of its own.
       bytes += held.isFetched ? CONSUMER_BYTES : UNACKNOWLEDGED_BYTES;
@@ -326,7 +335,7 @@ export class Consuming {
     this.stop();
     this.rollback();
     const others = this.#unacked.take(0, true)?.filter((held) => held.isQuorum && !revoked.has(keyOf(held)));
-    this.#settleAll(others ?? [], REQUEUE, null);
+    this.#settleAll(others ?? [], REQUEUE);
     const text = `delivery acknowledgement on channel ${id} timed out. Timeout value used: ${expired.lockMs} ms`;
     fail(new AmqpError('PRECONDITION_FAILED', text), null);
   }

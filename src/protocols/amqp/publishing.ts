@@ -80,21 +80,14 @@ export class Publishing {
     return undefined;
   }
 
-  async commit(): Promise<PublishResult[]> {
-    const { session } = this.#channel;
-    const results: Promise<PublishResult>[] = [];
-    for (const { publish, message } of this.#uncommitted) {
-      for (let room = session.backpressure(); room !== null; room = session.backpressure()) await room;
-      results.push(this.#publishCommitted(publish, message));
-    }
-    this.rollback();
-    return Promise.all(results);
+  uncommitted(): RoutedMessage[] {
+    return this.#uncommitted.map(({ message }) => message);
   }
 
-  async #publishCommitted(publish: Publish, message: RoutedMessage): Promise<PublishResult> {
-    const result = await this.#channel.session.publish(message);
-    if (result.kind === 'ok' && result.value === 'unroutable' && publish.method.mandatory) this.#return(publish);
-    return result;
+  onCommitted(routed: readonly ('routed' | 'unroutable')[]): void {
+    for (const [at, { publish }] of this.#uncommitted.entries())
+      if (routed[at] === 'unroutable' && publish.method.mandatory) this.#return(publish);
+    this.rollback();
   }
 
   rollback(): void {

@@ -1,17 +1,15 @@
-/**
- * BEGIN, COMMIT and ABORT. A transaction collects its frames in memory, and COMMIT applies them.
- *
- * The sends are committed before the acknowledgements start, so a failure in between can repeat work but cannot lose it.
- */
+/** BEGIN, COMMIT and ABORT. A transaction collects its frames in memory, and COMMIT hands them to the session in one call. */
 import type { Settlement } from '../../queue/service/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
 import type { ChannelDetails } from '../../server/index.ts';
+import { commitFrames } from './commit.ts';
 import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import type { Outgoing, Sender } from './sender.ts';
 import type { SessionContext } from './session-context.ts';
-import { DONE, firstRefusal, outcomeOf } from './step.ts';
+import { DONE } from './step.ts';
 import type { Outcome } from './step.ts';
+import { settlementsOf } from './unacknowledged.ts';
 import type { Pending, Unacknowledged } from './unacknowledged.ts';
 
 /** For all open transactions of a connection together. */
@@ -88,30 +86,17 @@ export class Transactions {
     return DONE;
   }
 
+  /** A failure closes the connection, which requeues its messages. */
   async commit(frame: Frame): Promise<Outcome> {
     const transaction = this.#end(frame);
     if ('kind' in transaction) return transaction;
-    const sent = await this.#sendAll(transaction.sends);
-    this.#context.memory.remove(transaction.memory);
-    if (sent.kind === 'error') return sent;
-    return firstRefusal(
-      transaction.settlements.map(({ taken, settlement }) => {
-        this.#unacknowledged.hold(taken, -1);
-        return this.#unacknowledged.settle(taken, settlement);
-      }),
-    );
-  }
-
-  async #sendAll(sends: readonly Outgoing[]): Promise<Outcome> {
-    const outcomes: (Outcome | Promise<Outcome>)[] = [];
-    for (const outgoing of sends) {
-      const room = this.#context.session.backpressure();
-      if (room !== null) await room;
-      const step = this.#sender.send(outgoing);
-      outcomes.push(outcomeOf(step));
-      if (step instanceof Promise && (await step).kind === 'error') break;
-    }
-    return firstRefusal(outcomes);
+    const { sends, settlements, memory } = transaction;
+    for (const { taken } of settlements) this.#unacknowledged.hold(taken, -1);
+    const settled = settlements.flatMap(({ taken, settlement }) => settlementsOf(taken, settlement));
+    const outcome = await commitFrames(this.#context, sends, settled);
+    this.#context.memory.remove(memory);
+    this.#unacknowledged.forget(settlements.flatMap(({ taken }) => taken));
+    return outcome;
   }
 
   #charge(transaction: Transaction, frame: Frame): Refusal | null {

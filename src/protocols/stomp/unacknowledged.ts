@@ -1,6 +1,6 @@
 /** The messages that a connection has received and not yet acknowledged, by the id that ACK and NACK name. */
 import { headerText } from '../../message/index.ts';
-import type { QueueConsumer } from '../../queue/routing/index.ts';
+import type { QueueConsumer, RoutedTransaction } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
 import { UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
 import type { MemoryCharge } from '../../server/index.ts';
@@ -54,6 +54,14 @@ const memoryOf = ({ id }: Pending): number => 2 * (UNACKNOWLEDGED_BYTES + id.len
 function settlementOf(pending: Pending, asked: Settlement): Settlement {
   if (asked.kind === 'ack' && pending.endsGroup) return { ...asked, endsGroup: true };
   return asked === REQUEUE && pending.subscription.isQuorum ? RETURN : asked;
+}
+
+export function settlementsOf(taken: readonly Pending[], asked: Settlement): RoutedTransaction['settlements'] {
+  return taken.map((each) => ({
+    consumer: each.subscription.consumer,
+    receipt: each.receipt,
+    settlement: settlementOf(each, asked),
+  }));
 }
 
 export class Unacknowledged {
@@ -123,14 +131,20 @@ export class Unacknowledged {
   }
 
   settle(taken: readonly Pending[], settlement: Settlement): Promise<Outcome> {
+    const settled = taken.map((each) =>
+      each.subscription.consumer.settle(each.receipt, settlementOf(each, settlement)),
+    );
+    this.forget(taken);
+    return (settled.length === 1 ? settled[0] : undefined) ?? firstRefusal(settled);
+  }
+
+  forget(taken: readonly Pending[]): void {
     const wasOverdrawn = this.#memory.isOverdrawn;
-    const settled = taken.map((pending) => {
+    for (const pending of taken) {
       this.#memory.remove(memoryOf(pending));
       this.#byId.delete(pending.id);
       this.#byId.delete(pending.ackId);
-      return pending.subscription.consumer.settle(pending.receipt, settlementOf(pending, settlement));
-    });
+    }
     if (wasOverdrawn) this.#onRoom();
-    return (settled.length === 1 ? settled[0] : undefined) ?? firstRefusal(settled);
   }
 }

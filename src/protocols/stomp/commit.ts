@@ -1,0 +1,36 @@
+/** Commits the frames of a transaction. Missing queues are created first, and stay if the commit fails. */
+import type { RoutedTransaction } from '../../queue/routing/index.ts';
+import { commitFailure } from '../../server/index.ts';
+import { isRabbitMq } from './destination.ts';
+import { refusal } from './frame.ts';
+import type { Outgoing } from './sender.ts';
+import type { SessionContext } from './session-context.ts';
+import type { Outcome } from './step.ts';
+
+export async function commitFrames(
+  { session, creation, connection }: SessionContext,
+  outgoing: readonly Outgoing[],
+  settlements: RoutedTransaction['settlements'],
+): Promise<Outcome> {
+  const sends = outgoing.map(({ message, destination }) => ({
+    ...message,
+    mustRoute: destination.kind !== 'topic' && !isRabbitMq(destination),
+  }));
+  let result = await session.commit({ sends, settlements });
+  const unroutable = result.kind === 'error' ? (result.unroutable ?? []) : [];
+  const missing = unroutable.flatMap((index) => outgoing[index]?.destination ?? []);
+  if (missing.length > 0 && missing.every(({ kind }) => kind === 'queue')) {
+    for (const name of new Set(missing.map((each) => each.name))) {
+      const created = await creation.replicated(name);
+      if (created.kind === 'error') return refusal(commitFailure({ ...created, outcome: 'aborted' }));
+    }
+    result = await session.commit({ sends, settlements });
+  }
+  if (result.kind === 'error') return refusal(commitFailure(result));
+  for (const { destination, hasGroup } of outgoing) {
+    if (hasGroup && (destination.kind === 'queue' || destination.kind === 'amq/queue'))
+      creation.checkGroups(destination.name);
+    connection.countPublished();
+  }
+  return result;
+}
