@@ -1,5 +1,7 @@
 /** The adapter workload: clients of AMQP, STOMP, beanstalkd, RocketMQ and the HTTP API on simulated nodes. */
 export { AdapterWorkload } from './adapter-workload.ts';
+export { mayBePurged, transfersByInput } from './ledger/index.ts';
+export type { Ledger, MessageHistory } from './ledger/index.ts';
 export { orClientError } from './native/clients.ts';
 export { untilClosed, User } from './user.ts';
 export { adapterSettings, drawAdapters, lessAdapterWork, SCENARIO_NAMES } from './shape.ts';

@@ -11,6 +11,7 @@ import type { Manifest } from '../../src/backup/index.ts';
 import { restoreBackup } from '../../src/backup/restore/index.ts';
 import { decodeTransactionRecord, TRANSACTIONS_TOPIC } from '../../src/coordinators/transactions/index.ts';
 import { WireCodec } from '../../src/kafka-wire/index.ts';
+import type { Ledger } from '../adapters/index.ts';
 import { describeCluster, recovered } from '../checkers/index.ts';
 import { campaign, failureOf } from '../nemesis/index.ts';
 import type { RunResult } from '../nemesis/index.ts';
@@ -23,6 +24,7 @@ import { BackupOperator, expectedFailure } from './backup-operator.ts';
 import type { TakenBackup } from './check-backup.ts';
 import { checkQueues, checkSchedules, hasUnsettledCopy } from './check-queues.ts';
 import { checkTopics } from './check-topics.ts';
+import { checkTransfers } from './check-transfers.ts';
 import { CommittedHistory } from './committed-history.ts';
 import { newestValues, viewOf } from './log-view.ts';
 import type { Reach } from './markers.ts';
@@ -44,6 +46,7 @@ interface RestoreRun {
   readonly plan: BackupPlan;
   readonly healedAt: number;
   readonly reach: Reach;
+  readonly ledger: Ledger | null;
 }
 
 const RESTORE_ATTEMPTS = 3;
@@ -66,7 +69,9 @@ export async function backupCampaign({
     source.workers.push(operator);
     started.push({ source, operator });
   };
-  const result = await campaign({ seed, shape: asCampaign(shape), onStage, ...(decisions && { decisions }) });
+  let ledger: Ledger | null = null;
+  const onLedger = (made: Ledger): void => void (ledger = made);
+  const result = await campaign({ seed, shape: asCampaign(shape), onStage, onLedger, ...(decisions && { decisions }) });
   const { source, operator } = present(started[0], 'the stage');
   const { world } = source.cluster;
   let { failure } = result;
@@ -81,7 +86,15 @@ export async function backupCampaign({
       beside: { world, name: 'target' },
     });
     try {
-      await restoreAndAudit({ source, target, operator, plan: shape.backups, healedAt: result.healedAt ?? 0, reach });
+      await restoreAndAudit({
+        source,
+        target,
+        operator,
+        plan: shape.backups,
+        healedAt: result.healedAt ?? 0,
+        reach,
+        ledger,
+      });
     } catch (error) {
       const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
       failure = failureOf(error, world.now(), `${what}\ntarget${describeCluster(target.cluster)}`);
@@ -117,6 +130,7 @@ async function restoreAndAudit(run: RestoreRun): Promise<void> {
   };
   await target.cluster.wait(checkTopics(restored), AUDIT_MS);
   await target.cluster.wait(checkQueues(restored), AUDIT_MS);
+  if (run.ledger !== null) await target.cluster.wait(checkTransfers(restored, run.ledger), AUDIT_MS);
   await target.cluster.wait(checkSchedules(restored), AUDIT_MS);
 }
 

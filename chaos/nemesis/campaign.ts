@@ -9,6 +9,7 @@
  */
 import { seededRandom } from '../../raft/index.ts';
 import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
+import type { Ledger } from '../adapters/index.ts';
 import { BOUNDS, describeCluster, lookAtEnd, QueueStates } from '../checkers/index.ts';
 import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
 import { Schedule } from '../schedule/index.ts';
@@ -39,6 +40,8 @@ export interface CampaignOptions extends ShapeOptions {
   readonly record?: boolean;
   /** Called when the nodes are there and nothing has happened, to look at what follows. */
   readonly onStage?: (stage: Stage) => void;
+  /** Called in a seed with adapters. */
+  readonly onLedger?: (ledger: Ledger) => void;
 }
 
 /** The result of a seed, whatever runs on the nodes. */
@@ -109,6 +112,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
         return nemesis.dead;
       };
     });
+    if (clients !== null) options.onLedger?.(clients.ledger);
     if (clients !== null) declared = (await endAdapters(stage, shape, clients, draw.fork('ending'))) ?? declared;
     if (nemesis.dead.length > 0) {
       await comesBackWithout(stage, nemesis.dead, shape);

@@ -95,6 +95,15 @@ function withQueueFaults(random: Random, swarm: readonly FaultName[]): readonly 
   return [...swarm, ...swarm.map((_name, at) => (at % 4 === 3 ? 'lose-queue-index' : 'uncommitted-sends'))];
 }
 
+function withCommitFaults(
+  adapters: AdapterShape | null,
+  profile: ProfileName,
+  swarm: readonly FaultName[],
+): readonly FaultName[] {
+  if (adapters?.scenarios.includes('transfers') !== true || profile === 'upgrade') return swarm;
+  return [...swarm, ...swarm.filter((_name, at) => at % 2 === 0).map(() => 'fail-in-commit' as const)];
+}
+
 function drawNodes(random: Random): { readonly nodes: number; readonly voters: number } {
   const voters = [3, 3, 3, 3, 3, 3, 5, 1][random.below(8)] ?? 3;
   const more = [0, 0, 0, 0, 1, 2][random.below(6)] ?? 0;
@@ -226,7 +235,14 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
   const isFromLevel3 = isUpgraded && shape.upgradeAt === undefined && random.fork('upgrade from').below(2) === 0;
-  const swarm = drawFaults(random.fork('faults'), PROFILES[faultProfile]);
+  const adapters = hasAdapters
+    ? {
+        ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs),
+        ...(shape.storms && { rebuild: false }),
+        ...fixedAdapters,
+      }
+    : null;
+  const swarm = withCommitFaults(adapters, faultProfile, drawFaults(random.fork('faults'), PROFILES[faultProfile]));
   return {
     profile,
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
@@ -251,13 +267,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     // These checks write to every topic, which a full queue refuses.
     leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
     workload,
-    adapters: hasAdapters
-      ? {
-          ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs),
-          ...(shape.storms && { rebuild: false }),
-          ...fixedAdapters,
-        }
-      : null,
+    adapters,
   };
 }
 

@@ -1,7 +1,15 @@
 /** The client-side ledger of the adapter workload, and its checks. */
 export { Audit } from './audit.ts';
 export type { Counters } from './audit.ts';
-export type { FaultHistory, QueueHistory, QueueRules, RemovalKind, Route, SettlementKind } from './history.ts';
+export type {
+  FaultHistory,
+  MessageHistory,
+  QueueHistory,
+  QueueRules,
+  RemovalKind,
+  Route,
+  SettlementKind,
+} from './history.ts';
 export { Ledger } from './ledger.ts';
 export type {
   ConsumerOptions,

@@ -4,11 +4,10 @@
  * Every attempt sends messages of its own, so one delivered output proves that this attempt was applied, whatever its client was
  * told. Then its other outputs are owed, and no other attempt on its inputs may be applied. An input leaves only by a transfer.
  */
-import type { FaultHistory, MessageHistory, QueueHistory } from './history.ts';
+import type { FaultHistory, MessageHistory } from './history.ts';
 
 export interface TransferHistory {
   readonly name: string;
-  readonly source: QueueHistory;
   /** What it acknowledges. */
   readonly inputs: readonly MessageHistory[];
   /** What it sends to queues that are drained. */

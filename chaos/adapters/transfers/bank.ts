@@ -1,4 +1,5 @@
 /** The queues of the scenario `transfers`. It draws what each transfer sends and keeps the ledger, so a mover only speaks its protocol. */
+import { HEADERS } from '../../../src/message/index.ts';
 import { FeatureLevel } from '../../../src/platform/feature-level/index.ts';
 import type { TrackedDelivery, TrackedQueue, TransferHistory } from '../ledger/index.ts';
 import { checkRefusal, compose } from '../programs/index.ts';
@@ -58,12 +59,11 @@ export class Bank {
   ): Promise<boolean> {
     const context = this.#context;
     const { transfers, now } = context.ledger;
-    const owed = this.#drawTargets(user).map((queue) => this.#output(user, queue, true));
+    const owed = this.#drawTargets(user).map((queue) => this.#withId(user, this.#output(user, queue, true), inputs));
     const hazards = context.isBusy() && user.oneIn(5) ? this.#accounts.hazards : [];
     const outputs = [...owed, ...hazards.map((queue) => this.#output(user, queue, false))];
     const transfer: TransferHistory = {
       name: `transfer ${transfers.length + 1} of ${user.name}`,
-      source: this.source,
       inputs: inputs.map(({ message }) => message),
       outputs: owed.map(({ message }) => message),
       since: Math.min(...inputs.map(({ at }) => at)),
@@ -91,6 +91,13 @@ export class Bank {
     const { source, debits, credits, events } = this.#accounts;
     if (this.#context.isBusy() && user.oneIn(5)) return user.pick([], [source], [source, debits]);
     return user.pick([debits, credits], [debits, credits, events], [credits, events, credits, debits]);
+  }
+
+  /** All attempts on an input share the id, so the debit would be lost if an aborted one claimed it. */
+  #withId(user: User, output: Output, [input]: readonly TrackedDelivery[]): Output {
+    const isExact = this.isAtomic && !this.#context.health.mayBeUnsynced(0, Infinity);
+    if (input === undefined || output.target !== this.#accounts.debits.name || !isExact || user.oneIn(2)) return output;
+    return { ...output, headers: { ...output.headers, [HEADERS.dedupeId]: input.message.id } };
   }
 
   #output(user: User, queue: TrackedQueue, mayDelay: boolean): Output {

@@ -15,9 +15,10 @@ import type { Scenario, ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
 import { Bank } from './bank.ts';
 import type { Mover } from './bank.ts';
+import { moveNatively } from './native-mover.ts';
 import { moveOverAmqp, moveOverStomp } from './wire-movers.ts';
 
-const MOVERS: Readonly<Record<string, Mover>> = { amqp: moveOverAmqp, stomp: moveOverStomp };
+const MOVERS: Readonly<Record<string, Mover>> = { native: moveNatively, amqp: moveOverAmqp, stomp: moveOverStomp };
 
 async function openAccount(context: ScenarioContext, kind: string, partitions = 1): Promise<TrackedQueue> {
   const name = `${context.name}.${kind}`;

@@ -163,7 +163,7 @@ it.each([
     const outputs = [1, 2].map(() => ledger.send({ from: 'm', to: [target] }));
     for (const output of outputs) output.unknown();
     for (const output of outputs.slice(0, delivered)) receive(target, output).settle('ack');
-    ledger.transfers.push({ name: 't', source, inputs: [input], outputs, since: 0, isAtomic, outcome });
+    ledger.transfers.push({ name: 't', inputs: [input], outputs, since: 0, isAtomic, outcome });
   }
   expect(violations()).toEqual(expected);
 });
