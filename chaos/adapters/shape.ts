@@ -48,14 +48,16 @@ export function drawAdapters(random: Random, isUpgraded = false, onlyJobs = fals
   const pick = <T>(label: string, first: T, ...others: readonly T[]): T =>
     [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
   const ending = pick('ending', 'plain', 'plain', 'rebuild', 'rebuild', 'full disk', 'blackout');
+  const drawn = onlyJobs
+    ? drawSome(random, JOB_SCENARIOS, 3, isUpgraded)
+    : [
+        ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
+        ...drawSome(random, OTHER_SCENARIOS, 2, isUpgraded),
+        ...drawSome(random, JOB_SCENARIOS, 1, isUpgraded),
+      ];
   return {
-    scenarios: onlyJobs
-      ? drawSome(random, JOB_SCENARIOS, 3, isUpgraded)
-      : [
-          ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
-          ...drawSome(random, OTHER_SCENARIOS, 2, isUpgraded),
-          ...drawSome(random, JOB_SCENARIOS, 1, isUpgraded),
-        ],
+    // They take the place of another scenario, to keep the seed cheap.
+    scenarios: pick('runs transfers', true, false) ? drawn.with(0, 'transfers') : drawn,
     lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
     bytes: pick('bytes', 0, 300, 900),
     calmMs: pick('calm', 500, 1000, 2000),

@@ -34,15 +34,19 @@ export class Bank {
   readonly source: TrackedQueue;
   readonly #context: ScenarioContext;
   readonly #accounts: Accounts;
+  /** A node that restarts has an old level until it has caught up, which excuses nothing in such a cluster. */
+  readonly #beganAtomic: boolean = false;
 
   constructor(context: ScenarioContext, accounts: Accounts) {
     this.source = accounts.source;
     this.#context = context;
     this.#accounts = accounts;
+    this.#beganAtomic = this.isAtomic;
   }
 
   /** Whether every node that could get a commit now knows of feature level 4. */
   get isAtomic(): boolean {
+    if (this.#beganAtomic) return true;
     const nodes = this.#context.stage.cluster.nodes();
     return nodes.length > 0 && nodes.every(({ node }) => node.image().featureLevel >= FeatureLevel.V4);
   }
