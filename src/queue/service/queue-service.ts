@@ -108,9 +108,9 @@ export interface ConsumerOptions {
   readonly priority?: number | undefined;
   /**
    * With a single active consumer. `exempt`: gets messages beside the active one. `eager`: does not wait for a
-   * cancelled one's messages.
+   * cancelled one's messages. `exclusive` (feature level 4): on any queue, only one such consumer gets messages.
    */
-  readonly singleActive?: 'exempt' | 'eager' | undefined;
+  readonly singleActive?: 'exempt' | 'eager' | 'exclusive' | undefined;
   /** An expired lock does not count towards the delivery limit. Needs feature level 3. */
   readonly requeueOnExpiry?: boolean | undefined;
   /** From their second attempt on, messages that it loses by a disconnect or an expired lock wait for their retry delay. */
@@ -157,6 +157,8 @@ export interface QueueConsumer {
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<Result>;
   /** For commits. Absent unless it consumes replicated queues. */
   readonly enlist?: Enlisting['enlist'] | undefined;
+  /** See {@link Consumer.drain}. Absent unless it consumes replicated queues. */
+  drain?(): Promise<boolean>;
   setPrefetch(prefetch: number): void;
   /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
   setCredit(credit: number): void;

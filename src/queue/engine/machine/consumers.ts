@@ -22,9 +22,10 @@ export interface MachineConsumerOptions {
   readonly delaysLost?: boolean | undefined;
   /**
    * With a single active consumer. `exempt`: it gets messages beside the active one. `eager`: once it is active, it does not wait for
-   * the messages of a cancelled predecessor.
+   * the messages of a cancelled predecessor. `exclusive`: while it is attached, any queue has a single active consumer, which is an
+   * exclusive one.
    */
-  readonly singleActive?: 'exempt' | 'eager' | undefined;
+  readonly singleActive?: 'exempt' | 'eager' | 'exclusive' | undefined;
   /**
    * How it gets a suspect (attempts.ts). By default, while it holds nothing else. `batches`: the same, and it releases whole batches.
    * `on-request`: it has other partitions, and asks when it is ready. `none`: its messages fail independently, so it has no suspects.
@@ -91,6 +92,7 @@ export class Consumers {
   /** In the order of attachment. */
   readonly #byOwner = new Map<number, MachineConsumer>();
   readonly #wallNow: () => number;
+  readonly #exclusive = new Set<MachineConsumer>();
   #prioritized = 0;
   #active: MachineConsumer | null = null;
 
@@ -100,6 +102,10 @@ export class Consumers {
 
   get size(): number {
     return this.#byOwner.size;
+  }
+
+  get hasExclusive(): boolean {
+    return this.#exclusive.size > 0;
   }
 
   get hasPriorities(): boolean {
@@ -161,6 +167,7 @@ export class Consumers {
     const earlier = this.#byOwner.get(consumer.owner);
     if (earlier !== undefined) this.#forget(earlier);
     this.#byOwner.set(consumer.owner, consumer);
+    if (options.singleActive === 'exclusive') this.#exclusive.add(consumer);
     if (consumer.priority !== 0) this.#prioritized += 1;
     this.#active = null;
     return consumer;
@@ -196,6 +203,7 @@ export class Consumers {
   #chooseActive(): MachineConsumer | null {
     let best: MachineConsumer | null = null;
     for (const consumer of this.#byOwner.values()) {
+      if (this.hasExclusive && !this.#exclusive.has(consumer)) continue;
       const isCandidate = consumer.options.singleActive !== 'exempt' && !consumer.status.isCancelled;
       if (isCandidate && consumer.priority > (best?.priority ?? -Infinity)) best = consumer;
     }
@@ -205,6 +213,7 @@ export class Consumers {
   #forget(consumer: MachineConsumer): void {
     this.credited.delete(consumer);
     this.waiting.delete(consumer);
+    this.#exclusive.delete(consumer);
     if (consumer.priority !== 0) this.#prioritized -= 1;
     this.#active = null;
   }

@@ -63,7 +63,8 @@ export class Selection {
   /** A consumer on standby gets no messages, so its groups go to the single active one. */
   followActiveConsumer(): void {
     if (this.#groups === null) return;
-    const active = this.#transitions.policy.singleActiveConsumer ? this.#consumers.active : null;
+    const active =
+      this.#transitions.policy.singleActiveConsumer || this.#consumers.hasExclusive ? this.#consumers.active : null;
     if (active === this.#active) return;
     this.#active = active;
     this.#groups.unpinUnavailable();

@@ -532,7 +532,8 @@ export class SubscriptionMachine extends SubscriptionView {
 
   #roomFor(consumer: MachineConsumer, room = this.#room()): number {
     if (!this.#consumers.has(consumer) || this.isIsolating(consumer)) return 0;
-    if (this.policy.singleActiveConsumer && !this.#consumers.isActive(consumer, this.locks)) return 0;
+    const isSingleActive = this.policy.singleActiveConsumer || this.#consumers.hasExclusive;
+    if (isSingleActive && !this.#consumers.isActive(consumer, this.locks)) return 0;
     return Math.min(room, consumer.prefetch - consumer.heldCount);
   }
 
