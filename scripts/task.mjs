@@ -18,6 +18,7 @@ const TASKS = {
   'console:bench': ['bin', 'bench/console.ts', 'time the console'],
   'deploy:check': ['bin', 'test/e2e/deploy/check-settings.ts', 'start nodes with the settings in deploy/'],
   'failover:amqp': ['bin', 'interop/amqp/failover.ts', 'kill nodes under AMQP load'],
+  'failover:openwire': ['bin', 'interop/openwire/failover.ts', "kill nodes under Spring's transacted JMS listener"],
   'failover:rocketmq': ['bin', 'interop/rocketmq/failover.ts', 'kill nodes under RocketMQ load'],
   'failover:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/failover.ts', 'kill nodes under RocketMQ gRPC load'],
   'failover:schedule': ['bin', 'test/e2e/operations/schedule-failover.ts', 'kill leaders while schedules run'],

@@ -1,5 +1,6 @@
 /** What a client of each protocol sends to make a node hold as much as its limits allow, and the small exchange of a healthy client. */
-import { stompFrame } from '../../chaos/wire/index.ts';
+import { OpenWireClient, stompFrame } from '../../chaos/wire/index.ts';
+import { encodeFrame as openWire } from '../../src/protocols/openwire/codec/index.ts';
 import type { AdapterName } from '../../src/config/index.ts';
 import { API_TABLE, requestFrame, WireCodec } from '../../src/kafka-wire/index.ts';
 import { PROTOCOL_HEADER } from '../../src/protocols/amqp/codec/command-reader.ts';
@@ -85,6 +86,17 @@ const manyHeaders = (): Properties => ({
   headers: tableOf(Object.fromEntries(times(1000, (index) => [`h${index}`, VOID]))),
 });
 
+const jms = new OpenWireClient('load');
+const JMS_TRANSACTION = { transactionId: { kind: 'local', value: 1 } } as const;
+const JMS_FORMAT = openWire({ kind: 'WireFormatInfo', version: 12 });
+/** Without a client id, so that many connections can send the same bytes. */
+const JMS_OPEN = Buffer.concat([
+  JMS_FORMAT,
+  openWire({ kind: 'ConnectionInfo', connectionId: { kind: 'ConnectionId', connection: 'load' } }),
+]);
+const jmsSend = (bytes: number, fields = {}): Buffer =>
+  openWire(jms.message(TOPICS.backlog, 'x'.repeat(bytes), fields));
+
 const STOMP_OPEN = stompFrame('CONNECT', { 'accept-version': '1.2' });
 const stompSend = (bytes: number, headers = {}): string =>
   stompFrame('SEND', { destination: `/queue/${TOPICS.backlog}`, ...headers }, 'x'.repeat(bytes));
@@ -165,6 +177,29 @@ export const LOADS: Readonly<Record<AdapterName | 'kafka', ProtocolLoads>> = {
           repeat(10_000, () => amqp(1, 'basic.consume', { queue: TOPICS.empty })),
         ),
       'unread deliveries': () => join(AMQP_OPEN, amqp(1, 'basic.consume', { queue: TOPICS.backlog })),
+    },
+  },
+  openwire: {
+    // The response repeats the command id, which spells this word.
+    probe: [
+      join(JMS_OPEN, jmsSend(1024, { commandId: Buffer.from('SENT').readInt32BE(), responseRequired: true })),
+      /SENT$/,
+    ],
+    loads: {
+      'unfinished login': () => unfinished(join(JMS_FORMAT, jmsSend(MIB / 10))),
+      'unfinished message': () => unfinished(join(JMS_OPEN, jmsSend(16 * MIB))),
+      'open transaction': () =>
+        join(
+          JMS_OPEN,
+          openWire({ kind: 'TransactionInfo', ...JMS_TRANSACTION }),
+          repeat(120, () => jmsSend(MIB / 2, JMS_TRANSACTION)),
+        ),
+      consumers: () =>
+        join(
+          JMS_OPEN,
+          repeat(1000, () => openWire(jms.consumer(TOPICS.empty))),
+        ),
+      'unread deliveries': () => join(JMS_OPEN, openWire(jms.consumer(TOPICS.backlog))),
     },
   },
   stomp: {

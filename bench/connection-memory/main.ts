@@ -122,7 +122,7 @@ async function measure(
   seconds: number,
 ): Promise<boolean> {
   const settings = { 'memory.budget.bytes': BUDGET_MIB << 20, flush: 'os' };
-  const cluster = await startCluster({ nodes: 1, faults: false, protocols: 'all', settings });
+  const cluster = await startCluster({ nodes: 1, faults: false, protocols: 'all,openwire', settings });
   const clients: Client[] = [];
   try {
     await fillTopics(cluster, name.startsWith('unread') ? 600 : 1);

@@ -82,6 +82,7 @@ export interface RealNode {
   readonly dataDir: string;
   /** `host:port`, if that protocol is served. */
   readonly beanstalk?: string;
+  readonly openwire?: string;
   readonly stomp?: string;
   readonly rocketmq?: string;
   readonly rocketmqGrpc?: string;

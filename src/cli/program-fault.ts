@@ -21,7 +21,10 @@ const TIMEOUT = ['--timeout <duration>', 'how long to wait for an election (defa
 const FILTER = [
   ['--times <count>', 'number of requests or messages across all nodes, or "always" (default 1)'],
   ['--node <nodes>', 'only on these nodes'],
-  ['--protocol <name>', 'only this protocol: kafka, native, http, amqp, stomp, beanstalk, rocketmq or rocketmq.grpc'],
+  [
+    '--protocol <name>',
+    'only this protocol: kafka, native, http, amqp, stomp, openwire, beanstalk, rocketmq or rocketmq.grpc',
+  ],
   ['--queue <name>', 'only this queue or topic'],
 ] as const;
 const REQUEST_OPTIONS = [...FILTER, ['--client-id <id>', 'only requests of this Kafka client']] as const;

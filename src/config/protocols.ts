@@ -80,6 +80,21 @@ export const PROTOCOLS = {
       },
     },
   },
+  openwire: {
+    title: 'OpenWire',
+    defaultPort: 61_616,
+    basePortDistance: 550,
+    login: 'password',
+    whenOpen: (_setting, kafkaRequiresLogin) => (kafkaRequiresLogin ? null : REQUIRE_LOGIN),
+    onlyByName: true,
+    settings: {
+      'openwire.max.message.bytes': {
+        kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
+        default: '16777216',
+        doc: 'Largest JMS message body, after decompression. `max.message.bytes` of the queue applies too.',
+      },
+    },
+  },
   [MANAGEMENT]: {
     title: 'RabbitMQ management',
     defaultPort: 15_672,
@@ -198,7 +213,7 @@ export const PROTOCOL_SETTINGS = {
   protocols: {
     kind: { kind: 'list', allowed: CHOICES },
     default: null,
-    doc: `Protocols to serve besides Kafka's. all leaves out ${MANAGEMENT} and ${SCHEMA_REGISTRY}.`,
+    doc: `Protocols to serve besides Kafka's. all leaves out openwire, ${MANAGEMENT} and ${SCHEMA_REGISTRY}.`,
   },
   ...(Object.fromEntries(PROTOCOL_NAMES.flatMap(settingsOf)) as Readonly<Record<ProtocolSettingKey, Setting>>),
 } as const satisfies Readonly<Record<string, Setting>>;

@@ -55,7 +55,6 @@ export {
   JMS_HEADERS,
   JMS_PROPERTY_PREFIX,
   jmsPropertyHeader,
-  jmsPropertyType,
   jmsTypeLabel,
   toJmsPriority,
 } from './jms-fields.ts';

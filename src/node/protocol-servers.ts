@@ -13,6 +13,7 @@ interface ProtocolModule {
 const MODULES = {
   amqp: () => import('../protocols/amqp/index.ts'),
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
+  openwire: () => import('../protocols/openwire/index.ts'),
   rocketmq: () => import('../protocols/rocketmq/index.ts'),
   'rocketmq.grpc': () => import('../protocols/rocketmq/grpc/index.ts'),
   stomp: () => import('../protocols/stomp/index.ts'),

@@ -66,3 +66,11 @@ it('opens the management port only by name, with the TLS mode of the AMQP port',
   expect(urlOf({ settings: [...both, 'amqp.tls=false'], secure: true })).toBe('http://127.0.0.1:15673');
   expect(urlOf({ settings: ['protocols=rabbitmq-management'], secure: true })).toBe('https://127.0.0.1:15673');
 });
+
+it("opens OpenWire only by name, on ports that STOMP's never reach", () => {
+  const first = (given) => upLine(plan(given), 'id', 0, () => 1).nodes[0].openwire?.split(':')[1];
+  const both = ['protocols=stomp,openwire'];
+  expect(first({ settings: ['protocols=all'] })).toBeUndefined();
+  expect([3, 5].map((nodes) => first({ settings: both, nodes }))).toEqual(['61616', '61618']);
+  expect(first({ settings: both, basePort: 20_000 })).toBe('20550');
+});

@@ -16,9 +16,15 @@ import type { User } from '../user.ts';
 import { Bank } from './bank.ts';
 import type { Mover } from './bank.ts';
 import { moveNatively } from './native-mover.ts';
+import { moveOverOpenWire } from './openwire-mover.ts';
 import { moveOverAmqp, moveOverStomp } from './wire-movers.ts';
 
-const MOVERS: Readonly<Record<string, Mover>> = { native: moveNatively, amqp: moveOverAmqp, stomp: moveOverStomp };
+const MOVERS: Readonly<Record<string, Mover>> = {
+  native: moveNatively,
+  amqp: moveOverAmqp,
+  stomp: moveOverStomp,
+  openwire: moveOverOpenWire,
+};
 
 async function openAccount(context: ScenarioContext, kind: string, partitions = 1): Promise<TrackedQueue> {
   const name = `${context.name}.${kind}`;
@@ -76,7 +82,7 @@ async function readEvents(context: ScenarioContext, user: User, events: TrackedQ
 }
 
 export const transfers: Scenario = {
-  protocols: ['amqp', 'stomp'],
+  protocols: ['amqp', 'stomp', 'openwire'],
   settings: ['amqp.guest.loopback.only=false'],
   worksAtLevel2: true,
   async start(context) {

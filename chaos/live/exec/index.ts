@@ -70,6 +70,7 @@ const SERVER_VARIABLES = {
   admin: 'HTTP_SERVERS',
   amqp: 'AMQP_SERVERS',
   beanstalk: 'BEANSTALK_SERVERS',
+  openwire: 'OPENWIRE_SERVERS',
   rocketmq: 'ROCKETMQ_SERVERS',
   rocketmqGrpc: 'ROCKETMQ_GRPC_SERVERS',
   stomp: 'STOMP_SERVERS',

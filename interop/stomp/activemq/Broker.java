@@ -1,7 +1,7 @@
 import java.io.File;
 import org.apache.activemq.broker.BrokerService;
 
-/** ActiveMQ with STOMP on loopback. Arguments: data directory, port. */
+/** ActiveMQ on loopback. Arguments: data directory, STOMP port, and optionally an OpenWire port. */
 public class Broker {
   public static void main(String[] args) throws Exception {
     BrokerService broker = new BrokerService();
@@ -9,6 +9,7 @@ public class Broker {
     broker.setUseJmx(false);
     broker.setSchedulerSupport(true);
     broker.addConnector("stomp://127.0.0.1:" + args[1] + "?transport.hbGracePeriodMultiplier=2");
+    if (args.length > 2) broker.addConnector("tcp://127.0.0.1:" + args[2]);
     broker.start();
     System.out.println("ready");
     broker.waitUntilStopped();

@@ -148,10 +148,12 @@ export function freePortsNeeded(
   return needsFree ? (before?.nodes.length ?? options.nodes ?? DEFAULT_NODES) * (3 + protocols.length) : 0;
 }
 
-function protocolPort(name: ProtocolName, index: number, basePort: number, free: number[]): number {
+function protocolPort(name: ProtocolName, index: number, count: number, basePort: number, free: number[]): number {
   if (basePort === 0) return free.shift() ?? 0;
   const { defaultPort, basePortDistance } = PROTOCOLS[name];
-  return (basePort === DEFAULT_BASE_PORT ? defaultPort : basePort + basePortDistance) + index;
+  // From the fourth node on, STOMP's ports reach OpenWire's.
+  const first = name === 'openwire' ? Math.max(defaultPort, PROTOCOLS.stomp.defaultPort + count) : defaultPort;
+  return (basePort === DEFAULT_BASE_PORT ? first : basePort + basePortDistance) + index;
 }
 
 /** Refuses settings that the nodes would refuse: the directory remembers them, and no later `up` could start it. */
@@ -212,7 +214,7 @@ export function planCluster(options: PlanOptions, before: LocalCluster | null): 
     const { kafkaPort, peerPort, adminPort } = ports;
     const kept = basePort === undefined ? known?.protocolPorts : undefined;
     const protocolPorts = protocols.map(
-      (name) => [name, kept?.[name] ?? protocolPort(name, index, basePortOf(basePort, before), free)] as const,
+      (name) => [name, kept?.[name] ?? protocolPort(name, index, count, basePortOf(basePort, before), free)] as const,
     );
     return {
       id: known?.id ?? index + 1,

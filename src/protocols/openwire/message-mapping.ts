@@ -157,9 +157,11 @@ function isProperty(header: RecordHeader): boolean {
 }
 
 function propertiesOf({ headers, key: recordKey }: StoredMessage, types: string): Property[] {
-  const properties = headers.filter(isProperty).map(({ key, value }, at): Property => {
+  const entries = types.split(' ', PROPERTY_LIMITS.count + 1).map((entry) => entry.split('=', 2));
+  const typeByLabel = new Map(entries.map(([name, type]) => [` ${name}=`, type]));
+  const properties = headers.filter(isProperty).map(({ key, value }): Property => {
     const name = key.startsWith(jms.JMS_PROPERTY_PREFIX) ? key.slice(jms.JMS_PROPERTY_PREFIX.length) : key;
-    const type = at < PROPERTY_LIMITS.count ? jms.jmsPropertyType(types, jms.jmsTypeLabel(name)) : 'string';
+    const type = typeByLabel.get(jms.jmsTypeLabel(name)) ?? 'string';
     return { name, type, value: value && bufferOf(value) };
   });
   if (recordKey !== null) properties.push({ name: KEY, type: 'string', value: bufferOf(recordKey) });

@@ -27,6 +27,10 @@ export function virtualTopicOf(queue: string): string | null {
   return /^Consumer\.[^.]+\.(VirtualTopic\..+)$/s.exec(queue)?.[1] ?? null;
 }
 
+const DURABLE_PREFIX = 'stomp-durable.';
+
+export const isDurableQueue = (name: string): boolean => name.startsWith(DURABLE_PREFIX);
+
 export function durableQueueName(clientId: string, subscription: string): string {
-  return `stomp-durable.${clientId.replaceAll('%', '%25').replaceAll('.', '%2E')}.${subscription}`;
+  return `${DURABLE_PREFIX}${clientId.replaceAll('%', '%25').replaceAll('.', '%2E')}.${subscription}`;
 }

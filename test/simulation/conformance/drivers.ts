@@ -5,11 +5,13 @@ import {
   BeanstalkClient,
   GrpcClient,
   HttpClient,
+  OpenWireClient,
   putCommand,
   RemotingClient,
   StompClient,
 } from '../../../chaos/wire/index.ts';
 import { tableOf, textField } from '../../../src/protocols/amqp/codec/field-table.ts';
+import { encodeProperties, property } from '../../../src/protocols/openwire/codec/index.ts';
 import { timeOf } from '../../../src/protocols/rocketmq/grpc/api.ts';
 import { RESPONSE } from '../../../src/protocols/rocketmq/remoting/codes.ts';
 import type { Client, Driver } from './driver.ts';
@@ -17,6 +19,7 @@ import { kafkaClient } from './kafka-client.ts';
 import { WebSocketStompClient } from './websocket-client.ts';
 
 const POLL_MS = 2000;
+let openWireClients = 0;
 
 function amqpClient(clock): Client {
   const wire = new AmqpClient(clock);
@@ -70,6 +73,28 @@ function stompClient(wire: StompClient): Client {
     consume(queue, onMessage) {
       wire.onFrame = ({ command, body }) => command === 'MESSAGE' && onMessage(body);
       return wire.request('SUBSCRIBE', { id: 1, destination: `/queue/${queue}`, ack: 'client-individual' });
+    },
+  };
+}
+
+function openWireClient(): Client {
+  const wire = new OpenWireClient('conformance');
+  return {
+    wire,
+    logIn: async (user, password) =>
+      (await wire.logIn(
+        { user, password, clientId: `ID:test-1-1700000000000-0:${(openWireClients += 1)}` },
+        60_000,
+      )) === null,
+    async publish(queue, body, headers = {}) {
+      const properties = encodeProperties(
+        Object.entries(headers).map(([name, value]) => property(name, 'string', value)),
+      );
+      return (await wire.request(wire.message(queue, body, { properties }))) === null;
+    },
+    consume(queue, onMessage) {
+      wire.onDispatch = ({ body }) => onMessage(body);
+      return wire.request(wire.consumer(queue));
     },
   };
 }
@@ -174,6 +199,7 @@ export const DRIVERS: readonly Driver[] = [
     },
   },
   { protocol: 'amqp', create: amqpClient },
+  { protocol: 'openwire', create: openWireClient },
   { protocol: 'stomp', create: () => stompClient(new StompClient()) },
   { protocol: 'stomp', transport: 'WebSocket', create: () => stompClient(new WebSocketStompClient()) },
   {

@@ -58,7 +58,7 @@ export function orClosed<T>(call: Promise<T>): Promise<T | false> {
 /** `alice` may use all queues, and is the principal of the ports without a login. `admin` is a super user. */
 export class Rig {
   readonly cluster = new SaslCluster([
-    'protocols=all',
+    'protocols=all,openwire',
     'rocketmq.credentials.file=/keys',
     'beanstalk.max.job.bytes=1048576',
     ...Object.entries(PROTOCOLS).flatMap(([name, { login }]) =>

@@ -1,0 +1,130 @@
+/** Producers and their sends: finds the targets of a message, creates missing queues, and publishes. */
+import { HEADERS, needsVerdict, textHeader } from '../../message/index.ts';
+import { hasWildcard } from '../../queue/activemq/index.ts';
+import type { RoutedMessage } from '../../queue/routing/index.ts';
+import { noSessionMemory } from '../../server/index.ts';
+import type { CommandOf, Destination, Message } from './codec/index.ts';
+import type { SessionContext } from './context.ts';
+import { describe, exchangeOf, isTopic, keyOf, partsOf } from './destination.ts';
+import { idKey, recordOf, RESEND_ID_PREFIX } from './message-mapping.ts';
+import { DONE, firstRefusal, overlapping, refusal, unsupported } from './outcome.ts';
+import type { Outcome, Refusal, Step } from './outcome.ts';
+
+/** How long a queue recognizes a send that the `failover:` transport repeats. */
+const RESEND_WINDOW = textHeader(HEADERS.dedupeWindow, '10m');
+/** What the client adds to a message's size when it counts it against a producer's window. */
+const MESSAGE_OVERHEAD_BYTES = 1024;
+const PRODUCER_BYTES = 256;
+
+export interface Outgoing extends RoutedMessage {
+  readonly destination: Destination;
+}
+
+const missing = (destination: Destination): Refusal =>
+  refusal('destination', `the destination ${describe(destination)} has been deleted`);
+
+export class Sender {
+  readonly #context: SessionContext;
+  /** The producers that have a window, by session. */
+  readonly #windowed = new Map<number, Set<number>>();
+
+  constructor(context: SessionContext) {
+    this.#context = context;
+  }
+
+  addProducer({ producerId: { session, value }, destination, windowSize }: CommandOf<'ProducerInfo'>): Outcome {
+    const targets = destination === null ? [] : this.#targetsOf(destination);
+    if ('kind' in targets) return targets;
+    const producers = this.#windowed.get(session) ?? new Set();
+    if (windowSize <= 0 || producers.has(value)) return DONE;
+    if (!this.#context.memory.add(PRODUCER_BYTES)) return refusal('full', noSessionMemory('another producer'));
+    this.#windowed.set(session, producers.add(value));
+    return DONE;
+  }
+
+  /** Without `value`, all producers of the session. */
+  removeProducers(session: number, value?: number): void {
+    const producers = this.#windowed.get(session) ?? new Set();
+    for (const each of value === undefined ? producers : [value])
+      if (producers.delete(each)) this.#context.memory.remove(PRODUCER_BYTES);
+    if (producers.size === 0) this.#windowed.delete(session);
+  }
+
+  /** Call it when a send has ended, however. */
+  freeWindow({ producerId, responseRequired, content, properties }: Message): void {
+    if (
+      responseRequired ||
+      producerId === null ||
+      this.#windowed.get(producerId.session)?.has(producerId.value) !== true
+    )
+      return;
+    const size = MESSAGE_OVERHEAD_BYTES + (content?.length ?? 0) + (properties?.length ?? 0);
+    this.#context.write({ kind: 'ProducerAck', producerId, size });
+  }
+
+  /** One for each part of its destination. */
+  prepare(message: Message): Outgoing[] | Refusal {
+    const { bodyBytesMax, clock, client } = this.#context;
+    const targets = this.#targetsOf(message.destination);
+    if ('kind' in targets) return targets;
+    const record = recordOf(message, bodyBytesMax, clock.wallNow());
+    if ('kind' in record) return record;
+    if (message.groupId) this.#checkGroups(targets);
+    // The client repeats a transaction only if it has not sent the commit.
+    const mayRepeat = client.faultTolerant && message.transactionId === null && !record.headers.some(needsVerdict);
+    return targets.map((destination, part) => {
+      const id = mayRepeat && textHeader(HEADERS.dedupeId, `${RESEND_ID_PREFIX}${part}:${idKey(message.messageId)}`);
+      const headers = id === false ? record.headers : [...record.headers, id, RESEND_WINDOW];
+      return { ...record, headers, destination, exchange: exchangeOf(destination), routingKey: keyOf(destination) };
+    });
+  }
+
+  /** A send that may have to create its queue runs alone, so that no later one overtakes it. */
+  send(message: Message): Step {
+    const { node, queues } = this.#context;
+    const copies = this.prepare(message);
+    if ('kind' in copies) return copies;
+    const { topicsByName } = node.image();
+    const isNew = copies.some(
+      ({ destination: { kind, name } }) => kind === 'queue' && !topicsByName.has(queues.topicOf(name)),
+    );
+    const outcome = firstRefusal(copies.map((copy) => this.#publish(copy)));
+    return isNew ? outcome : overlapping(outcome);
+  }
+
+  async #publish(copy: Outgoing): Promise<Outcome> {
+    const { session, queues, connection, node } = this.#context;
+    const { destination, routingKey } = copy;
+    let result = await session.publish(copy);
+    if (destination.kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
+      const created = await queues.replicated(routingKey);
+      result = created.kind === 'error' ? created : await session.publish(copy);
+    }
+    if (result.kind === 'error') return result;
+    if (result.value === 'unroutable' && destination.kind !== 'topic') {
+      const exists = isTopic(destination) && node.image().routing.queues.has(queues.topicOf(routingKey));
+      if (!exists) return missing(destination);
+    }
+    connection.countPublished();
+    return DONE;
+  }
+
+  #targetsOf(destination: Destination): Destination[] | Refusal {
+    const parts = partsOf(destination);
+    for (const part of 'kind' in parts ? [] : parts) {
+      if (hasWildcard(part.name)) return unsupported(`sending to the wildcard ${describe(part)}`);
+      if (/^ActiveMQ\.(Scheduler\.Management$|Statistics\.)/.test(part.name)) return unsupported(describe(part));
+      const denial = this.#context.session.checkPublish(exchangeOf(part), keyOf(part));
+      if (denial !== null) return denial;
+    }
+    return parts;
+  }
+
+  #checkGroups(targets: readonly Destination[]): void {
+    const { node, queues } = this.#context;
+    const effect = "a group's messages go to any consumer; it needs a replicated queue with queue.order=group";
+    for (const target of targets)
+      if (target.kind === 'temp-queue' || (target.kind === 'queue' && queues.ignoresGroups(target.name)))
+        node.ignoredOptions.report({ protocol: 'openwire', option: 'JMSXGroupID', resource: describe(target), effect });
+  }
+}

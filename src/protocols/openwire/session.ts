@@ -1,0 +1,196 @@
+/** Executes the commands of a client that has logged in, on one session of the routing service. */
+import { ActiveMqQueues, durableQueueName, hasWildcard } from '../../queue/activemq/index.ts';
+import type { Owner, Routing } from '../../queue/routing/index.ts';
+import { MemoryCharge } from '../../server/index.ts';
+import { isGenerated } from './client-ids.ts';
+import { ACK, DESTINATION, TRANSACTION } from './codec/index.ts';
+import type { Command, CommandOf, Message, TransactionId } from './codec/index.ts';
+import { UNMATCHED } from './consumer.ts';
+import type { ClientContext, SessionContext } from './context.ts';
+import { describe, isTemporary, keyOf, partsOf } from './destination.ts';
+import { DONE, firstRefusal, overlapping, quoted, refusal, unsupported } from './outcome.ts';
+import type { Outcome, Refusal, Step } from './outcome.ts';
+import { Sender } from './sender.ts';
+import { Subscribers } from './subscribers.ts';
+import { rolledBack, Transaction } from './transactions.ts';
+
+const LIMITS = { transactions: 1000, temporaries: 1000 };
+const NO_XA = unsupported('XA');
+const NOT_BEGUN = rolledBack('it is not open on this connection');
+const INTERRUPTED = refusal('stale', 'its acknowledgements may have been lost in a failover');
+
+/** Whether the `failover:` transport sends such a command while it restores a connection. */
+function isRestored(command: Command): boolean {
+  if ('content' in command) return command.transactionId !== null;
+  if (command.kind === 'TransactionInfo') return command.operation === TRANSACTION.begin;
+  if (command.kind === 'RemoveInfo') return command.id.kind === 'ProducerId';
+  return ['DestinationInfo', 'SessionInfo', 'ProducerInfo', 'ConsumerInfo', 'ConnectionControl'].includes(command.kind);
+}
+
+export class OpenWireSession {
+  readonly context: SessionContext;
+  readonly subscribers: Subscribers;
+  readonly sender: Sender;
+  /** The commands so far may all be repeats after a reconnect. Nobody reads the responses to those. */
+  isRestoring: boolean;
+  readonly #owner: Owner;
+  readonly #transactions = new Map<number, Transaction>();
+  readonly #temporaries = new Set<string>();
+
+  constructor(client: ClientContext, routing: Routing, owner: Owner) {
+    const session = owner.session();
+    const queues = new ActiveMqQueues(client.node, session, owner.vhost);
+    this.context = { ...client, routing, session, queues, memory: new MemoryCharge(client.connection) };
+    this.subscribers = new Subscribers(this.context);
+    this.sender = new Sender(this.context);
+    this.isRestoring = client.client.failoverReconnect;
+    this.#owner = owner;
+  }
+
+  /** That another connection may be waiting for. */
+  get holdsAnything(): boolean {
+    return (
+      !isGenerated(this.context.client.clientId) || this.subscribers.list().some((each) => each.list !== undefined)
+    );
+  }
+
+  execute(command: Command): Step {
+    this.isRestoring &&= isRestored(command);
+    if ('content' in command) return this.#send(command);
+    switch (command.kind) {
+      case 'MessageAck':
+        return this.#acknowledge(command);
+      case 'TransactionInfo':
+        return this.#transact(command);
+      case 'MessagePull':
+        this.subscribers.get(command.consumerId)?.pull?.(command.timeout);
+        return DONE;
+      case 'ConsumerControl':
+        this.subscribers.get(command.consumerId)?.setPrefetch?.(command.prefetch);
+        return DONE;
+      case 'ConsumerInfo':
+        return this.subscribers.add(command);
+      case 'ProducerInfo':
+        return this.sender.addProducer(command);
+      case 'RemoveInfo':
+        return this.#remove(command);
+      case 'DestinationInfo':
+        return this.#changeDestination(command);
+      case 'RemoveSubscriptionInfo':
+        return this.#unsubscribe(command.subscriptionName);
+      case 'SessionInfo':
+      case 'KeepAliveInfo':
+      case 'ConnectionControl':
+        return DONE;
+      case 'BrokerInfo':
+      case 'ConnectionError':
+      case 'ConnectionInfo':
+      case 'ExceptionResponse':
+      case 'MessageDispatch':
+      case 'ProducerAck':
+      case 'Response':
+      case 'ShutdownInfo':
+      case 'WireFormatInfo':
+        return { ...refusal('invalid', `unexpected ${command.kind}`), isFatal: true };
+    }
+  }
+
+  /** Rolls back open transactions, returns unacknowledged messages and deletes temporary destinations. */
+  async close(lastDelivered: number | null): Promise<void> {
+    // Without a goodbye nobody knows which message stopped the client, and the queues have their own rule for that.
+    if (lastDelivered === null) void this.#owner.close();
+    for (const transaction of this.#transactions.values()) transaction.end();
+    this.#transactions.clear();
+    await this.#removeConsumers(lastDelivered ?? -1);
+    await this.#owner.close();
+    this.context.memory.clear();
+  }
+
+  #find(id: TransactionId): Transaction | Refusal {
+    return id.kind === 'xa' ? NO_XA : (this.#transactions.get(id.value) ?? NOT_BEGUN);
+  }
+
+  #send(message: Message): Step {
+    if (message.transactionId === null) return this.sender.send(message);
+    const transaction = this.#find(message.transactionId);
+    if ('kind' in transaction) return transaction;
+    const copies = this.sender.prepare(message);
+    const outcome = 'kind' in copies ? transaction.fail(copies) : transaction.addSend(message, copies);
+    return message.responseRequired ? outcome : DONE;
+  }
+
+  #acknowledge(ack: CommandOf<'MessageAck'>): Step {
+    const isTransacted = ack.transactionId !== null && ack.ackType !== ACK.delivered;
+    const transaction = isTransacted ? this.#find(ack.transactionId) : null;
+    if (transaction !== null && 'kind' in transaction) return transaction;
+    const subscriber = this.subscribers.get(ack.consumerId);
+    if (subscriber === undefined) return transaction?.fail(UNMATCHED) ?? UNMATCHED;
+    return subscriber.acknowledge?.(ack, transaction) ?? DONE;
+  }
+
+  #transact({ transactionId: id, operation }: CommandOf<'TransactionInfo'>): Step {
+    if (id?.kind !== 'local' || !Object.values<number>(TRANSACTION).includes(operation)) return NO_XA;
+    const transaction = this.#transactions.get(id.value);
+    if (operation === TRANSACTION.begin) {
+      if (this.#transactions.size >= LIMITS.transactions)
+        return refusal('full', `a connection can have at most ${LIMITS.transactions} open transactions`);
+      this.#transactions.set(id.value, transaction ?? new Transaction(this.context, this.isRestoring));
+      return DONE;
+    }
+    this.#transactions.delete(id.value);
+    if (operation === TRANSACTION.rollback) {
+      transaction?.end();
+      return DONE;
+    }
+    if (transaction === undefined) return NOT_BEGUN;
+    const { mayBeReplayed, session } = transaction;
+    if (mayBeReplayed && (transaction.hasAcks || session === null || this.subscribers.list(session).length > 0))
+      transaction.fail(INTERRUPTED);
+    return overlapping(transaction.commit());
+  }
+
+  #remove({ id, lastDelivered }: CommandOf<'RemoveInfo'>): Step {
+    if (id.kind === 'ConsumerId') return this.subscribers.remove(id, lastDelivered);
+    if (id.kind === 'ProducerId') this.sender.removeProducers(id.session, id.value);
+    if (id.kind !== 'SessionId') return DONE;
+    this.sender.removeProducers(id.session);
+    return this.#removeConsumers(lastDelivered, id.session);
+  }
+
+  #removeConsumers(lastDelivered: number, session?: number): Promise<Outcome> {
+    return firstRefusal(this.subscribers.list(session).map(({ id }) => this.subscribers.remove(id, lastDelivered)));
+  }
+
+  async #changeDestination({ destination, operation }: CommandOf<'DestinationInfo'>): Promise<Outcome> {
+    const { session, queues } = this.context;
+    const parts = partsOf(destination);
+    if ('kind' in parts) return parts;
+    const [part = destination] = parts;
+    const name = keyOf(part);
+    if (parts.length > 1 || hasWildcard(name))
+      return unsupported(`creating or deleting several destinations as ${describe(destination)}`);
+    if (operation === DESTINATION.remove) {
+      if (part.kind === 'topic') return unsupported('deleting a topic');
+      const deleted = await session.deleteQueue(name, { ifUnused: true });
+      if (deleted.kind === 'ok') this.#temporaries.delete(name);
+      return deleted;
+    }
+    if (operation !== DESTINATION.add) return unsupported(`the destination operation ${operation}`);
+    if (!isTemporary(part)) return part.kind === 'queue' ? queues.replicated(name) : DONE;
+    if (this.#temporaries.size >= LIMITS.temporaries)
+      return refusal('full', `a connection can have at most ${LIMITS.temporaries} temporary destinations`);
+    const declared = await session.declareQueue({ name, durable: false, exclusive: true });
+    if (declared.kind === 'ok') this.#temporaries.add(name);
+    return declared;
+  }
+
+  async #unsubscribe(subscription: string): Promise<Outcome> {
+    const { session, client } = this.context;
+    const name = durableQueueName(client.clientId, subscription);
+    const found = await session.checkQueue(name);
+    if (found.kind === 'ok') return session.deleteQueue(name, { ifUnused: true });
+    return found.code === 'not-found'
+      ? refusal('destination', `there is no durable subscription ${quoted(subscription)}`)
+      : found;
+  }
+}

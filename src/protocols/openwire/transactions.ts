@@ -1,0 +1,130 @@
+/**
+ * Local transactions. One collects its sends and acknowledgements in memory, and routing commits them atomically.
+ *
+ * Clients wait only for the commit, so whatever fails before it makes the commit roll back.
+ */
+import { memoryOf } from '../../queue/routing/index.ts';
+import { commitFailure, noSessionMemory } from '../../server/index.ts';
+import type { Message } from './codec/index.ts';
+import type { SessionContext } from './context.ts';
+import { idKey } from './message-mapping.ts';
+import { DONE, firstRefusal, refusal } from './outcome.ts';
+import type { Outcome, Refusal } from './outcome.ts';
+import type { Outgoing } from './sender.ts';
+import { isInTransaction } from './unacknowledged.ts';
+import type { Pending } from './unacknowledged.ts';
+
+const LIMITS = { messages: 100_000, bytes: 32 << 20 };
+const TRANSACTION_BYTES = 512;
+
+export const rolledBack = (reason: string): Refusal =>
+  refusal('rolled-back', commitFailure({ outcome: 'aborted', message: reason }));
+
+export class Transaction {
+  /** The `failover:` transport may have begun it on another connection. It repeats the sends, but not the acknowledgements. */
+  readonly mayBeReplayed: boolean;
+  /** The JMS session of its sends. */
+  session: number | null = null;
+  readonly #context: SessionContext;
+  readonly #sends: Outgoing[] = [];
+  readonly #sentIds = new Set<string>();
+  readonly #acks: Pending[] = [];
+  #failure: Refusal | null = null;
+  #bytes = 0;
+  #memory = 0;
+
+  constructor(context: SessionContext, mayBeReplayed: boolean) {
+    this.#context = context;
+    this.mayBeReplayed = mayBeReplayed;
+    this.#charge(TRANSACTION_BYTES);
+  }
+
+  get hasAcks(): boolean {
+    return this.#acks.length > 0;
+  }
+
+  /** Returns the first failure. */
+  fail(failure: Refusal): Refusal {
+    return (this.#failure ??= failure);
+  }
+
+  addSend({ messageId }: Message, copies: readonly Outgoing[]): Outcome {
+    const id = idKey(messageId);
+    this.session = messageId.producerId.session;
+    for (const copy of this.#sentIds.has(id) ? [] : copies) {
+      this.#bytes += copy.value?.length ?? 0;
+      if (!this.#charge(memoryOf(copy) + 2 * id.length)) break;
+      this.#sentIds.add(id);
+      // The body is a view, which would keep its whole receive buffer.
+      this.#sends.push({ ...copy, value: copy.value && Buffer.from(copy.value) });
+    }
+    return this.#failure ?? DONE;
+  }
+
+  addAcks(messages: readonly Pending[]): Outcome {
+    for (const pending of messages) {
+      if (isInTransaction(pending) && !this.#acks.includes(pending))
+        this.fail(refusal('conflict', 'another transaction has acknowledged one of its messages'));
+      if (isInTransaction(pending) || !this.#charge(0)) continue;
+      pending.owner.markSeen(pending);
+      pending.state = 'enlisted';
+      this.#acks.push(pending);
+    }
+    return this.#failure ?? DONE;
+  }
+
+  async commit(): Promise<Outcome> {
+    const outcome = this.#failure === null ? await this.#apply() : rolledBack(this.#failure.message);
+    this.end();
+    return outcome;
+  }
+
+  /** Rolls back whatever is not committed. */
+  end(): void {
+    this.#context.memory.remove(this.#memory);
+    for (const pending of this.#acks) pending.owner.restore(pending);
+  }
+
+  async #apply(): Promise<Outcome> {
+    const { session, queues, connection } = this.#context;
+    // The client may have reported one as expired since.
+    const acks = this.#acks.filter(isInTransaction);
+    for (const pending of acks) pending.state = 'committing';
+    const sends = this.#sends.map((send) => ({ ...send, mustRoute: send.destination.kind === 'queue' }));
+    const settlements = acks.map(({ feed: { consumer }, receipt, endsGroup }) => ({
+      consumer,
+      receipt,
+      settlement: { kind: 'ack', endsGroup } as const,
+    }));
+    let result = await session.commit({ sends, settlements });
+    if (result.kind === 'error' && result.unroutable !== undefined) {
+      const names = new Set(result.unroutable.flatMap((at) => sends[at]?.routingKey ?? []));
+      const created = await firstRefusal([...names].map((name) => queues.replicated(name)));
+      if (created.kind === 'error') return rolledBack(created.message);
+      result = await session.commit({ sends, settlements });
+    }
+    if (result.kind === 'error') {
+      const { outcome, code, message } = result;
+      if (outcome === 'aborted') return { ...rolledBack(message), isFatal: code === 'stale' };
+      return { ...refusal(code, commitFailure(result)), isFatal: true };
+    }
+    for (const pending of acks) pending.owner.forget(pending);
+    connection.countPublished(sends.length);
+    return DONE;
+  }
+
+  /** For one more message. False if the transaction has failed. */
+  #charge(memory: number): boolean {
+    if (this.#sends.length + this.#acks.length >= LIMITS.messages || this.#bytes > LIMITS.bytes)
+      this.fail(
+        refusal(
+          'full',
+          `a transaction can have ${LIMITS.messages} messages and ${LIMITS.bytes} bytes; commit more often`,
+        ),
+      );
+    if (this.#failure === null && !this.#context.memory.add(memory))
+      this.fail(refusal('full', noSessionMemory('the transaction')));
+    if (this.#failure === null) this.#memory += memory;
+    return this.#failure === null;
+  }
+}

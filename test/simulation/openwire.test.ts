@@ -1,0 +1,294 @@
+/** OpenWire on three simulated nodes, which the tests share. The conformance suite has logins, quotas and memory limits. */
+import { deflateSync } from 'node:zlib';
+import { afterEach, beforeAll, expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { jmsDestination, OPENWIRE_PORT, OpenWireClient, STOMP_PORT, StompClient } from '../../chaos/wire/index.ts';
+import {
+  ACK,
+  decodeProperties,
+  DESTINATION,
+  encodeProperties,
+  property,
+} from '../../src/protocols/openwire/codec/index.ts';
+
+const cluster = new SimCluster({
+  seed: 1,
+  nodes: 3,
+  settings: ['protocols=openwire,stomp', 'openwire.max.message.bytes=10000'],
+});
+const { network } = cluster.clientPorts('jms');
+const ADVISORIES = 'topic://ActiveMQ.Advisory.TempQueue,ActiveMQ.Advisory.TempTopic';
+const ROLLED_BACK = /^javax.jms.TransactionRolledBackException/;
+const RECONNECT = { faultTolerant: true, failoverReconnect: true };
+const open = [];
+let clients = 0;
+
+beforeAll(() => cluster.startAll(), 120_000);
+afterEach(() => open.splice(0).forEach((wire) => wire.destroy()));
+
+const shown = (deliveries) => deliveries.map(({ body, redeliveries }) => body + '!'.repeat(redeliveries)).join(' ');
+const properties = (...all: Parameters<typeof property>[]) => ({
+  properties: encodeProperties(all.map((each) => property(...each))),
+});
+
+async function connect(node = 1, login = {}, name = `client${(clients += 1)}`) {
+  const wire = await cluster.wait(new OpenWireClient(name).connect(network, `node${node}`, OPENWIRE_PORT));
+  const [received, commands] = [[], []];
+  open.push(wire);
+  const call = (command) => cluster.wait(wire.request(command));
+  const succeed = async (command) => (expect(await call(command)).toBeNull(), command);
+  const greeting = await cluster.wait(wire.logIn(login));
+  wire.onDispatch = (delivery) => received.push(delivery);
+  wire.onCommand = (command) => commands.push(command);
+  const take = (milliseconds = 200) => cluster.run(milliseconds).then(() => received.splice(0));
+  return {
+    wire,
+    greeting,
+    commands,
+    call,
+    succeed,
+    take,
+    bodies: (milliseconds?) => take(milliseconds).then(shown),
+    async send(destination, bodies, fields = {}) {
+      for (const body of bodies.split(' ')) await succeed(wire.message(destination, body, fields));
+    },
+    consume: async (destination, fields = {}) => (await succeed(wire.consumer(destination, fields))).consumerId,
+    remove: (id, lastDelivered = -1) => succeed({ kind: 'RemoveInfo', id, lastDelivered }),
+    complete: (transactionId, how: 'commit' | 'rollback' = 'commit') => cluster.wait(wire.complete(transactionId, how)),
+  };
+}
+
+async function contents(queue, fields = {}) {
+  const client = await connect(2);
+  await client.consume(queue, { browser: true, ...fields });
+  return client.bodies();
+}
+
+it('keeps bodies and typed properties, and shares messages and replies with STOMP', async () => {
+  const [jms, stomp] = [await connect(), await cluster.wait(new StompClient().connect(network, 'node2', STOMP_PORT))];
+  const frames = [];
+  open.push(stomp);
+  stomp.onFrame = (frame) => frames.push(frame);
+  await cluster.wait(stomp.logIn());
+  await cluster.wait(stomp.request('SUBSCRIBE', { id: 1, destination: '/topic/shared' }));
+  await jms.consume('topic://shared');
+  const typed = properties(['n', 'long', '9223372036854775807'], ['type', 'float', 1.5], ['a b', 'boolean', true]);
+  const fields = {
+    ...typed,
+    type: 'order',
+    correlationId: 'c',
+    priority: 7,
+    timestamp: 5,
+    persistent: false,
+    groupId: 'g',
+  };
+  await jms.send('topic://shared', 'é😀', fields);
+  await jms.send('topic://shared', '', { kind: 'object', compressed: true, content: deflateSync('opaque') });
+  expect(await jms.take()).toMatchObject([
+    { body: 'é😀', message: fields },
+    { body: 'opaque', message: { kind: 'object' } },
+  ]);
+  expect(frames[0]).toMatchObject({ body: 'é😀', headers: { n: '9223372036854775807', type: 'order', priority: '7' } });
+
+  await jms.consume(ADVISORIES);
+  await cluster.wait(stomp.request('SUBSCRIBE', { id: 2, destination: '/temp-queue/r' }));
+  stomp.send('SEND', { destination: '/topic/shared', 'reply-to': '/temp-queue/r' }, 'ping');
+  const [announcement, request] = await jms.take();
+  expect(request.message).toMatchObject({ kind: 'text', replyTo: announcement.message.advisory.destination });
+  await jms.send('', 'pong', { destination: request.message.replyTo });
+  await cluster.until(() => frames.at(-1).body === 'pong', 1000, 'the reply arrives');
+});
+
+it('selects by type and by JMS field', async () => {
+  const client = await connect();
+  await client.send('select', 'text', { ...properties(['n', 'string', 2], ['type', 'string', 'x']), timestamp: 1 });
+  await client.send('select', 'number', { ...properties(['n', 'int', 2]), type: 'x', persistent: false, timestamp: 2 });
+  const cases = {
+    'n > 1': 'number',
+    "n = '2'": 'text',
+    'convert_string_expressions:n > 1': 'text number',
+    "type = 'x'": 'text',
+    "JMSType = 'x'": 'number',
+    "JMSDeliveryMode = 'PERSISTENT'": 'text',
+    "JMSTimestamp > 1 AND JMSMessageID LIKE 'ID:client%'": 'number',
+  };
+  for (const [selector, bodies] of Object.entries(cases))
+    expect(await contents('select', { selector }), selector).toBe(bodies);
+});
+
+it('widens the prefetch for delivered messages, and counts only those that the application saw', async () => {
+  const client = await connect();
+  await client.send('seen', 'a b c d');
+  const id = await client.consume('seen', { prefetch: 2 });
+  const [a, b, ...beyond] = await client.take();
+  await client.succeed(client.wire.ack(a, { ackType: ACK.delivered }));
+  expect([beyond, await client.bodies()]).toEqual([[], 'c']);
+  await client.remove(id, b.message.messageId.brokerSequence);
+  await client.consume('seen');
+  const again = await client.take();
+  expect(shown(again)).toBe('a! b! c d');
+  // A client that has counted two has not seen the one between them.
+  const range = { ackType: ACK.standard, first: a.message.messageId, count: 2 };
+  expect(await client.call(client.wire.ack(again[2], range))).toMatch('does not hold');
+  expect(await contents('seen')).toBe('b d');
+});
+
+it('answers pulls, in the order of priority and delay', async () => {
+  const client = await connect(3);
+  await client.send('pull', 'late', properties(['AMQ_SCHEDULED_DELAY', 'long', 2000]));
+  await client.send('pull', 'normal');
+  await client.send('pull', 'urgent', { priority: 9 });
+  const consumerId = await client.consume('pull', { prefetch: 0 });
+  const results = [];
+  for (const timeout of [-1, 1, -1, 50, 0]) {
+    client.wire.send({ kind: 'MessagePull', consumerId, timeout });
+    results.push(`${await client.bodies(timeout === 0 ? 2000 : 200)} ${client.commands.splice(0).length}`);
+  }
+  expect(results).toEqual(['urgent 0', 'normal 0', ' 1', ' 1', 'late 0']);
+});
+
+it('dead-letters poisoned and expired messages', async () => {
+  const client = await connect();
+  await client.consume('poison');
+  await client.send('poison', 'expired', { expiration: 1 });
+  await client.send('poison', 'bad');
+  const [bad] = await client.take();
+  await client.succeed(
+    client.wire.ack(bad, { ackType: ACK.poison, poisonCause: { className: 'Boom', message: 'why' } }),
+  );
+  await client.consume('ActiveMQ.DLQ');
+  const dead = await client.take(2000);
+  expect(dead).toMatchObject(
+    ['expired', 'bad'].map((body) => ({ body, message: { expiration: 0, originalDestination: { name: 'poison' } } })),
+  );
+  expect(decodeProperties(dead[1].message.properties)).toContainEqual(
+    property('dlqDeliveryFailureCause', 'string', 'Boom: why'),
+  );
+});
+
+it('commits all or nothing, also after the consumer has closed', async () => {
+  const client = await connect();
+  const { wire } = client;
+  await client.send('input', 'job');
+  const id = await client.consume('input');
+  const [job] = await client.take();
+  const transfer = (...bodies) => {
+    const transactionId = wire.begin();
+    for (const body of bodies) wire.send(wire.message('debit,credit', body, { transactionId }));
+    wire.send(wire.ack(job, { transactionId }));
+    return transactionId;
+  };
+  expect(await client.complete(transfer('undone'), 'rollback')).toBeNull();
+  expect(await client.complete(transfer('fits', 'x'.repeat(10_001)))).toMatch(/RolledBack.*openwire.max.message.bytes/);
+  const last = transfer('paid');
+  await client.remove(id);
+  expect([await client.bodies(), await client.complete(last)]).toEqual(['', null]);
+  expect(await client.complete(transfer('again'))).toMatch(ROLLED_BACK);
+  expect([await contents('input'), await contents('debit'), await contents('credit')]).toEqual(['', 'paid', 'paid']);
+});
+
+it('keeps client ids unique, and durable subscriptions across nodes', async () => {
+  const durable = { subscriptionName: 's', noLocal: true };
+  const first = await connect(1, { clientId: 'app' }, 'resumed');
+  await first.remove(await first.consume('topic://news.>', durable));
+  const other = await connect(2, { clientId: 'app' });
+  expect([other.greeting, await cluster.wait(other.wire.logIn())]).toEqual([
+    expect.stringMatching('InvalidClientID'),
+    null,
+  ]);
+  await first.send('topic://news.a', 'own');
+  await other.send('topic://news.a.b', 'kept');
+  const resumed = await connect(3, { clientId: 'app', ...RECONNECT }, 'resumed');
+  const id = await resumed.consume('topic://news.>', durable);
+  expect([await resumed.bodies(), first.wire.closed]).toEqual(['kept', true]);
+  expect(await resumed.call(resumed.wire.consumer('topic://news.>', durable))).toMatch('is in use');
+  const unsubscribe = { kind: 'RemoveSubscriptionInfo', subscriptionName: 's' };
+  expect(await resumed.call(unsubscribe)).toMatch('in use');
+  await resumed.remove(id);
+  await resumed.succeed(unsubscribe);
+  expect(await resumed.call(unsubscribe)).toMatch('InvalidDestination');
+});
+
+it.each(['temp-queue://q:1', 'temp-topic://t:1'])(
+  'announces %s on other nodes, and deletes it with its connection',
+  async (name) => {
+    const [owner, other, destination] = [await connect(1), await connect(2), jmsDestination(name)];
+    await other.consume(ADVISORIES);
+    await other.consume('topic://>');
+    await owner.succeed({ kind: 'DestinationInfo', destination });
+    await owner.consume(name);
+    expect(await other.call(other.wire.consumer(name))).toMatch('exclusive');
+    await other.send(name, 'reply', { replyTo: destination });
+    expect(await owner.take()).toMatchObject([{ body: 'reply', message: { destination, replyTo: destination } }]);
+    owner.wire.destroy();
+    expect(await other.take()).toMatchObject(
+      Object.values(DESTINATION).map((operation) => ({ message: { advisory: { destination, operation } } })),
+    );
+    expect(await other.call(other.wire.message(name, 'late'))).toMatch('InvalidDestination');
+  },
+);
+
+it('serves only the first exclusive consumer, and the others after it', async () => {
+  const [plain, first, second] = [await connect(1), await connect(2), await connect(3)];
+  await plain.consume('sole');
+  const ids = [await first.consume('sole', { exclusive: true }), await second.consume('sole', { exclusive: true })];
+  await plain.send('sole', 'a b', { groupId: 'g' });
+  expect(await first.bodies()).toBe('a b');
+  await first.remove(ids[0]);
+  expect([await second.bodies(), await plain.bodies()]).toEqual(['a b', '']);
+  await second.remove(ids[1]);
+  expect(await plain.bodies()).toBe('a b');
+});
+
+it('follows new queues with a wildcard, and feeds virtual topics', async () => {
+  const [producer, consumer] = [await connect(1), await connect(2)];
+  await producer.send('wild.a', 'old');
+  await consumer.consume('wild.*,Consumer.A.VirtualTopic.T');
+  await producer.send('wild.b,wild.b.c,topic://VirtualTopic.T', 'new');
+  const names: string[] = (await consumer.take(1000)).map(({ message }) => message.destination.name);
+  expect(names.sort()).toEqual(['Consumer.A.VirtualTopic.T', 'wild.a', 'wild.b']);
+});
+
+it('refuses what it lacks by name, and closes only the connection of a bad frame', async () => {
+  const client = await connect();
+  const { wire } = client;
+  const refused = {
+    XA: { kind: 'TransactionInfo', transactionId: { kind: 'xa' } },
+    BlobMessage: { ...wire.message('q', ''), kind: 'blob' },
+    AMQ_SCHEDULED_CRON: wire.message('q', '', properties(['AMQ_SCHEDULED_CRON', 'string', '* * * * *'])),
+    wildcard: wire.message('q.>', ''),
+    retroactive: wire.consumer('topic://t', { retroactive: true }),
+    'Advisory.Connection': wire.consumer('topic://ActiveMQ.Advisory.Connection'),
+    JMSRedelivered: wire.consumer('q', { selector: 'JMSRedelivered' }),
+    'network of brokers': { kind: 'BrokerInfo' },
+  };
+  for (const [hex, reason] of [
+    ['7fffffff', 'exceeds the limit'],
+    ['0000000163', 'unexpected type 99'],
+    ['00000000', 'truncated'],
+  ]) {
+    const faulty = await connect();
+    faulty.wire.write(Buffer.from(hex, 'hex'));
+    await cluster.until(() => faulty.wire.closed, 1000, 'it is closed');
+    expect(faulty.commands[0].exception.message).toMatch(reason);
+  }
+  for (const [name, command] of Object.entries(refused))
+    expect(await client.call(command)).toMatch(new RegExp(`${name}.* not supported`));
+});
+
+it('after the loss of a node, stores a repeated send once and rolls back a transaction without its ack', async () => {
+  const login = { clientId: 'survivor', faultTolerant: true };
+  const before = await connect(1, login, 'survivor');
+  const repeated = await before.succeed(before.wire.message('once', 'consumed'));
+  await before.send('once', 'held');
+  await before.consume('once');
+  await before.succeed(before.wire.ack((await before.take())[0]));
+  cluster.kill(1);
+  const after = await connect(2, { ...login, ...RECONNECT }, 'survivor');
+  await after.consume('once');
+  const transactionId = after.wire.begin();
+  await after.send('once', 'output', { transactionId });
+  expect(await after.complete(transactionId)).toMatch(ROLLED_BACK);
+  await after.succeed(repeated);
+  expect(await after.bodies(8000)).toBe('held!');
+});
