@@ -1,0 +1,27 @@
+import org.springframework.boot.*;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.jms.JmsAutoConfiguration;
+import org.springframework.boot.autoconfigure.jms.activemq.ActiveMQAutoConfiguration;
+import org.springframework.jms.annotation.JmsListener;
+import org.springframework.jms.core.JmsTemplate;
+import org.springframework.messaging.handler.annotation.SendTo;
+
+/** Spring Boot with its defaults: a transacted listener copies each input to an output. It sends inputs until stdin has a line. */
+@SpringBootConfiguration
+@ImportAutoConfiguration({ActiveMQAutoConfiguration.class, JmsAutoConfiguration.class})
+public class Relay {
+  @JmsListener(destination = "inputs", concurrency = "4-4")
+  @SendTo("outputs")
+  public String relay(String input) {
+    return input;
+  }
+
+  public static void main(String[] args) throws Exception {
+    JmsTemplate template = SpringApplication.run(Relay.class, args).getBean(JmsTemplate.class);
+    for (int sent = 1; System.in.available() == 0; sent++) {
+      template.convertAndSend("inputs", String.valueOf(sent));
+      System.out.println("sent " + sent);
+    }
+    System.out.println("finished");
+  }
+}
