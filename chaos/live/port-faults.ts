@@ -24,7 +24,7 @@ const HTTP_CLIENT = 'flotilla-http';
 const HTTP_OPERATION = /^POST \/api\/v1\/(?:queues|topics)\/([^/]+)\/(messages|records|settle)$/;
 
 interface Operation {
-  readonly name: 'publish' | 'ack';
+  readonly names: readonly ('publish' | 'ack')[];
   readonly topics: () => readonly string[];
 }
 
@@ -32,12 +32,17 @@ function operationOf({ api }: ApiHandler, request: unknown, image: () => Metadat
   if (api === API_TABLE.produce) {
     const { topicData } = request as RequestOf<'produce'>;
     const topics = (): string[] => topicData.map(({ name, topicId }) => image().topicsById.get(topicId)?.name ?? name);
-    return { name: 'publish', topics };
+    return { names: ['publish'], topics };
+  }
+  if (api === API_TABLE.queueCommit) {
+    const { sends, acks } = request as RequestOf<'queueCommit'>;
+    const names = (['publish', 'ack'] as const).filter((name) => (name === 'ack' ? acks : sends).length > 0);
+    return { names, topics: () => [...sends, ...acks].map(({ topic }) => topic) };
   }
   if (api !== API_TABLE.queueSettle) return null;
   const { topic, settlements } = request as RequestOf<'queueSettle'>;
   const acks = settlements.some(({ action }) => SETTLE_ACTIONS[action] === 'ack');
-  return acks ? { name: 'ack', topics: () => [topic] } : null;
+  return acks ? { names: ['ack'], topics: () => [topic] } : null;
 }
 
 function kafkaOutcome(result: HandlerResult<unknown>): string {
@@ -54,7 +59,7 @@ export function withKafkaFaults(faults: RequestFaults, handler: ApiHandler, imag
     const operation = clientId === HTTP_CLIENT ? null : operationOf(handler, request, image);
     return faults.intercept<HandlerResult<unknown>>({
       protocol: 'kafka',
-      apis: operation === null ? [api] : [api, operation.name],
+      apis: operation === null ? [api] : [api, ...operation.names],
       queues: () => operation?.topics().flatMap((topic) => namesOfTopic(image(), topic)) ?? [],
       clientId,
       remote: null,

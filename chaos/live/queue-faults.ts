@@ -5,9 +5,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import { PROTOCOL_NAMES } from '../../src/config/index.ts';
+import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import type { NodeServices } from '../../src/protocols/index.ts';
-import type { Routing, Session } from '../../src/queue/routing/index.ts';
-import { queueError, queueNameOfTopic } from '../../src/queue/service/index.ts';
+import type { RoutedTransaction, Routing, Session } from '../../src/queue/routing/index.ts';
+import { aborted, queueError, queueNameOfTopic } from '../../src/queue/service/index.ts';
 import type {
   Consumer,
   ConsumerOptions,
@@ -103,6 +104,11 @@ class CallerFaults {
       );
     queues.settle = (source, receipt, settlement) =>
       this.#settle({ ...receipt, source }, settlement, (how) => settle(source, receipt, how), null);
+    const commit = queues.commit.bind(queues);
+    queues.commit = async ({ sends, settlements }) => {
+      if (settlements.some(({ receipt }) => this.#isExpired(receipt))) return aborted(EXPIRED);
+      return commit({ sends, settlements: settlements.map((each) => this.#inCommit(each, sends)) });
+    };
     queues.consume = (options) => {
       const started = consume(this.#withExpiry(options, expire));
       if (started.kind === 'ok') this.#decorateConsumer(started.value, expire);
@@ -127,7 +133,48 @@ class CallerFaults {
         () => [message.routingKey, message.exchange],
         () => publish(message),
       );
+    const commit = session.commit.bind(session);
+    // Below level 4 a commit is made of the calls that are decorated already.
+    session.commit = (transaction) =>
+      this.#node.image().featureLevel < FeatureLevel.V4 ? commit(transaction) : this.#commit(transaction, commit);
     return session;
+  }
+
+  /** A commit counts as one publish and one ack, and fails whole. */
+  async #commit({ sends, settlements }: RoutedTransaction, commit: Session['commit']): ReturnType<Session['commit']> {
+    const locked = new Set(settlements.filter(({ consumer }) => consumer.enlist !== undefined));
+    if ([...locked].some(({ receipt }) => this.#isExpired(receipt))) return aborted(EXPIRED);
+    const sources = [...locked].flatMap(({ receipt, settlement }) =>
+      settlement.kind === 'ack' ? namesOfTopic(this.#node.image(), receipt.source.topic) : [],
+    );
+    const targets = sends.flatMap(({ routingKey, exchange }) => [routingKey, exchange]);
+    type Step = () => ReturnType<Session['commit']>;
+    const through =
+      (api: 'publish' | 'ack', names: readonly string[], step: Step): Step =>
+      async () => {
+        const result = await (names.length === 0 ? step() : this.#intercept(api, () => names, step));
+        return result.kind === 'ok' ? result : { outcome: 'aborted', ...result };
+      };
+    const execute: Step = () =>
+      commit({
+        sends,
+        settlements: settlements.map((each) => (locked.has(each) ? this.#inCommit(each, sends) : each)),
+      });
+    return through('publish', targets, through('ack', sources, execute))();
+  }
+
+  /** No real fault redelivers a message whose transaction has stored its sends. */
+  #inCommit<Each extends { readonly receipt: SourcedReceipt; readonly settlement: Settlement }>(
+    each: Each,
+    sends: readonly unknown[],
+  ): Each {
+    const repeats =
+      sends.length === 0 && each.settlement.kind === 'ack' && this.#redelivers('deliver-twice', each.receipt);
+    return repeats ? { ...each, settlement: REDELIVER } : each;
+  }
+
+  #isExpired(receipt: SourcedReceipt): boolean {
+    return this.#expired.size > 0 && this.#expired.has(this.#receiptKey(receipt));
   }
 
   #decorateConsumer(consumer: Consumer, expire: (delivery: Delivery) => unknown): void {
@@ -172,7 +219,7 @@ class CallerFaults {
       if (settlement.kind !== 'renew') consumer?.forget(receipt);
       return error;
     };
-    if (this.#expired.size > 0 && this.#expired.has(this.#receiptKey(receipt))) return refuse(EXPIRED);
+    if (this.#isExpired(receipt)) return refuse(EXPIRED);
     if (settlement.kind !== 'ack' || settlement.filtered === true) return settle(settlement);
     const ack = (): Promise<Result> => settle(this.#redelivers('deliver-twice', receipt) ? REDELIVER : settlement);
     return this.#intercept('ack', () => namesOfTopic(this.#node.image(), receipt.source.topic), ack, refuse);

@@ -115,6 +115,22 @@ it('beanstalkd: a refused put, a job that outlives its TTR, and one that comes b
   await Promise.all([first.disconnect(), second.disconnect()]);
 });
 
+it('a transaction meets the faults of its publishes and acks, and fails whole', async () => {
+  const queue = await native.queue('atomic');
+  const commit = async (text) => (await connectStomp(node.stomp)).sendInTransaction('/queue/atomic', text);
+  await cluster.failRequests('publish', 'full', { queue: 'atomic' });
+  await expect(commit('refused')).rejects.toThrow('transaction rolled back: injected fault');
+  await cluster.dropConfirms({ queue: 'atomic' });
+  await expect(commit('a')).rejects.toThrow('closed');
+  const [job] = await queue.receive({ wait: WAIT_MS });
+  await cluster.failRequests('ack', 'denied');
+  const denied = native.atomically((tx) => (tx.send(queue, 'denied'), tx.ack(job)));
+  await expect(denied).rejects.toMatchObject({ outcome: 'aborted', code: 'TOPIC_AUTHORIZATION_FAILED' });
+  await cluster.deliverTwice();
+  await native.atomically((tx) => tx.ack(job));
+  expect((await queue.peek()).map((each) => `${each.text()} ${each.state}`)).toEqual(['a ready']);
+});
+
 it('STOMP: a lost receipt and two redeliveries', async () => {
   const [sender, receiver] = [await connectStomp(node.stomp), await connectStomp(node.stomp)];
   onTestFinished(() => Promise.all([sender.close(), receiver.close()]));

@@ -41,6 +41,14 @@ export async function connectStomp(address: string) {
         const content = typeof body === 'string' ? { body } : { binaryBody: body };
         client.publish({ destination, ...content, headers: { ...headers, ...receipt } });
       }),
+    /** Resolves once a transaction with this message is committed. */
+    sendInTransaction(destination: string, body: string) {
+      const transaction = client.begin();
+      client.publish({ destination, body, headers: { transaction: transaction.id } });
+      transaction.commit();
+      // The library asks for no receipt of a COMMIT, and that of a later frame covers it.
+      return confirmed((headers) => client.publish({ destination: '/topic/unheard', headers }));
+    },
     subscribe: (destination: string, headers: StompHeaders, onMessage: (message: IMessage) => void) =>
       confirmed((receipt) => client.subscribe(destination, onMessage, { ...headers, ...receipt })),
     isOpen: () => failure === null,
