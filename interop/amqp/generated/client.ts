@@ -18,6 +18,7 @@ export class Client {
   /** By the current step. */
   #requeued: Held[] = [];
   #hasClosed = false;
+  #isCommitRefused = false;
   /** Counts what may have changed a route. */
   #version = 0;
   #isRoutedLate = false;
@@ -70,6 +71,7 @@ export class Client {
       if (actor.error === null) throw error;
     }
     this.#hasClosed = actor.isClosed;
+    this.#isCommitRefused = actor.isClosed && step.op === 'commit' && actor.mode === 'tx';
     if (actor.isClosed) {
       this.#requeued.push(...actor.uncommitted.flatMap(({ held }) => held), ...actor.held);
       [actor.held, actor.uncommitted, actor.consumer] = [[], [], null];
@@ -85,6 +87,7 @@ export class Client {
     if (this.#listed.expiresDuringRetry(this.#requeued)) return 'listed: expiry during a delayed retry';
     if (this.#rejectedHolders > 1) return 'listed: order of the dead letters of a multiple nack';
     if (this.#isRoutedLate) return 'listed: a transaction is routed at its commit';
+    if (this.#isCommitRefused) return 'listed: a refused commit applies nothing';
     if (this.#hasClosed && this.#listed.mayStayHeld(this.#requeued)) return 'listed: single active consumer';
     if (this.#hasClosed && this.#listed.sparesNeighbours(this.#requeued))
       return 'listed: delivery limit of a closed channel';
