@@ -14,8 +14,8 @@ const HEARTBEAT_INTERVAL_MS = 1000;
 const FAILOVER_MS = SESSION_TIMEOUT_MS / 2;
 /** How long a rebalance waits for a member's running handlers, as for a Java consumer. */
 export const REBALANCE_TIMEOUT_MS = 300_000;
-/** A join waits for the slowest member. */
-const JOIN_TIMEOUT_MS = 305_000;
+/** A coordinator that waits for the slowest member is as silent as a dead one. So a join is sent again, which keeps its place. */
+const JOIN_TIMEOUT_MS = SESSION_TIMEOUT_MS;
 const REJOIN_ERRORS: readonly (ErrorName | null)[] = [
   'MEMBER_ID_REQUIRED',
   'UNKNOWN_MEMBER_ID',
@@ -31,6 +31,11 @@ interface Session {
   heartbeatAt: number;
   /** When the first heartbeat was sent that has failed since the last success. */
   failingSince?: number | undefined;
+}
+
+function nullIfTimeout(error: unknown): null {
+  if (error instanceof ClientError && error.kind === 'timeout') return null;
+  throw error;
 }
 
 export class GroupMembership {
@@ -79,7 +84,8 @@ export class GroupMembership {
     this.#session = null;
     for (;;) {
       try {
-        return await this.#client.retry(() => this.#joinOnce());
+        const assigned = await this.#client.retry(() => this.#joinOnce());
+        if (assigned !== null) return assigned;
       } catch (error) {
         this.#rejoinOrThrow(error);
       }
@@ -140,7 +146,8 @@ export class GroupMembership {
     return this.#client.metadata.topics.get(topic)?.partitions.length ?? 0;
   }
 
-  async #joinOnce(): Promise<readonly number[]> {
+  /** Null: the coordinator has not responded yet. */
+  async #joinOnce(): Promise<readonly number[] | null> {
     const groupId = this.#groupId;
     const node = await this.#groups.coordinator(groupId);
     const request = {
@@ -151,12 +158,15 @@ export class GroupMembership {
       protocolType: PROTOCOL.protocolType,
       protocols: [{ name: PROTOCOL.protocolName, metadata: encodeSubscription([this.#topic]) }],
     };
-    const joined = await this.#client.on(node, API_TABLE.joinGroup.schema, request, JOIN_TIMEOUT_MS);
+    const link = await this.#client.link(node);
+    const joined = await link.request(API_TABLE.joinGroup.schema, request, JOIN_TIMEOUT_MS).catch(nullIfTimeout);
+    if (joined === null) return null;
     if (joined.memberId !== '') this.#memberId = joined.memberId;
     refuseUnlessOk(joined.errorCode, `join group ${groupId}`);
     const { memberId, generationId } = joined;
     const sync = { groupId, memberId, generationId, ...PROTOCOL, assignments: await this.#assign(joined.members) };
-    const synced = await this.#client.on(node, API_TABLE.syncGroup.schema, sync, JOIN_TIMEOUT_MS);
+    const synced = await link.request(API_TABLE.syncGroup.schema, sync, JOIN_TIMEOUT_MS).catch(nullIfTimeout);
+    if (synced === null) return null;
     refuseUnlessOk(synced.errorCode, `sync group ${groupId}`);
     this.#generationId = generationId;
     this.#isStable = true;

@@ -397,7 +397,8 @@ export class KafkaClient {
       ...(this.#options.versionEnds === undefined ? {} : { versionEnds: this.#options.versionEnds }),
       onClosed: (why) => {
         forget();
-        if (why.kind === 'timeout') this.#silences.note(name);
+        // An impaired node closes the connections that it cannot serve, but still names itself in its metadata.
+        if (why.kind === 'timeout' || why.kind === 'unreachable') this.#silences.note(name);
       },
       onOpening: (giveUp) => void this.#opening.set(name, giveUp),
     });

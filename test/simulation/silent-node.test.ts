@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import type { TestCluster } from '../../chaos/testing.ts';
-import { AdminClient, GroupAdmin, HEDGE_MS, parseAddress } from '../../src/client/index.ts';
+import { AdminClient, GroupAdmin, GroupMembership, HEDGE_MS, parseAddress } from '../../src/client/index.ts';
 import type { Address, KafkaClient } from '../../src/client/index.ts';
 import { consume } from '../../src/cli/commands/consume.ts';
 import { produce } from '../../src/cli/commands/produce.ts';
@@ -115,4 +115,34 @@ describe('with one node stopped', () => {
     expect(await took(cluster, read)).toBeLessThan(500);
     expect(reader.output()).toBe('30\n31\n');
   });
+});
+
+it('asks another node for metadata after one has closed the connection', async () => {
+  const cluster = await clusterWithRecords('sent away');
+  const connectionsOf = (node, clientId) =>
+    cluster.simulation
+      .node(node)
+      .node.clients.connections.list()
+      .filter((each) => each.clientName === clientId);
+  for (let round = 0; round < 12; round += 1) {
+    const clientId = `sent-away-${round}`;
+    const client = cluster.client({ clientId, bootstrap: [parseAddress(addresses(cluster, 1)[0])] });
+    await cluster.until(client.refresh([TOPIC]));
+    expect(connectionsOf(1, clientId)).toHaveLength(1);
+    connectionsOf(1, clientId)[0].close({ kind: 'shutdown', message: 'use another node' });
+    await cluster.until(client.sleep(100));
+    await cluster.until(client.refresh([TOPIC]));
+    expect(connectionsOf(1, clientId)).toHaveLength(0);
+  }
+});
+
+it('a member that waits for its join leaves a coordinator that falls silent', async () => {
+  const cluster = await clusterWithRecords('silent coordinator');
+  const coordinator = await cluster.until(new GroupAdmin(cluster.client()).coordinator('billing'));
+  const client = cluster.client();
+  const joined = new GroupMembership(client, 'billing', TOPIC).join();
+  await cluster.until(client.sleep(200));
+  cluster.pause(coordinator);
+  expect(await took(cluster, joined)).toBeLessThan(15_000);
+  expect(await joined).toEqual([0, 1, 2]);
 });
