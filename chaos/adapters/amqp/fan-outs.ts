@@ -37,12 +37,16 @@ export const fanOut = amqpScenario(async (context) => {
     { deadLetter: to.map((queue) => ({ queue })) },
   );
   startConsumer(context, 'worker', jobs, { verdict: () => 'reject' });
-  const takesLarge = context.stage.cluster.config(1).topics.segmentBytes > 2 * LARGE_BYTES;
+  const { topics, settings } = context.stage.cluster.config(1);
+  const takesLarge = topics.segmentBytes > 2 * LARGE_BYTES;
   const direct = { exchange, routingKey: '', to };
-  startPublisher(context, 'publisher', ({ user }) => ({
+  const next = ({ user }: AmqpUser): Outgoing => ({
     ...user.pick<Outgoing>(direct, direct, { ...direct, delayMs: 300 }, toQueue(jobs)),
     ...(takesLarge && user.oneIn(20) && { bytes: LARGE_BYTES }),
-  }));
+  });
+  // Two large messages exceed the share that open transactions have of the simulator's small budget.
+  const hasBudget = settings.some(({ key, place }) => key === 'memory.budget.bytes' && place !== 'default');
+  startPublisher(context, 'publisher', next, takesLarge && hasBudget ? { mode: 'confirm' } : {});
   startCrowding(context);
 });
 

@@ -3,6 +3,7 @@
  * the local transaction has committed. The decision reaches the broker at once, or in response to a check-back.
  */
 import { ClientError } from '../../../src/client/index.ts';
+import type { Network } from '../../../src/platform/ports/index.ts';
 import { timeOf, v2 } from '../../../src/protocols/rocketmq/grpc/api.ts';
 import { REQUEST } from '../../../src/protocols/rocketmq/remoting/codes.ts';
 import { decodeMessages } from '../../wire/index.ts';
@@ -14,6 +15,7 @@ import type { Outgoing, SendPlan } from '../programs/index.ts';
 import * as grpc from '../rocketmq/grpc.ts';
 import * as remoting from '../rocketmq/remoting.ts';
 import type { ScenarioContext } from '../scenario.ts';
+import { countPrepare } from '../stored-once.ts';
 import { untilClosed } from '../user.ts';
 import type { User } from '../user.ts';
 
@@ -125,9 +127,30 @@ export function sendHalvesOverGrpc(context: ScenarioContext, user: User, plans: 
   });
 }
 
+function tapWrites(network: Network, onWrite: (bytes: Buffer) => void): Network {
+  return {
+    listen: network.listen.bind(network),
+    connect(host, port, opened, failed) {
+      const tapped: typeof opened = (connection) => {
+        const write = connection.write.bind(connection);
+        connection.write = (buffers) => {
+          onWrite(Buffer.concat(buffers));
+          return write(buffers);
+        };
+        return opened(connection);
+      };
+      return network.connect(host, port, tapped, failed);
+    },
+  };
+}
+
 export async function sendHalvesNatively(context: ScenarioContext, user: User, plans: Plans): Promise<void> {
   const committed = new Set<string>();
-  const sender = connectNatively(context, user).client.transactions(user.name, {
+  let sending: TrackedMessage | null = null;
+  const network = tapWrites(user.ports.network, (bytes) => {
+    if (sending !== null && bytes.includes(sending.body)) countPrepare(sending);
+  });
+  const sender = connectNatively(context, user, { ...user.ports, network }).client.transactions(user.name, {
     check({ id, value }) {
       if (context.ledger.find(value ?? Buffer.alloc(0))?.outcome === 'open') return 'unknown';
       return committed.has(id) ? 'commit' : 'rollback';
@@ -138,6 +161,7 @@ export async function sendHalvesNatively(context: ScenarioContext, user: User, p
   while (context.isBusy()) {
     const plan = user.pick(...plans);
     const { message, headers } = composeHalf(context, user, plan);
+    sending = message;
     const transaction = (id: string) => {
       if (runTransaction(user, message)) committed.add(id);
       return user.oneIn(5) ? 'unknown' : committed.has(id) ? 'commit' : 'rollback';
