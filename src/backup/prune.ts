@@ -35,13 +35,15 @@ const DAY_MS = 86_400_000;
 const PARALLEL_DELETES = 16;
 const PARALLEL_READS = 4;
 
+const dayOf = (id: string): number => Math.floor(backupTime(id) / DAY_MS);
+
 /** `ids` and the result are oldest first. */
 export function retainedIds(
   ids: readonly string[],
   { keepLast = 1, keepWithinMs = 0, keepDaily = 0 }: RetentionPolicy,
 ): readonly string[] {
   const newestMs = backupTime(ids.at(-1) ?? '');
-  const lastOfDay = [...new Map(ids.map((id) => [Math.floor(backupTime(id) / DAY_MS), id])).values()];
+  const lastOfDay = [...new Map(ids.map((id) => [dayOf(id), id])).values()];
   const daily = new Set(lastOfDay.reverse().slice(0, keepDaily));
   return ids.filter(
     (id, at) => ids.length - at <= Math.max(1, keepLast) || newestMs - backupTime(id) < keepWithinMs || daily.has(id),
@@ -79,24 +81,65 @@ interface PrunePlan {
   readonly markKeys: readonly string[];
 }
 
-async function completeIds(repository: Repository, ids: readonly string[]): Promise<readonly string[]> {
-  const partial = new Set<string>();
+interface Coverage {
+  readonly id: string;
+  readonly topics: ReadonlySet<string>;
+  readonly excluded: readonly string[];
+  readonly isIntact: boolean;
+}
+
+/** The backups that are not partial, oldest first. One with a damaged manifest counts, because it may be complete. */
+async function completeBackups(
+  repository: Repository,
+  ids: readonly string[],
+  isIntact: (blob: Blob) => boolean,
+): Promise<readonly Coverage[]> {
+  const found = new Map<string, Coverage>();
   await forEachLimited(ids, PARALLEL_READS, async (id) => {
     const manifest = await orFailure(repository.manifest(id), DAMAGE);
-    if (!(manifest instanceof BackupError) && isPartial(manifest)) partial.add(id);
+    if (manifest instanceof BackupError) found.set(id, { id, topics: new Set(), excluded: [], isIntact: false });
+    else if (!isPartial(manifest)) {
+      const topics = new Set(manifest.partitions.map(({ topic }) => topic));
+      found.set(id, {
+        id,
+        topics,
+        excluded: manifest.excludedTopics ?? [],
+        isIntact: blobsOf(manifest).every(isIntact),
+      });
+    }
   });
-  return ids.filter((id) => !partial.has(id));
+  return ids.flatMap((id) => found.get(id) ?? []);
+}
+
+/** What backups with exclusions must not displace. Other full ones still expire when a topic is excluded for good. */
+function keptDespiteExclusions(backups: readonly Coverage[], policy: RetentionPolicy): readonly string[] {
+  const retained = (some: readonly Coverage[]): readonly string[] =>
+    retainedIds(
+      some.map(({ id }) => id),
+      policy,
+    );
+  const full = backups.filter(({ excluded }) => excluded.length === 0);
+  const firstDay = dayOf(retained(backups)[0] ?? '');
+  const holders = (backups.at(-1)?.excluded ?? []).map((topic) => backups.filter(({ topics }) => topics.has(topic)));
+  const newest = [full, ...holders].flatMap((some) => [some.at(-1), some.findLast(({ isIntact }) => isIntact)]);
+  return [...retained(full).filter((id) => dayOf(id) >= firstDay), ...newest.flatMap((backup) => backup?.id ?? [])];
 }
 
 async function planPrune(repository: Repository, policy: PruneOptions): Promise<PrunePlan> {
   const [ids, partialIds] = [await repository.ids(), await repository.ids('partial')];
-  const [complete, spareIds] = [await completeIds(repository, ids), await repository.ids('spare')];
-  // The policy also applies to the complete backups alone, so that partial ones displace none of them.
-  const keptSet = new Set([...retainedIds(ids, policy), ...retainedIds(complete, policy)]);
-  const kept = ids.filter((id) => keptSet.has(id));
   const marked = await markedDigests({ ...policy, store: repository.store });
   const unneeded = await repository.inventory();
   const intact = new Map([...unneeded].filter(([digest]) => !marked.has(digest)));
+  const isIntact = ({ digest, bytes }: Blob): boolean => intact.get(digest) === bytes;
+  const [backups, spareIds] = [await completeBackups(repository, ids, isIntact), await repository.ids('spare')];
+  const complete = backups.map(({ id }) => id);
+  // The policy also applies to the complete backups alone, so that partial ones displace none of them.
+  const keptSet = new Set([
+    ...retainedIds(ids, policy),
+    ...retainedIds(complete, policy),
+    ...keptDespiteExclusions(backups, policy),
+  ]);
+  const kept = ids.filter((id) => keptSet.has(id));
   const retain = (blobs: readonly Blob[]): void => {
     for (const { digest } of blobs) {
       unneeded.delete(digest);
@@ -108,7 +151,7 @@ async function planPrune(repository: Repository, policy: PruneOptions): Promise<
   for (const id of kept.toReversed()) {
     const blobs = blobsOf(await repository.manifest(id).catch((error: unknown) => refuseDamaged(error, id)));
     const isNewest = id === kept.at(-1);
-    if ((isNewest || id === complete.at(-1)) && blobs.some(({ digest, bytes }) => intact.get(digest) !== bytes))
+    if ((isNewest || id === complete.at(-1)) && !blobs.every(isIntact))
       throw new BackupError(
         'damaged',
         `the newest backup${isNewest ? '' : ' that is not partial'}, ${id}, is incomplete or damaged; nothing was deleted`,

@@ -193,3 +193,37 @@ it.each([1, 2])('keeps what a salvage needs after the loss of %i manifests, unti
   await rig.prune({ keepLast: 1 });
   expect(rig.keys('spare')).toEqual([`spare/${id}`]);
 });
+
+it.each([
+  ['the last full one', ['', '', 'a', 'a'], 1, [1, 3]],
+  ['the last one of each excluded topic', ['a', 'a', 'b', 'b'], 1, [1, 3]],
+  ['only full ones once they are back', ['', 'a', ''], 1, [2]],
+  ['no extra one for a topic that was always excluded', ['a', 'a'], 1, [1]],
+])('keeps, of backups with exclusions, %s', async (_, exclusions, keepLast, kept) => {
+  const [rig, ids] = [new Rig(), [] as string[]];
+  for (const topic of ['a', 'b']) rig.topic(topic, 5);
+  for (const topic of exclusions) {
+    rig.excluded = topic === '' ? [] : [topic];
+    ids.push((await rig.create()).manifest.id);
+  }
+  expect((await rig.prune({ keepLast })).kept).toEqual(kept.map((at) => ids[at]));
+  expect(await problems(rig)).toEqual([]);
+});
+
+it('keeps the daily full backups among more frequent ones with exclusions', async () => {
+  const [rig, ids] = [new Rig(), [] as string[]];
+  rig.topic('a', 5);
+  for (let day = 0; day < 3; day += 1) {
+    for (rig.excluded of [[], ['a']]) ids.push((await rig.create()).manifest.id);
+    await rig.world.runFor(24 * HOUR_MS);
+  }
+  expect((await rig.prune({ keepDaily: 2 })).kept).toEqual(ids.slice(2));
+});
+
+it('keeps an intact full backup besides a damaged one, when newer ones have exclusions', async () => {
+  const { rig } = await twoBackups();
+  rig.store.objects.delete(rig.keys('chunks').at(-1) ?? '');
+  rig.excluded = ['orders'];
+  await rig.create();
+  expect((await rig.prune({ keepLast: 1 })).removed).toEqual([]);
+});

@@ -102,6 +102,7 @@ export class Rig {
   /** Of the broker's clock. */
   skewMs = 0;
   omitted: NonNullable<Manifest['omitted']> = [];
+  excluded: readonly string[] = [];
   encryption: Encryption | null = null;
   /** Changes what the leader sends. */
   onRead = (records: Buffer): Buffer => records;
@@ -183,7 +184,8 @@ export class Rig {
   async #begin(): Promise<BackupSession> {
     await sleep(this.clock, 5);
     const held = new Map([...this.logs].map(([topic, log]) => [topic, [...log.entries]]));
-    const partitions = [...this.logs].map(([topic, log]): CutPartition => {
+    const included = [...this.logs].filter(([topic]) => !this.excluded.includes(topic));
+    const partitions = included.map(([topic, log]): CutPartition => {
       const { topicId, start: logStart, end, term, compacted } = log;
       return {
         topicId,
@@ -203,6 +205,7 @@ export class Rig {
         time: this.clock.wallNow() + this.skewMs,
         metadata: Buffer.from('secret metadata'),
         omitted: this.omitted,
+        excludedTopics: this.excluded,
         partitions,
       },
       read: async ({ topic, end }, from, bytesMax) => {
