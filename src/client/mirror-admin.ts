@@ -83,6 +83,13 @@ export interface MirrorStatus extends MirrorSummary {
   readonly commitsCopiedAt: number | null;
   /** Groups whose commits are not copied, such as those with members in this cluster. */
   readonly skippedGroups: readonly { readonly group: string; readonly reason: string }[];
+  /** Up to 100 topic configs of the source that the copies lack or have with another value, each with up to 10 of its topics. */
+  readonly unappliedConfigs?: readonly {
+    readonly config: string;
+    readonly reason: string;
+    readonly topicCount: number;
+    readonly topics: readonly string[];
+  }[];
   readonly topics: readonly MirrorTopicStatus[];
 }
 

@@ -1,8 +1,9 @@
 /** A first copy passes over what the source deletes meanwhile, and takes configs as Kafka prints them. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { present } from '../../raft/index.ts';
-import { deleteRecords, TransactionalProducer } from '../../src/client/index.ts';
+import { deleteRecords, KafkaClient, TransactionalProducer } from '../../src/client/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
+import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { copyConfigs } from '../../src/mirror/engine/source-configs.ts';
 import { MirrorRig } from './mirror-rig.ts';
 
@@ -70,7 +71,12 @@ it('takes config values as Kafka prints them', async () => {
   const image = present(rig.target.cluster.image(), 'the image');
   const copied = (configs: Record<string, string>): unknown => {
     const described = Object.entries(configs).map(([name, value]) => ({ name, value, configSource: 1 }));
-    const result = copyConfigs(present(image.mirrors.get('m'), 'the mirror').settings, image, described);
+    const result = copyConfigs(
+      present(image.mirrors.get('m'), 'the mirror').settings,
+      image,
+      described,
+      () => undefined,
+    );
     return typeof result === 'string' ? result : Object.fromEntries(result);
   };
   for (const [key = '', printed = '', stored = printed] of [
@@ -87,4 +93,26 @@ it('takes config values as Kafka prints them', async () => {
     'message.timestamp.before.max.ms': '5',
     'message.timestamp.after.max.ms': '7',
   });
+});
+
+it("mirrors topics with a vendor's configs, and reports what it does not apply", async () => {
+  const rig = await MirrorRig.start();
+  const extra = { 'confluent.value.schema.validation': 'true', 'vendor.known': '1', 'segment.bytes': '1024' };
+  const { any } = KafkaClient.prototype;
+  const spy = vi.spyOn(KafkaClient.prototype, 'any').mockImplementation(async function (schema, ...rest) {
+    const response = await any.call(this, schema, ...rest);
+    for (const { configs } of schema === API_TABLE.describeConfigs.schema ? response.results : [])
+      configs.push(...Object.entries(extra).map(([name, value]) => ({ name, value, configSource: 1 })));
+    return response;
+  });
+  onTestFinished(() => spy.mockRestore());
+  for (const topic of ['t', 'u']) await rig.source.topic(topic);
+  await rig.source.write('t', ['a']);
+  await rig.create({ ignoreConfigs: ['vendor.known'] });
+  expect((await rig.status()).unappliedConfigs).toEqual([
+    { config: 'confluent.value.schema.validation', reason: 'not supported', topicCount: 2, topics: ['t', 'u'] },
+    { config: 'segment.bytes', reason: 'out of range; 1048576 is used', topicCount: 2, topics: ['t', 'u'] },
+  ]);
+  await rig.promote();
+  expect(await rig.target.read('t')).toEqual(['0:a']);
 });

@@ -99,6 +99,26 @@ export async function ask<T>(
   }
 }
 
+function unappliedText({ unappliedConfigs = [] }: MirrorStatus): readonly string[] {
+  const rows = unappliedConfigs.map(({ config, reason, topicCount, topics }) => [
+    config,
+    reason,
+    topicCount,
+    topics.join(', '),
+  ]);
+  return rows.length === 0 ? [] : [table(['config not applied', 'reason', 'topics', 'such as'], rows)];
+}
+
+/** The mirror exists by now, so a failure here must not fail the command. */
+async function noteUnapplied(context: CliContext, name: string): Promise<void> {
+  try {
+    for (const text of unappliedText(await new MirrorAdmin(context.access.kafka).status(name))) context.note(text);
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    context.note(printable(`flotilla: cannot tell yet whether all topic configs are applied: ${error.message}`));
+  }
+}
+
 export async function setMirror(
   context: CliContext,
   action: 'create' | 'update',
@@ -111,6 +131,7 @@ export async function setMirror(
   const mirror = { name, bootstrap, topics, exclude, groups, ignoreConfigs, replicationFactor, ...security };
   if (action === 'create') await new MirrorAdmin(context.access.kafka).create(mirror).then(undefined, withHint);
   else await ask(context, name, (admin) => admin.update(mirror));
+  if (action === 'create') await noteUnapplied(context, name);
   const text = `${action}d mirror ${name} from ${bootstrap.join(',')}; follow it with \`flotilla mirror status ${name}\``;
   await show(context, { value: { name, [`${action}d`]: true }, table: () => printable(asTyped(text)) });
 }
@@ -176,6 +197,7 @@ function statusText(status: MirrorStatus, byPartition: boolean): string {
     head,
     topics.length === 0 ? 'no topics' : body,
     ...(skipped.length === 0 ? [] : [table(['skipped group', 'reason'], skipped)]),
+    ...unappliedText(status),
   ].join('\n\n');
 }
 

@@ -170,6 +170,13 @@ const GROUP_COLUMNS: readonly Column<Status['skippedGroups'][number]>[] = [
   { title: 'Reason', kind: 'wide', cell: ({ reason }) => <bdi>{clipped(reason, 500)}</bdi> },
 ];
 
+const CONFIG_COLUMNS: readonly Column<NonNullable<Status['unappliedConfigs']>[number]>[] = [
+  { title: 'Config', cell: ({ config }) => <bdi>{config}</bdi> },
+  { title: 'Reason', cell: ({ reason }) => reason },
+  { title: 'Topics', kind: 'number', cell: ({ topicCount }) => count(topicCount) },
+  { title: 'Such as', kind: 'wide', cell: ({ topics }) => <bdi>{clipped(topics.join(', '), 500)}</bdi> },
+];
+
 /** Those with an error first. A topic that could not be created has no partitions. */
 function rowsOf({ topics }: Status): readonly Row[] {
   const rows = topics.flatMap(({ topic, error, partitions }): Row[] =>
@@ -210,6 +217,15 @@ export function MirrorPage({ name }: { name: string }): VNode {
                 empty="No topic matches yet."
               />
             </Card>
+            {status.unappliedConfigs !== undefined && status.unappliedConfigs.length > 0 && (
+              <Card title="Topic configs that are not applied">
+                <Table
+                  rows={status.unappliedConfigs}
+                  columns={CONFIG_COLUMNS}
+                  keyOf={({ config, reason }) => `${config} ${reason}`}
+                />
+              </Card>
+            )}
             {status.skippedGroups.length > 0 && (
               <Card title="Groups whose commits are not copied">
                 <Table rows={status.skippedGroups} columns={GROUP_COLUMNS} keyOf={({ group }) => group} />

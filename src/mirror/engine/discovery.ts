@@ -5,7 +5,7 @@ import type { MirrorChange } from '../../cluster/controller/index.ts';
 import { isMirroredConfig, MIRROR_LIMITS, mirrorCopyOf } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Mirror } from '../../cluster/metadata/index.ts';
 import { readConfigs } from './source-configs.ts';
-import type { CopyConfigs } from './source-configs.ts';
+import type { CopyConfigs, UnappliedConfigs } from './source-configs.ts';
 import { isMetadataCurrent, refreshSource } from './source.ts';
 import type { Source } from './source.ts';
 
@@ -15,6 +15,7 @@ export interface Discovery {
   readonly changes: readonly TopicChange[];
   /** Topics on which the source gave no reliable answer. */
   readonly undecided: readonly string[];
+  readonly unapplied: UnappliedConfigs;
 }
 
 const MISSING = 'the topic was deleted at the source, or the source user may no longer describe it';
@@ -38,7 +39,7 @@ export async function discover(source: Source, image: MetadataImage, mirror: Mir
     isMirrored(source, image, mirror, topic),
   );
   const names = new Set(topics.map(({ name }) => name));
-  const configs = await readConfigs(source, image, [...names]);
+  const { configs, unapplied } = await readConfigs(source, image, [...names]);
   const problems = new Map<string, string | null>();
   const outdated: [KnownTopic, ReadonlyMap<string, string>][] = [];
   const undecided: string[] = [];
@@ -66,7 +67,11 @@ export async function discover(source: Source, image: MetadataImage, mirror: Mir
     doubtful.has(topic) ? [] : [{ kind: 'topic-problem', version, topic, problem }],
   );
   const synced = await syncChanges(source, image, mirror, outdated);
-  return { changes: [...changes, ...synced.changes], undecided: [...undecided, ...doubtful, ...synced.undecided] };
+  return {
+    changes: [...changes, ...synced.changes],
+    undecided: [...undecided, ...doubtful, ...synced.undecided],
+    unapplied,
+  };
 }
 
 function judge(image: MetadataImage, mirror: Mirror, topic: KnownTopic, configs: CopyConfigs): CopyConfigs {
@@ -97,7 +102,7 @@ async function syncChanges(
   image: MetadataImage,
   mirror: Mirror,
   outdated: readonly (readonly [KnownTopic, ReadonlyMap<string, string>])[],
-): Promise<Discovery> {
+): Promise<Omit<Discovery, 'unapplied'>> {
   const changes: TopicChange[] = [];
   const undecided: string[] = [];
   if (outdated.length === 0) return { changes, undecided };

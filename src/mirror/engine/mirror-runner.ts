@@ -56,7 +56,7 @@ export class MirrorRunner {
       });
     const since = host.options.ports.clock.wallNow();
     const state = isController
-      ? (this.#supervision ?? { commits: new CommitCopier(host), error: null, waitingFor: null, since })
+      ? (this.#supervision ?? { commits: new CommitCopier(host), error: null, waitingFor: null, unapplied: [], since })
       : null;
     this.#supervision = state;
     if (state === null) return;
@@ -76,6 +76,7 @@ export class MirrorRunner {
       waitingFor: state.waitingFor,
       commitsCopiedAt: state.commits.copiedAt,
       skippedGroups: state.commits.skipped,
+      unappliedConfigs: state.unapplied,
     };
     return {
       version: this.#mirror.version,

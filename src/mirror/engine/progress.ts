@@ -23,7 +23,10 @@ export interface CopyProgress extends TopicPartition {
   readonly error: string | null;
 }
 
-export type SupervisorReport = Pick<MirrorStatus, 'error' | 'waitingFor' | 'commitsCopiedAt' | 'skippedGroups'>;
+export type SupervisorReport = Pick<
+  MirrorStatus,
+  'error' | 'waitingFor' | 'commitsCopiedAt' | 'skippedGroups' | 'unappliedConfigs'
+>;
 
 export interface NodeProgress {
   /** Of the mirror, as far as the node has acted on it. */

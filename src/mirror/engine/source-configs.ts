@@ -1,5 +1,6 @@
 /** Reads the configs of source topics, and decides which of them a copy gets. */
 import { ClientError, refuseUnlessOk } from '../../client/index.ts';
+import type { MirrorStatus } from '../../client/index.ts';
 import {
   invalidTopicConfig,
   isMirroredConfig,
@@ -17,6 +18,7 @@ import type { Source } from './source.ts';
 const TOPIC_RESOURCE = 2;
 const SET_ON_TOPIC = 1;
 const TOPICS_PER_REQUEST = 100;
+const REPORTED = { configs: 100, topics: 10, nameLength: 249 } as const;
 
 /** These decide which records a topic accepts and keeps, so they are copied even where the source's brokers supply the value. */
 const INHERITED: ReadonlySet<string> = new Set([
@@ -39,6 +41,8 @@ const PINNED: ReadonlySet<string> = new Set(['max.message.bytes', 'retention.byt
 /** A string says why the topic cannot be mirrored. */
 export type CopyConfigs = ReadonlyMap<string, string> | string;
 
+export type UnappliedConfigs = NonNullable<MirrorStatus['unappliedConfigs']>;
+
 type Described = Decoded<typeof API_TABLE.describeConfigs.schema.response>['results'][number];
 type SourceConfig = Pick<Described['configs'][number], 'name' | 'value' | 'configSource'>;
 
@@ -47,8 +51,21 @@ export async function readConfigs(
   source: Source,
   image: MetadataImage,
   topics: readonly string[],
-): Promise<ReadonlyMap<string, CopyConfigs>> {
+): Promise<{ readonly configs: ReadonlyMap<string, CopyConfigs>; readonly unapplied: UnappliedConfigs }> {
   const found = new Map<string, CopyConfigs>();
+  const unapplied = new Map<string, UnappliedConfigs[number]>();
+  const report = (topic: string, name: string, reason: string): void => {
+    const config = name.slice(0, REPORTED.nameLength);
+    const key = `${config} ${reason}`;
+    const { topicCount = 0, topics: listed = [] } = unapplied.get(key) ?? {};
+    if (topicCount > 0 || unapplied.size < REPORTED.configs)
+      unapplied.set(key, {
+        config,
+        reason,
+        topicCount: topicCount + 1,
+        topics: [...listed, topic].sort().slice(0, REPORTED.topics),
+      });
+  };
   for (const names of chunks(topics, TOPICS_PER_REQUEST)) {
     const resources = names.map((resourceName) => ({
       resourceType: TOPIC_RESOURCE,
@@ -65,11 +82,13 @@ export async function readConfigs(
         result.resourceName,
         isDenied
           ? 'the source user lacks the describe-configs permission on it'
-          : copyConfigs(source.settings, image, result.configs),
+          : copyConfigs(source.settings, image, result.configs, (key, reason) =>
+              report(result.resourceName, key, reason),
+            ),
       );
     }
   }
-  return found;
+  return { configs: found, unapplied: [...unapplied.values()] };
 }
 
 /** Before 4.0, Kafka has one bound for timestamps in both directions. It applies where the newer configs are absent or unlimited. */
@@ -96,6 +115,7 @@ export function copyConfigs(
   settings: MirrorSettings,
   image: MetadataImage,
   configs: readonly SourceConfig[],
+  onUnapplied: (key: string, reason: string) => void,
 ): CopyConfigs {
   const mode = configs.find(({ name }) => name === QUEUE_MODE)?.value ?? 'none';
   if (mode !== 'none') return `it is a queue (${QUEUE_MODE}=${mode}), and queues cannot be mirrored`;
@@ -107,8 +127,13 @@ export function copyConfigs(
     const isSet = configSource === SET_ON_TOPIC;
     if (!isSet && !INHERITED.has(key)) continue;
     const definition = topicConfigDefinition(key);
-    if (definition === null) return `its config ${key} is not supported; the mirror can be told to ignore it`;
-    const text = nearestAllowed(definition, tidyConfigValue(definition, value));
+    if (definition === null) {
+      onUnapplied(key, 'not supported');
+      continue;
+    }
+    const given = tidyConfigValue(definition, value);
+    const text = nearestAllowed(definition, given);
+    if (text !== given) onUnapplied(key, `out of range; ${text} is used`);
     const invalid = invalidTopicConfig(key, text);
     if (invalid !== null) return `its config cannot be copied: ${invalid}; the mirror can be told to ignore it`;
     if (isSet || PINNED.has(key) || text !== topicConfig(image, { configs: new Map() }, key)) copied.set(key, text);

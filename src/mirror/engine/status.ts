@@ -127,6 +127,7 @@ export async function statusOf(host: MirrorHost, mirror: Mirror): Promise<Mirror
     waitingFor: stateOf(mirror.phase) === 'promoting' ? (supervisor?.waitingFor ?? null) : null,
     commitsCopiedAt: supervisor?.commitsCopiedAt ?? null,
     skippedGroups: supervisor?.skippedGroups ?? [],
+    unappliedConfigs: supervisor?.unappliedConfigs ?? [],
     topics,
   };
 }

@@ -14,6 +14,7 @@ import { SAFE_STEPS } from './compaction-guard.ts';
 import { discover, isMirrored } from './discovery.ts';
 import { gatherProgress, progressByTopic, sourceEnds } from './progress.ts';
 import type { Progress } from './progress.ts';
+import type { UnappliedConfigs } from './source-configs.ts';
 import { chunks, isMetadataCurrent, refreshSource, sourceError } from './source.ts';
 import type { Source } from './source.ts';
 
@@ -34,6 +35,7 @@ export interface Supervision {
   readonly commits: CommitCopier;
   error: string | null;
   waitingFor: string | null;
+  unapplied: UnappliedConfigs;
 }
 
 export class Supervisor {
@@ -110,7 +112,16 @@ export class Supervisor {
   }
 
   async #syncTopics(): Promise<string | null> {
-    const { changes, undecided } = await discover(this.#source, this.#host.image(), this.#mirror);
+    const { changes, undecided, unapplied } = await discover(this.#source, this.#host.image(), this.#mirror);
+    for (const { config, reason, topics } of unapplied)
+      if (!this.#state.unapplied.some((known) => known.config === config))
+        this.#host.options.ports.log.log('warn', 'mirror does not apply a topic config', {
+          mirror: this.#started.name,
+          config,
+          reason,
+          topics: topics.join(),
+        });
+    this.#state.unapplied = unapplied;
     await this.#submitAll(changes);
     const topic = changes[0]?.topic ?? undecided[0];
     return topic === undefined ? null : (this.#failedTopic() ?? `the metadata of topic ${topic}`);

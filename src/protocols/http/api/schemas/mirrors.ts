@@ -56,6 +56,16 @@ export const MirrorStatus = Type.Object({
   waitingFor: nullable(Type.String(), 'What a promotion is waiting for.'),
   commitsCopiedAt: nullable(Time),
   skippedGroups: Type.Array(Type.Object({ group: Type.String(), reason: Type.String() })),
+  unappliedConfigs: Type.Optional(
+    Type.Array(
+      Type.Object({
+        config: Type.String(),
+        reason: Type.String(),
+        topicCount: Count,
+        topics: Type.Array(Type.String()),
+      }),
+    ),
+  ),
   topics: Type.Array(
     Type.Object({
       topic: Type.String(),
