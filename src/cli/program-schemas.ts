@@ -60,11 +60,12 @@ export function schemaCommands(program: Command, on: On): void {
     .option('--force', 'enter import mode although there are schemas');
   on(config, async (context, [subject], options) => (await load()).configureSchemas(context, subject ?? null, options));
   const copy = add('import', 'copy another registry, with its ids and versions')
-    .requiredOption('--from <url>', 'such as http://registry:8081')
+    .requiredOption('--from <url>', 'such as http://registry:8081, or the schemas.json of a rescue')
     .option('--from-user <name>', 'user for basic authentication')
     .option('--from-password-file <file>', 'file with the password')
     .option('--from-ca <file>', 'PEM file with the CAs to trust (default: those of Node.js)')
     .option('--exclude <subject>', 'leave out this subject (repeatable)', gather)
-    .option('--no-config', 'do not copy compatibility levels');
+    .option('--merge', "keep this registry's versions and configs; renumber versions that collide")
+    .option('--no-config', 'do not copy configs, such as compatibility levels');
   on(copy, async (context, _args, options) => (await load()).importSchemas(context, options as never));
 }

@@ -4742,6 +4742,12 @@ export namespace flotilla {
             /** Schema guid. */
             guid: string;
 
+            /** Schema context. */
+            context: string;
+
+            /** Schema ruleSet. */
+            ruleSet: string;
+
             /**
              * Encodes the specified Schema message. Does not implicitly {@link flotilla.metadata.Schema.verify|verify} messages.
              * @param message Schema message or plain object to encode
@@ -4790,6 +4796,12 @@ export namespace flotilla {
                 /** Schema guid */
                 guid?: (string|null);
 
+                /** Schema context */
+                context?: (string|null);
+
+                /** Schema ruleSet */
+                ruleSet?: (string|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4820,6 +4832,9 @@ export namespace flotilla {
             /** SchemaId id. */
             id: number;
 
+            /** SchemaId context. */
+            context: string;
+
             /**
              * Encodes the specified SchemaId message. Does not implicitly {@link flotilla.metadata.SchemaId.verify|verify} messages.
              * @param message SchemaId message or plain object to encode
@@ -4846,6 +4861,9 @@ export namespace flotilla {
 
                 /** SchemaId id */
                 id?: (number|null);
+
+                /** SchemaId context */
+                context?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5018,6 +5036,18 @@ export namespace flotilla {
             /** SubjectSettings normalize. */
             normalize: string;
 
+            /** SubjectSettings defaultMetadata. */
+            defaultMetadata: string;
+
+            /** SubjectSettings overrideMetadata. */
+            overrideMetadata: string;
+
+            /** SubjectSettings defaultRuleSet. */
+            defaultRuleSet: string;
+
+            /** SubjectSettings overrideRuleSet. */
+            overrideRuleSet: string;
+
             /**
              * Encodes the specified SubjectSettings message. Does not implicitly {@link flotilla.metadata.SubjectSettings.verify|verify} messages.
              * @param message SubjectSettings message or plain object to encode
@@ -5053,6 +5083,18 @@ export namespace flotilla {
 
                 /** SubjectSettings normalize */
                 normalize?: (string|null);
+
+                /** SubjectSettings defaultMetadata */
+                defaultMetadata?: (string|null);
+
+                /** SubjectSettings overrideMetadata */
+                overrideMetadata?: (string|null);
+
+                /** SubjectSettings defaultRuleSet */
+                defaultRuleSet?: (string|null);
+
+                /** SubjectSettings overrideRuleSet */
+                overrideRuleSet?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -6950,6 +6950,8 @@ export const flotilla = $root.flotilla = (() => {
             Schema.prototype.fingerprint = "";
             Schema.prototype.normalizedFingerprint = "";
             Schema.prototype.guid = "";
+            Schema.prototype.context = "";
+            Schema.prototype.ruleSet = "";
             Schema.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6974,6 +6976,10 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 7, wireType 2 =*/58).string(message.normalizedFingerprint);
                 if (message.guid != null && $Object.hasOwnProperty.call(message, "guid") && message.guid !== "")
                     writer.uint32(/* id 8, wireType 2 =*/66).string(message.guid);
+                if (message.context != null && $Object.hasOwnProperty.call(message, "context") && message.context !== "")
+                    writer.uint32(/* id 9, wireType 2 =*/74).string(message.context);
+                if (message.ruleSet != null && $Object.hasOwnProperty.call(message, "ruleSet") && message.ruleSet !== "")
+                    writer.uint32(/* id 10, wireType 2 =*/82).string(message.ruleSet);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7077,6 +7083,24 @@ export const flotilla = $root.flotilla = (() => {
                                 delete message.guid;
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.context = value;
+                            else
+                                delete message.context;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.ruleSet = value;
+                            else
+                                delete message.ruleSet;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7105,6 +7129,7 @@ export const flotilla = $root.flotilla = (() => {
                             this[keys[i]] = properties[keys[i]];
             };
             SchemaId.prototype.id = 0;
+            SchemaId.prototype.context = "";
             SchemaId.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7114,6 +7139,8 @@ export const flotilla = $root.flotilla = (() => {
                     throw $Error("max depth exceeded");
                 if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
                     writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.id);
+                if (message.context != null && $Object.hasOwnProperty.call(message, "context") && message.context !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.context);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7153,6 +7180,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.id = value;
                             else
                                 delete message.id;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.context = value;
+                            else
+                                delete message.context;
                             continue;
                         }
                     }
@@ -7379,6 +7415,10 @@ export const flotilla = $root.flotilla = (() => {
             SubjectSettings.prototype.compatibility = "";
             SubjectSettings.prototype.mode = "";
             SubjectSettings.prototype.normalize = "";
+            SubjectSettings.prototype.defaultMetadata = "";
+            SubjectSettings.prototype.overrideMetadata = "";
+            SubjectSettings.prototype.defaultRuleSet = "";
+            SubjectSettings.prototype.overrideRuleSet = "";
             SubjectSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7394,6 +7434,14 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 3, wireType 2 =*/26).string(message.mode);
                 if (message.normalize != null && $Object.hasOwnProperty.call(message, "normalize") && message.normalize !== "")
                     writer.uint32(/* id 4, wireType 2 =*/34).string(message.normalize);
+                if (message.defaultMetadata != null && $Object.hasOwnProperty.call(message, "defaultMetadata") && message.defaultMetadata !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.defaultMetadata);
+                if (message.overrideMetadata != null && $Object.hasOwnProperty.call(message, "overrideMetadata") && message.overrideMetadata !== "")
+                    writer.uint32(/* id 6, wireType 2 =*/50).string(message.overrideMetadata);
+                if (message.defaultRuleSet != null && $Object.hasOwnProperty.call(message, "defaultRuleSet") && message.defaultRuleSet !== "")
+                    writer.uint32(/* id 7, wireType 2 =*/58).string(message.defaultRuleSet);
+                if (message.overrideRuleSet != null && $Object.hasOwnProperty.call(message, "overrideRuleSet") && message.overrideRuleSet !== "")
+                    writer.uint32(/* id 8, wireType 2 =*/66).string(message.overrideRuleSet);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7460,6 +7508,42 @@ export const flotilla = $root.flotilla = (() => {
                                 message.normalize = value;
                             else
                                 delete message.normalize;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.defaultMetadata = value;
+                            else
+                                delete message.defaultMetadata;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.overrideMetadata = value;
+                            else
+                                delete message.overrideMetadata;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.defaultRuleSet = value;
+                            else
+                                delete message.defaultRuleSet;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.overrideRuleSet = value;
+                            else
+                                delete message.overrideRuleSet;
                             continue;
                         }
                     }

@@ -97,6 +97,7 @@ async function failOverAndBack(main: RealCluster, standby: RealCluster): Promise
   const [ledger, mirrors, doomed] = [new Ledger(), new MirrorAdmin(connect(standby)), connect(main)];
   for (const name of ['main', 'standby']) await run(`flotilla profile set ${name} --bootstrap ${name}-1:9092`);
   for (const topic of TOPICS) await run(`flotilla topic create ${topic} -p 2 --profile main`);
+  await run(`echo '"int"' > late.avsc; flotilla schema register orders-value late.avsc --profile main`);
 
   // The standby gets this transaction's records, and later ones, but not its commit.
   const slow = new TransactionalProducer(doomed, { transactionalId: 'slow', transactionTimeoutMs });
@@ -129,6 +130,7 @@ async function failOverAndBack(main: RealCluster, standby: RealCluster): Promise
       await new TransactionalProducer(connect(main), { transactionalId }).init();
     for (const block of [rescue, append, copyBack]) await run(block);
   });
+  expect(await run('flotilla schema get --id 1 --profile standby')).toContain('"int"');
   await expect(run(rescue)).rejects.toThrow('rescued is not empty');
   await run(promoteBack);
   await ledger.check('main');

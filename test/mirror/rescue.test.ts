@@ -2,6 +2,9 @@
 import { expect, it } from 'vitest';
 import { deleteRecords, TransactionalProducer } from '../../src/client/index.ts';
 import { missingRecords, rescueRanges } from '../../src/operations/index.ts';
+import { callRegistry, importRegistry, overKafka, schemaLookup } from '../../src/schema/client/index.ts';
+import type { RegistryTransport, VersionEntity } from '../../src/schema/client/index.ts';
+import { record, referring } from '../schema/registry/rig.ts';
 import { MirrorRig } from './mirror-rig.ts';
 
 async function rescued(rig: MirrorRig): Promise<readonly string[]> {
@@ -85,4 +88,34 @@ it.each([1, 100, 150])('finds %i records that the source wrote in place of a tai
   await source.cluster.until(() => source.cluster.leader('t', 0) === 3, 60_000, 'an unclean election');
   await source.write('t', values('new', count));
   expect(await rescued(rig)).toEqual(values('new', count).sort());
+});
+
+it('merges the schemas that both clusters registered around a failover, so that every id keeps its meaning', async () => {
+  const rig = await MirrorRig.start();
+  const [main, standby] = [overKafka(rig.source.client), overKafka(rig.target.client)];
+  const register = async (to: RegistryTransport, subject: string, body: object): Promise<number> =>
+    (await rig.wait(callRegistry<VersionEntity>(to, 'POST', `/subjects/${subject}/versions`, body))).id;
+  const lookUp = (from: RegistryTransport, id: number) => rig.wait(schemaLookup(from)({ id }));
+  await register(main, 'base', record('Base'));
+  await rig.wait(importRegistry(main, standby, { config: true }));
+  await rig.create();
+  const late = [
+    await register(main, 'base', record('Base', 'old?')),
+    await register(main, 'top', referring('Top', 'Base', 'base', 2)),
+  ];
+  await rig.promote(true);
+  const own = await register(standby, 'base', record('Base', 'new?'));
+  expect(late).not.toContain(own);
+  await rig.wait(callRegistry(standby, 'PUT', '/config', { compatibility: 'FULL' }));
+  for (const [from, to] of [
+    [main, standby],
+    [standby, main],
+    [main, standby],
+  ])
+    await rig.wait(importRegistry(from, to, { config: true, merge: true }));
+  for (const id of [...late, own]) expect(await lookUp(standby, id)).toEqual({ ...(await lookUp(main, id)), ok: true });
+  const get = (path: string) => rig.wait(callRegistry(standby, 'GET', path));
+  expect(await get('/subjects/base/versions/latest')).toMatchObject({ id: own });
+  expect(await get('/subjects/base/versions?deleted=true')).toEqual([1, 2, 3]);
+  expect(await get('/config')).toEqual({ compatibilityLevel: 'FULL' });
 });

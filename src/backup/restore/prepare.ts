@@ -3,7 +3,9 @@ import { Buffer } from 'node:buffer';
 import { AdminClient, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
+import { isAllowedAtLevel } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupCrypto } from '../envelope.ts';
 import { sharesDirectory } from '../lineage.ts';
@@ -68,7 +70,15 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     newTopicId: () => randomId(client.ports.random),
     digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
   });
-  const { skipped } = await sendMetadata(client, definitions.checkedEntries(plan), { validateOnly: true });
+  const checked = definitions.checkedEntries(plan);
+  // A release that reports no settings would drop the fields that it does not know, instead of refusing them.
+  if (target.settings.length === 0 && checked.flat().some((record) => !isAllowedAtLevel(record, FeatureLevel.V3)))
+    throw new BackupError(
+      'refused',
+      'the backup has schemas or exchanges that need feature level 4',
+      'upgrade the cluster',
+    );
+  const { skipped } = await sendMetadata(client, checked, { validateOnly: true });
   // Finding their leaders needs the permission to describe them.
   await client.retry(() => client.refresh(plan.topics.map(({ name }) => name)));
   const source = new LogSource(repository);

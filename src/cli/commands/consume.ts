@@ -164,7 +164,7 @@ export async function consume(context: CliContext, topic: string, options: Consu
   const defaultFrom = follow && options.last === undefined ? 'end' : 'beginning';
   const { from, until } = parseRange(options.from ?? defaultFrom, options.until ?? 'end', context.now());
   const bounds = { from, until: follow ? null : until, isolation };
-  const decoder = options.decode === true ? new (await import('./record-schemas.ts')).CliDecoder(context) : null;
+  const decoder = options.decode === true ? new (await import('./record-schemas.ts')).CliDecoder(context, topic) : null;
   const printer = new RecordPrinter(context, options.max ?? Infinity, decoder);
   context.onInterrupt(() => {
     printer.interrupted = true;

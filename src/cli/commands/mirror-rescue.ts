@@ -19,6 +19,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { listing, printable } from '../output.ts';
+import { rescueSchemas } from './mirror-rescue-schemas.ts';
 import { ask, sourceLogin, sourceTls } from './mirror.ts';
 import type { MirrorOptions } from './mirror.ts';
 
@@ -209,9 +210,10 @@ export async function rescueMirror(context: CliContext, name: string, options: R
       if (range.copiedEnd === Infinity)
         note('the whole log was compared, so records that were deleted here are saved too');
     }
+    const hasSchemas = await rescueSchemas(context, source, join(to, 'schemas.json'));
     const rows = saved.map(({ topic, records, file }) => [topic, records, file]);
     await show(context, listing(saved, 'no topics', ['topic', 'records', 'file'], rows));
-    return ranges.some(({ expired }) => expired > 0) ? EXIT.unhealthy : EXIT.ok;
+    return !hasSchemas || ranges.some(({ expired }) => expired > 0) ? EXIT.unhealthy : EXIT.ok;
   } finally {
     source.close();
   }

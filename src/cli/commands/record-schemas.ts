@@ -36,9 +36,9 @@ export class CliDecoder {
   readonly #decoder: RecordDecoder;
   #failures = 0;
 
-  constructor(context: CliContext) {
+  constructor(context: CliContext, topic: string) {
     this.#context = context;
-    this.#decoder = new RecordDecoder(accessOf(context));
+    this.#decoder = new RecordDecoder(accessOf(context), topic);
   }
 
   /** The value as JSON text, or as it is if it does not decode. */

@@ -1,11 +1,13 @@
-/** Reaches the registry that `flotilla schema import` copies, over HTTP or HTTPS. It follows no redirect. */
+/** Reaches the registry that `flotilla schema import` copies, over HTTP or HTTPS, or reads its file. It follows no redirect. */
 import { readTextFile } from '../../platform/runtime/index.ts';
-import { REGISTRY_CONTENT_TYPE } from '../../schema/client/index.ts';
-import type { RegistryTransport } from '../../schema/client/index.ts';
+import { isRegistryDump, REGISTRY_CONTENT_TYPE } from '../../schema/client/index.ts';
+import type { RegistryDump, RegistryTransport } from '../../schema/client/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
+import { printable } from '../output.ts';
 
 const RESPONSE_BYTES_MAX = 64 << 20;
 const FILE_BYTES_MAX = 1 << 20;
+const DUMP_BYTES_MAX = 256 << 20;
 
 export interface SourceOptions {
   readonly from: string;
@@ -23,7 +25,10 @@ async function textOf(file: string, what: string): Promise<string> {
 function checkedUrl({ from, fromUser, fromPasswordFile, fromCa }: SourceOptions): URL {
   const url = URL.canParse(from) ? new URL(from) : null;
   if (url === null || !['http:', 'https:'].includes(url.protocol) || url.search !== '')
-    throw new CliError(EXIT.usage, '--from must be an http or https URL without a query, such as http://registry:8081');
+    throw new CliError(
+      EXIT.usage,
+      '--from must be an http or https URL without a query, such as http://registry:8081, or a .json file',
+    );
   if (url.username !== '' || url.password !== '')
     throw new CliError(EXIT.usage, '--from must not contain credentials', 'use --from-user and --from-password-file');
   if ((fromUser === undefined) !== (fromPasswordFile === undefined))
@@ -32,7 +37,27 @@ function checkedUrl({ from, fromUser, fromPasswordFile, fromCa }: SourceOptions)
   return url;
 }
 
-export async function sourceRegistry(options: SourceOptions, timeoutMs: number): Promise<RegistryTransport> {
+async function readDump({ from, fromUser, fromPasswordFile, fromCa }: SourceOptions): Promise<RegistryDump> {
+  if ((fromUser ?? fromPasswordFile ?? fromCa) !== undefined)
+    throw new CliError(EXIT.usage, '--from-user, --from-password-file and --from-ca need a URL in --from');
+  const read = await readTextFile(from, 'schema file', DUMP_BYTES_MAX);
+  if ('problem' in read) throw new CliError(EXIT.data, read.problem);
+  try {
+    const dump: unknown = JSON.parse(read.text);
+    if (isRegistryDump(dump)) return dump;
+    throw new CliError(EXIT.data, `${from} is not a schemas.json of \`flotilla mirror rescue\`, in format 1`);
+  } catch (error) {
+    throw error instanceof SyntaxError
+      ? new CliError(EXIT.data, printable(`${from} is not valid JSON: ${error.message}`))
+      : error;
+  }
+}
+
+export async function sourceRegistry(
+  options: SourceOptions,
+  timeoutMs: number,
+): Promise<RegistryTransport | RegistryDump> {
+  if (options.from.endsWith('.json') && !options.from.includes('://')) return readDump(options);
   const { fromUser, fromPasswordFile, fromCa } = options;
   const url = checkedUrl(options);
   const password =

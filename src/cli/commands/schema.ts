@@ -191,7 +191,7 @@ export async function configureSchemas(
 
 export async function importSchemas(
   context: CliContext,
-  options: SourceOptions & { readonly config: boolean; readonly exclude?: readonly string[] },
+  options: SourceOptions & { readonly config: boolean; readonly exclude?: readonly string[]; readonly merge?: boolean },
 ): Promise<void> {
   const value = await importRegistry(
     await sourceRegistry(options, context.timeoutMs),
@@ -199,6 +199,7 @@ export async function importSchemas(
     {
       config: options.config,
       exclude: options.exclude,
+      merge: options.merge,
       onWarning: (text) => context.note(printable(`flotilla: ${text}`)),
       onProgress: (done, total, what) => context.progress?.(`${done} of ${total} ${what}`),
     },

@@ -29,7 +29,7 @@ import { PARAMETER_COMPONENTS } from '../metadata/routing/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
 import type { BackupChange } from './backup-command.ts';
 import type { MirrorChange } from './mirror-command.ts';
-import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../metadata/schemas/index.ts';
+import { COMPATIBILITY_LEVELS, CONTRACT_SETTINGS, REGISTRY_MODES, SCHEMA_TYPES } from '../metadata/schemas/index.ts';
 import type { SchemaOperation } from './decide-schemas.ts';
 import type { AccountChange } from './security-command.ts';
 
@@ -231,6 +231,8 @@ const schemaOperation = union<SchemaOperation>({
       fingerprint: name,
       normalizedFingerprint: name,
       guid: name,
+      context: optional(name),
+      ruleSet: optional(name),
     }),
     basis: text,
     id: nullable(natural),
@@ -244,6 +246,7 @@ const schemaOperation = union<SchemaOperation>({
       compatibility: setting(oneOf(...COMPATIBILITY_LEVELS)),
       normalize: setting(flag),
       mode: setting(oneOf(...REGISTRY_MODES)),
+      ...Object.fromEntries(CONTRACT_SETTINGS.map((key) => [key, setting(name)])),
     }),
     force: flag,
     maxId: setting(natural),

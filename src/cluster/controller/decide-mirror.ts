@@ -8,6 +8,7 @@ import {
   MIRROR_LIMITS,
   mirrorCopyOf,
   retainedUntil,
+  skipSchemaIds,
   topicConfigNumber,
 } from '../metadata/index.ts';
 import type {
@@ -106,7 +107,11 @@ function changeActive(
         ? [headerRecord(image, mirror, 'catching-up')]
         : [];
     case 'force-promote':
-      return [headerRecord(image, mirror, 'forcing')];
+      // Records may carry schema ids that the source assigned after the last import.
+      return [
+        headerRecord(image, mirror, 'forcing'),
+        ...(image.featureLevel < FeatureLevel.V4 ? [] : [skipSchemaIds(image.schemas)]),
+      ];
     case 'advance':
       return change.phase === 'promoted'
         ? [...endRecords(image, mirror, change.copies ?? []), ...finish(image, mirror)]

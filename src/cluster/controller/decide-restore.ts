@@ -20,7 +20,7 @@ import {
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { canonical, findParameter, policiesIn } from '../metadata/routing/index.ts';
 import type { ArgumentValue, DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
-import { applySchemaChange, missingPart, REGISTRY_BYTES_MAX } from '../metadata/schemas/index.ts';
+import { applySchemaChange, missingPart, REGISTRY_BYTES_MAX, schemaKey } from '../metadata/schemas/index.ts';
 import type { SchemaChange, SchemaState } from '../metadata/schemas/index.ts';
 import { done } from './command.ts';
 import type { ConfigResource, ItemResult } from './command.ts';
@@ -64,6 +64,13 @@ export function decideRestore(
     if (decoded.kind === 'invalid') return refuse(refused('invalid-request', decoded.reason));
     const { record } = decoded;
     if (record.kind === 'schema-changed') {
+      if (!isAllowedAtLevel(record, image.featureLevel))
+        return refuse(
+          refused(
+            'unsupported-feature-level',
+            'schema contexts and rule sets need feature level 4: run `flotilla cluster upgrade`',
+          ),
+        );
       schemaChanges.push(record.change);
       continue;
     }
@@ -106,7 +113,9 @@ function schemaRecords(schemas: SchemaState, changes: readonly SchemaChange[], v
     // The schemas of a version may have come in an earlier command, which was not applied either.
     if (change === null || validateOnly) continue;
     const unknown =
-      change.kind === 'set-versions' ? change.versions.find(({ id }) => !current.byId.has(`${id}`)) : undefined;
+      change.kind === 'set-versions'
+        ? change.versions.find(({ id }) => !current.byId.has(schemaKey(change.subject, id)))
+        : undefined;
     if (unknown !== undefined) return `schema ${unknown.id} does not exist`;
     current = applySchemaChange(current, change);
     records.push({ kind: 'schema-changed', change });

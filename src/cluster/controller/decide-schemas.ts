@@ -7,13 +7,19 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 import {
   applySchemaChange,
+  contextOf,
+  contractBytes,
   effectiveSettings,
+  findReferenced,
   findVersion,
   GLOBAL,
+  isContext,
   referrersOf,
   REGISTRY_BYTES_MAX,
   schemaBytes,
+  schemaKey,
   schemaOf,
+  schemasByHash,
   usesOf,
   verdictBasis,
   versionsOf,
@@ -22,6 +28,7 @@ import type {
   SchemaChange,
   SchemaContent,
   SchemaState,
+  StoredSchema,
   SubjectSettings,
   SubjectVersion,
 } from '../metadata/schemas/index.ts';
@@ -76,6 +83,7 @@ export interface SchemaRefusal {
   readonly reason:
     | 'stale'
     | 'not-permitted'
+    | 'unprocessable'
     | 'invalid-schema'
     | 'referenced'
     | 'subject-not-found'
@@ -99,16 +107,30 @@ type Plan = { readonly changes: readonly SchemaChange[]; readonly versions: read
 
 const refused = (reason: SchemaRefusal['reason'], message: string): SchemaRefusal => ({ reason, message });
 
-export const SCHEMAS_NEED_LEVEL = 'the schema registry needs feature level 3: run `flotilla cluster upgrade`';
-
-export function decideSchemas(
+/** The node that takes the request asks too, because an older controller would drop the fields that it does not know. */
+export function schemaLevelRefusal(
   { schemas, featureLevel }: MetadataImage,
-  { operation }: ChangeSchemas,
-): Decision<SchemaAnswer> {
-  const isTooEarly = featureLevel < FeatureLevel.V3 && operation.kind !== 'read';
-  const plan = isTooEarly
-    ? refused('not-permitted', SCHEMAS_NEED_LEVEL)
-    : withinLimit(schemas, planOf(schemas, operation));
+  operation: SchemaOperation,
+): SchemaRefusal | null {
+  if (operation.kind === 'read' || featureLevel >= FeatureLevel.V4) return null;
+  if (featureLevel < FeatureLevel.V3)
+    return refused('not-permitted', 'the schema registry needs feature level 3: run `flotilla cluster upgrade`');
+  const needsLevel4 = (what: string): SchemaRefusal =>
+    refused('unprocessable', `${what} need feature level 4: run \`flotilla cluster upgrade\``);
+  if (contextOf(operation.subject) !== '') return needsLevel4('schema contexts');
+  if (operation.kind === 'configure' && contractBytes(operation.settings) > 0)
+    return needsLevel4('rule sets and metadata in a config');
+  if (operation.kind !== 'register') return null;
+  if (operation.schema.ruleSet !== undefined) return needsLevel4('rule sets');
+  const dangles =
+    operation.id !== null &&
+    operation.schema.references.some((each) => findReferenced(schemas, operation.subject, each) === undefined);
+  return dangles ? needsLevel4('references to missing versions') : null;
+}
+
+export function decideSchemas(image: MetadataImage, { operation }: ChangeSchemas): Decision<SchemaAnswer> {
+  const { schemas } = image;
+  const plan = schemaLevelRefusal(image, operation) ?? withinLimit(schemas, planOf(schemas, operation));
   if ('reason' in plan) return { records: [], answer: { revision: schemas.revision, versions: [], refusal: plan } };
   return {
     records: plan.changes.map((change) => ({ kind: 'schema-changed', change })),
@@ -140,6 +162,8 @@ function withinLimit(state: SchemaState, plan: Plan): Plan {
 
 function planRegistration(state: SchemaState, request: Register): Plan {
   const { subject, schema, deleted } = request;
+  if ((schema.context ?? '') !== contextOf(subject))
+    return refused('invalid-schema', 'The schema is of another context');
   if (request.basis !== verdictBasis(state, subject, schema.references))
     return refused('stale', `${scopeOf(subject)} changed during the compatibility check`);
   const isImport = effectiveSettings(state, subject).mode === 'IMPORT';
@@ -147,7 +171,10 @@ function planRegistration(state: SchemaState, request: Register): Plan {
     return refused('not-permitted', `${scopeOf(subject)} is in import mode, so the request needs an id`);
   if (!isImport && (request.id !== null || deleted))
     return refused('not-permitted', `${scopeOf(subject)} is not in import mode`);
-  const id = request.id ?? state.idsByHash.get(schema.fingerprint)?.[0] ?? state.nextId;
+  const id =
+    request.id ??
+    schemasByHash(state, schema.fingerprint).find(({ context }) => context === schema.context)?.id ??
+    state.nextId;
   const clash = request.id === null ? null : importClash(state, id, schema);
   if (clash !== null) return refused('not-permitted', clash);
   const all = versionsOf(state, subject, true);
@@ -167,7 +194,7 @@ function planRegistration(state: SchemaState, request: Register): Plan {
     return refused('not-permitted', `${scopeOf(subject)} has ${all.length} versions; delete some permanently`);
   const bytes = isImport
     ? 0
-    : all.reduce((sum, each) => sum + schemaBytes(schemaOf(state, each.id)), schemaBytes(schema));
+    : all.reduce((sum, each) => sum + schemaBytes(schemaOf(state, subject, each.id)), schemaBytes(schema));
   if (bytes > SUBJECT_BYTES_MAX)
     return refused(
       'not-permitted',
@@ -175,7 +202,9 @@ function planRegistration(state: SchemaState, request: Register): Plan {
     );
   if (Math.max(id, version) > SCHEMA_NUMBER_MAX)
     return refused('not-permitted', 'The schema ids or versions are exhausted');
-  const added: SchemaChange[] = state.byId.has(`${id}`) ? [] : [{ kind: 'add-schema', schema: { ...schema, id } }];
+  const added: SchemaChange[] = state.byId.has(schemaKey(subject, id))
+    ? []
+    : [{ kind: 'add-schema', schema: { ...schema, id } }];
   return withVersion(subject, added, { version, id, deleted });
 }
 
@@ -183,14 +212,15 @@ function withVersion(subject: string, before: readonly SchemaChange[], version: 
   return { changes: [...before, { kind: 'set-versions', subject, versions: [version] }], versions: [version] };
 }
 
-function importClash(state: SchemaState, id: number, { fingerprint, guid }: SchemaContent): string | null {
-  const existing = state.byId.get(`${id}`);
+function importClash(state: SchemaState, id: number, { context, fingerprint, guid }: SchemaContent): string | null {
+  const existing = state.byId.get(schemaKey(context, id));
   if (existing !== undefined && existing.fingerprint !== fingerprint)
     return `Schema id ${id} belongs to a different schema`;
   if (existing !== undefined && existing.guid !== guid)
     return `Schema id ${id} has the GUID ${existing.guid}, not ${guid}`;
-  const [owner] = state.idsByHash.get(guid) ?? [];
-  const isTaken = owner !== undefined && schemaOf(state, owner).fingerprint !== fingerprint;
+  const isTaken = schemasByHash(state, guid).some(
+    (owner) => owner.context === context && owner.fingerprint !== fingerprint,
+  );
   return isTaken ? `The GUID ${guid} belongs to a different schema` : null;
 }
 
@@ -199,11 +229,11 @@ function planDeletion(state: SchemaState, request: Delete): Plan {
   const chosen = versionsToDelete(state, request);
   if ('reason' in chosen) return chosen;
   const numbers = new Set(chosen.map(({ version }) => version));
-  const usesLeft = (id: number): readonly SubjectVersion[] =>
-    usesOf(state, id).filter((use) => use.subject !== subject || !numbers.has(use.version));
+  const usesLeft = (schema: StoredSchema): readonly SubjectVersion[] =>
+    usesOf(state, schema).filter((use) => use.subject !== subject || !numbers.has(use.version));
   // A soft-deleted schema is still read by its id, so what it refers to must not be removed.
-  const referrer = referrersOf(state, subject, numbers).find(({ id }) =>
-    usesLeft(id).some((use) => permanent || !use.deleted),
+  const referrer = referrersOf(state, subject, numbers).find((schema) =>
+    usesLeft(schema).some((use) => permanent || !use.deleted),
   );
   if (referrer !== undefined)
     return refused(
@@ -211,8 +241,12 @@ function planDeletion(state: SchemaState, request: Delete): Plan {
       `Schema ${referrer.id} refers to subject '${subject}'; delete it${permanent ? ' permanently' : ''} first`,
     );
   if (permanent) {
-    const unused = [...new Set(chosen.map(({ id }) => id))].filter((id) => usesLeft(id).length === 0);
-    const removals = unused.map((id) => ({ kind: 'remove-schema', id }) as const);
+    const unused = [...new Set(chosen.map(({ id }) => schemaOf(state, subject, id)))].filter(
+      (schema) => usesLeft(schema).length === 0,
+    );
+    const removals = unused.map(
+      ({ id, context }) => ({ kind: 'remove-schema', id, ...(context !== undefined && { context }) }) as const,
+    );
     return { changes: [{ kind: 'remove-versions', subject, versions: [...numbers] }, ...removals], versions: chosen };
   }
   const changes: SchemaChange[] = [
@@ -251,7 +285,10 @@ function versionsToDelete(
 function planSettings(state: SchemaState, { subject, settings: given, force, maxId = 0 }: Configure): Plan {
   const before = state.settings.get(subject) ?? {};
   const entersImport = given.mode === 'IMPORT' && effectiveSettings(state, subject).mode !== 'IMPORT';
-  const covered = subject === GLOBAL && entersImport ? [...state.subjects.keys()] : [subject];
+  const covered =
+    isContext(subject) && entersImport
+      ? [...state.subjects.keys()].filter((each) => each.startsWith(subject))
+      : [subject];
   if (entersImport && !force && covered.some((each) => versionsOf(state, each, false).length > 0))
     return refused('not-permitted', `${scopeOf(subject)} has schemas; set force=true to import nevertheless`);
   const settings = Object.fromEntries(Object.entries({ ...before, ...given }).filter(([, value]) => value !== null));

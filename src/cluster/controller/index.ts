@@ -42,7 +42,7 @@ export { tellLeaderless } from './tell-leaderless.ts';
 export type { ChangeVoter, ReportQuorumVoters } from './command.ts';
 export type { AccountChange, PutUser, QuotaChange, SecurityCommand, UserChange } from './security-command.ts';
 export { invalidAccountChange } from './decide-accounts.ts';
-export { SCHEMA_NUMBER_MAX, SCHEMAS_NEED_LEVEL } from './decide-schemas.ts';
+export { SCHEMA_NUMBER_MAX, schemaLevelRefusal } from './decide-schemas.ts';
 export type { SchemaAnswer, SchemaOperation } from './decide-schemas.ts';
 export type { ChangeSubscription } from './decide-subscription.ts';
 export type { ChangeRouting, RoutingAnswer } from './routing-command.ts';

@@ -2,6 +2,7 @@
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MetadataRecord } from './record.ts';
 import { isLevel3Kind } from './routing/index.ts';
+import { isLevel4Change } from './schemas/state.ts';
 
 /** The kinds that the first release reads. Never add to this list. */
 const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
@@ -31,7 +32,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   if (kind === 'import-finished' || 'importing' in record) return level >= FeatureLevel.V3;
   if (kind === 'backups-set' || 'machine' in record) return level >= FeatureLevel.V3;
   if (kind === 'mirror-set' || kind === 'mirror-topic-set') return level >= FeatureLevel.V3;
-  if (kind === 'schema-changed') return level >= FeatureLevel.V3;
+  if (kind === 'schema-changed') return level >= (isLevel4Change(record.change) ? FeatureLevel.V4 : FeatureLevel.V3);
   if (kind === 'routing-changed' && 'exchange' in record.change && record.change.exchange.instance !== undefined)
     return level >= FeatureLevel.V4;
   if (kind === 'routing-changed' && 'instance' in record.change) return level >= FeatureLevel.V4;

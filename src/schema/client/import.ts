@@ -1,16 +1,17 @@
 /** Copies another registry into this one, with the original ids, GUIDs and versions. Repeating it copies what has changed since. */
+import { contextOf, qualified, schemaKey } from '../../cluster/metadata/schemas/index.ts';
+import { dumpRegistry, versionName } from './dump.ts';
+import type { DumpOptions, RegistryDump } from './dump.ts';
+import { mergedInto } from './merge.ts';
 import { RegistryError } from './messages.ts';
 import type { RegistryTransport, VersionEntity } from './messages.ts';
 import { callRegistry, subjectPath } from './registry-client.ts';
 
-export interface ImportOptions {
-  /** Also copy the compatibility levels. */
-  readonly config: boolean;
-  /** Subjects to leave out. Their ids are still reserved. */
-  readonly exclude?: readonly string[] | undefined;
-  /** Called for each schema that does not parse here, each config that is left out, and each refusal after the first. */
+export interface ImportOptions extends DumpOptions {
+  /** Keep what the target has, and renumber the versions whose numbers it has taken. */
+  readonly merge?: boolean | undefined;
+  /** Called for each entry that will not work here as it did at the source, and each refusal after the first. */
   readonly onWarning?: ((text: string) => void) | undefined;
-  readonly onProgress?: ((done: number, total: number, what: string) => void) | undefined;
 }
 
 export interface ImportReport {
@@ -21,48 +22,40 @@ export interface ImportReport {
   readonly mode: string;
 }
 
-interface SourceRegistry {
-  /** By {@link keyOf}. */
-  readonly versions: ReadonlyMap<string, VersionEntity>;
-  /** Null stands for the global config. */
-  readonly configs: ReadonlyMap<string | null, object>;
-  readonly maxId: number;
-}
-
 const INVALID_SCHEMA = 42_201;
 const UNSUPPORTED = 422;
-/** Rule sets can encrypt fields. They are sent for the target to refuse, because producers would otherwise write plain text. */
-const SENT_CONFIG = /^(compatibility|compatibilityLevel|normalize|\w+RuleSet)$/;
-
-type VersionName = Pick<VersionEntity, 'subject' | 'version'>;
-
-const keyOf = ({ subject, version }: VersionName): string => `version ${version} of subject ${JSON.stringify(subject)}`;
+const INVALID_RULES = 42_210;
+const SENT_CONFIG = /^(compatibility|compatibilityLevel|normalize|(default|override)(Metadata|RuleSet))$/;
 
 /**
  * The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure.
  * If that is an entry which the target cannot hold, all others have been imported.
  */
 export async function importRegistry(
-  from: RegistryTransport,
+  from: RegistryTransport | RegistryDump,
   to: RegistryTransport,
   options: ImportOptions,
 ): Promise<ImportReport> {
   const { mode } = await callRegistry<{ readonly mode: string }>(to, 'GET', '/mode');
   if (mode.startsWith('READONLY')) throw new RegistryError(42_205, 'the registry is in read-only mode');
-  const source = await explained('cannot read the source', readSource(from, options));
+  const read = await explained('cannot read the source', readSource(from, options));
+  const source =
+    options.merge === true ? mergedInto(await dumpRegistry(to, { config: false }), read, options.onWarning) : read;
+  warnOfKeys(source, options);
   const versions = referencesFirst(source.versions);
   const refusals: RegistryError[] = [];
   const keepRefusal = (error: unknown): void => {
-    if (!(error instanceof RegistryError) || ![INVALID_SCHEMA, UNSUPPORTED].includes(error.code)) throw error;
+    if (!(error instanceof RegistryError) || ![INVALID_SCHEMA, INVALID_RULES, UNSUPPORTED].includes(error.code))
+      throw error;
     if (refusals.push(error) > 1) options.onWarning?.(error.message);
   };
   await callRegistry(to, 'PUT', '/mode?force=true', { mode: 'IMPORT', maxId: source.maxId });
   try {
     for (const [at, entity] of versions.entries()) {
-      await explained(`cannot import ${keyOf(entity)}`, importVersion(to, entity, options)).catch(keepRefusal);
+      await explained(`cannot import ${versionName(entity)}`, importVersion(to, entity, options)).catch(keepRefusal);
       options.onProgress?.(at + 1, versions.length, 'versions written');
     }
-    for (const [subject, config] of source.configs)
+    for (const { subject, config } of source.configs)
       await explained(
         `cannot import the config of ${subject ?? 'the registry'}`,
         importConfig(to, subject, config, options),
@@ -73,8 +66,21 @@ export async function importRegistry(
   const [first] = refusals;
   if (first !== undefined)
     throw new RegistryError(first.code, `${first.message}; ${refusals.length} refused, the rest imported`);
-  const distinct = (field: 'subject' | 'id'): number => new Set(versions.map((each) => each[field])).size;
-  return { subjects: distinct('subject'), versions: versions.length, schemas: distinct('id'), mode };
+  const subjects = new Set(versions.map(({ subject }) => subject)).size;
+  const schemas = new Set(versions.map(({ subject, id }) => schemaKey(subject, id))).size;
+  return { subjects, versions: versions.length, schemas, mode };
+}
+
+function warnOfKeys({ versions, configs }: RegistryDump, { onWarning }: ImportOptions): void {
+  const encrypts = (rules: object | undefined): boolean => JSON.stringify(rules ?? {}).includes('"type":"ENCRYPT');
+  const found = [
+    ...versions.filter(({ ruleSet }) => encrypts(ruleSet)),
+    ...configs.filter(({ config }) => encrypts(config)),
+  ];
+  for (const name of new Set(found.map(({ subject }) => (subject === null ? 'the registry' : JSON.stringify(subject)))))
+    onWarning?.(
+      `${name} has encryption rules, but Flotilla stores no encryption keys; keep the source registry for its clients`,
+    );
 }
 
 /** Clients parse schemas themselves, so one that only the source's parser accepts is still worth serving. */
@@ -90,7 +96,7 @@ async function importVersion(
     if (!(error instanceof RegistryError) || error.code !== INVALID_SCHEMA) throw error;
     await callRegistry(to, 'POST', `${path}?verbatim=true`, entity);
     onWarning?.(
-      `${keyOf(entity)} is served to clients as it is, but Flotilla cannot compare or decode with it (${error.message})`,
+      `${versionName(entity)} is served to clients as it is, but Flotilla cannot compare or decode with it (${error.message})`,
     );
   }
 }
@@ -115,63 +121,34 @@ function explained<Result>(context: string, work: Promise<Result>): Promise<Resu
   });
 }
 
-/** Null for status 404. */
-function getIfFound<Result>(from: RegistryTransport, target: string): Promise<Result | null> {
-  return callRegistry<Result>(from, 'GET', target).then(undefined, (error: unknown) => {
-    if (error instanceof RegistryError && error.status === 404) return null;
-    throw error;
-  });
-}
-
-function listOf<Item>(value: unknown, type: 'string' | 'number'): readonly Item[] {
-  if (Array.isArray(value) && value.every((each) => typeof each === type)) return value as Item[];
-  throw new RegistryError(422, `it is no schema registry: expected a list of ${type}s`);
-}
-
-async function readSource(
-  from: RegistryTransport,
-  { config, exclude = [], onProgress }: ImportOptions,
-): Promise<SourceRegistry> {
-  const subjects = listOf<string>(await callRegistry(from, 'GET', '/subjects?deleted=true'), 'string');
-  const unknown = exclude.find((subject) => !subjects.includes(subject));
+async function readSource(from: RegistryTransport | RegistryDump, options: ImportOptions): Promise<RegistryDump> {
+  const { config, exclude = [] } = options;
+  const dump = typeof from === 'function' ? await dumpRegistry(from, options) : from;
+  const unknown = exclude.find((name) => !dump.versions.some(({ subject }) => subject === name));
   if (unknown !== undefined) throw new RegistryError(40_401, `it has no subject ${JSON.stringify(unknown)} to exclude`);
-  const included = new Set(subjects.filter((subject) => !exclude.includes(subject)));
-  const versions = new Map<string, VersionEntity>();
-  const configs = new Map<string | null, object>();
-  let maxId = 0;
-  for (const [at, subject] of subjects.entries()) {
-    const path = `${subjectPath('subjects', subject)}/versions`;
-    const all = listOf<number>(await callRegistry(from, 'GET', `${path}?deleted=true`), 'number');
-    const live = new Set(listOf<number>((await getIfFound(from, path)) ?? [], 'number'));
-    for (const version of all) {
-      const entity = await callRegistry<VersionEntity | null>(from, 'GET', `${path}/${version}?deleted=true`);
-      if (entity === null || !(entity.id > 0))
-        throw new RegistryError(422, `${keyOf({ subject, version })} has no id above 0`);
-      if (included.has(subject))
-        versions.set(keyOf({ subject, version }), { ...entity, subject, version, deleted: !live.has(version) });
-      maxId = Math.max(maxId, entity.id);
-    }
-    onProgress?.(at + 1, subjects.length, 'subjects read');
-  }
-  for (const subject of config ? [null, ...included] : []) {
-    const own = await getIfFound<object>(from, subjectPath('config', subject));
-    if (own !== null) configs.set(subject, own);
-  }
-  const newest =
-    maxId === 0 ? null : await getIfFound<{ readonly maxId?: number }>(from, `/schemas/ids/${maxId}?fetchMaxId=true`);
-  return { versions, configs, maxId: Math.max(maxId, newest?.maxId ?? 0) };
+  const isIncluded = ({ subject }: { readonly subject: string | null }): boolean =>
+    subject === null || !exclude.includes(subject);
+  return {
+    ...dump,
+    versions: dump.versions.filter(isIncluded),
+    configs: config ? dump.configs.filter(isIncluded) : [],
+  };
 }
 
-/** A missing or circular reference is left for the target to refuse. */
-function referencesFirst(versions: SourceRegistry['versions']): readonly VersionEntity[] {
+/** A schema with a missing or circular reference is imported as one that does not parse. */
+function referencesFirst(versions: readonly VersionEntity[]): readonly VersionEntity[] {
+  const byName = new Map(versions.map((each) => [versionName(each), each]));
+  // The version -1 means the latest.
+  for (const each of versions) if (each.deleted !== true) byName.set(versionName({ ...each, version: -1 }), each);
   const ordered: VersionEntity[] = [];
   const seen = new Set<VersionEntity>();
   const visit = (entity: VersionEntity | undefined): void => {
     if (entity === undefined || seen.has(entity)) return;
     seen.add(entity);
-    for (const reference of entity.references ?? []) visit(versions.get(keyOf(reference)));
+    for (const { subject, version } of entity.references ?? [])
+      visit(byName.get(versionName({ subject: qualified(contextOf(entity.subject), subject), version })));
     ordered.push(entity);
   };
-  for (const entity of versions.values()) visit(entity);
+  for (const entity of versions) visit(entity);
   return ordered;
 }

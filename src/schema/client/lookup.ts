@@ -1,4 +1,5 @@
 /** Fetches a schema with all that it refers to, for the tools that encode and decode records. */
+import { contextOf, qualified } from '../../cluster/metadata/schemas/index.ts';
 import type { RegisteredSchema, SchemaLookup, SchemaSelector } from '../formats/index.ts';
 import { RegistryError } from './messages.ts';
 import type { RegistryTransport, SchemaBody, VersionEntity } from './messages.ts';
@@ -17,7 +18,7 @@ export function schemaLookup(send: RegistryTransport): SchemaLookup {
 }
 
 function pathOf(selector: SchemaSelector): string {
-  if ('id' in selector) return `/schemas/ids/${selector.id}`;
+  if ('id' in selector) return `/schemas/ids/${selector.id}?subject=${encodeURIComponent(selector.subject ?? '')}`;
   if ('guid' in selector) return `/schemas/guids/${encodeURIComponent(selector.guid)}`;
   return `${subjectPath('subjects', selector.subject)}/versions/${selector.version}`;
 }
@@ -30,12 +31,27 @@ async function fetchSchema(send: RegistryTransport, selector: SchemaSelector): P
     for (const reference of from.references ?? []) {
       if (seen.has(reference.name)) continue;
       seen.add(reference.name);
-      const entity = await callRegistry<VersionEntity>(send, 'GET', `${pathOf(reference)}?deleted=true`);
+      const subject = qualified(contextOf(from.subject ?? ''), reference.subject);
+      const entity = await callRegistry<VersionEntity>(
+        send,
+        'GET',
+        `${pathOf({ ...reference, subject })}?deleted=true`,
+      );
       await visit(entity);
       references.push({ name: reference.name, schema: entity.schema });
     }
   };
   await visit(root);
-  const { id, guid, schemaType = 'AVRO', schema } = root;
-  return { id, ...(guid !== undefined && { guid }), type: schemaType, schema, references };
+  const { id, guid, schemaType = 'AVRO', schema, ruleSet } = root;
+  const hasWriteRules = [...(ruleSet?.domainRules ?? []), ...(ruleSet?.encodingRules ?? [])].some(
+    ({ mode, disabled }) => mode !== 'READ' && disabled !== true,
+  );
+  return {
+    id,
+    ...(guid !== undefined && { guid }),
+    type: schemaType,
+    schema,
+    references,
+    ...(hasWriteRules && { hasWriteRules }),
+  };
 }

@@ -23,12 +23,25 @@ export interface RegistryResponse {
 
 export type RegistryTransport = (request: RegistryRequest) => Promise<RegistryResponse>;
 
+export const RULE_LISTS = ['domainRules', 'encodingRules', 'migrationRules'] as const;
+
+export type RuleSet = {
+  readonly [List in (typeof RULE_LISTS)[number]]?: readonly {
+    readonly name: string;
+    readonly type?: string;
+    readonly mode?: string;
+    readonly disabled?: boolean;
+  }[];
+};
+
 export interface SchemaBody {
+  readonly subject?: string;
   /** Absent: Avro. */
   readonly schemaType?: SchemaType;
   readonly schema: string;
   readonly references?: readonly SchemaReference[];
   readonly metadata?: unknown;
+  readonly ruleSet?: RuleSet;
   readonly guid?: string;
 }
 

@@ -42,10 +42,13 @@ export interface ParsedSchema {
 export interface RegisteredSchema extends SchemaSource {
   readonly id: number;
   readonly guid?: string;
+  /** A producer must run rules, which may validate or encrypt. */
+  readonly hasWriteRules?: boolean;
 }
 
 export type SchemaSelector =
-  | { readonly id: number }
+  /** The subject chooses among the contexts that have the id. */
+  | { readonly id: number; readonly subject?: string }
   | { readonly guid: string }
   | { readonly subject: string; readonly version: number | 'latest' };
 

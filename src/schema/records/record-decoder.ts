@@ -21,10 +21,13 @@ const CACHED_SCHEMAS_MAX = 100;
 
 export class RecordDecoder {
   readonly #access: SchemaAccess;
+  readonly #topic: string | undefined;
   /** Also holds the failures. The oldest entry is dropped first. */
   readonly #schemas = new Map<string, Outcome<LoadedSchema>>();
 
-  constructor(access: SchemaAccess) {
+  /** The topic's subjects tell the context of an id. */
+  constructor(access: SchemaAccess, topic?: string) {
+    this.#topic = topic;
     this.#access = access;
   }
 
@@ -39,8 +42,10 @@ export class RecordDecoder {
     const framed = bytes && unframe(part, bytes, record.headers ?? []);
     if (framed === null) return null;
     const name = `schema ${'id' in framed.selector ? framed.selector.id : framed.selector.guid}`;
-    const schema = this.#schemas.get(name) ?? (await loadSchema(this.#access, framed.selector));
-    if (this.#schemas.set(name, schema).size > CACHED_SCHEMAS_MAX)
+    const subject = this.#topic === undefined ? '' : `${this.#topic}-${part}`;
+    const [key, selector] = [`${name} ${subject}`, { ...framed.selector, ...(subject !== '' && { subject }) }];
+    const schema = this.#schemas.get(key) ?? (await loadSchema(this.#access, selector));
+    if (this.#schemas.set(key, schema).size > CACHED_SCHEMAS_MAX)
       this.#schemas.delete(this.#schemas.keys().next().value ?? '');
     if (!schema.ok) return { error: `cannot get ${name}: ${schema.reason}` };
     const { id, type, codec } = schema.value;

@@ -64,7 +64,12 @@ export async function recordEncoder(access: SchemaAccess, options: EncodingOptio
     const { selector, message } = parseChoice(choice);
     const schema = await loadSchema(access, selector);
     if (!schema.ok) return { ok: false, reason: `cannot get the ${part} schema ${choice}: ${schema.reason}` };
-    const { guid, id } = schema.value;
+    const { guid, id, hasWriteRules } = schema.value;
+    if (hasWriteRules === true)
+      return {
+        ok: false,
+        reason: `schema ${id} has rules, which Flotilla does not run; produce with a serializer that does`,
+      };
     if (options.schemaHeader === true && guid === undefined)
       return { ok: false, reason: `schema ${id} has no GUID for a header` };
     encodings.push({

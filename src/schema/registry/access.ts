@@ -3,7 +3,7 @@
  * Any other subject is the topic resource `subject:NAME`, which no real topic can have.
  */
 import { invalidTopicName } from '../../cluster/metadata/index.ts';
-import { GLOBAL } from '../../cluster/metadata/schemas/index.ts';
+import { isContext } from '../../cluster/metadata/schemas/index.ts';
 import { CLUSTER_RESOURCE } from '../../security/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
 import { failure } from './errors.ts';
@@ -17,10 +17,11 @@ export function mayDescribe(access: RequestAccess, subject: string): boolean {
   return access.allows('describe', 'topic', resourceOf(subject));
 }
 
-/** Throws, and audits, a denial. The global settings belong to the cluster. */
+/** Throws, and audits, a denial. The settings of a whole context belong to the cluster. */
 export function authorize(access: RequestAccess, operation: Operation, subject: string): void {
-  const [type, name] =
-    subject === GLOBAL ? (['cluster', CLUSTER_RESOURCE] as const) : (['topic', resourceOf(subject)] as const);
+  const [type, name] = isContext(subject)
+    ? (['cluster', CLUSTER_RESOURCE] as const)
+    : (['topic', resourceOf(subject)] as const);
   if (access.denies(operation, type, name))
     throw failure('denied', `access denied: ${access.user} needs ${operation} on ${type} ${JSON.stringify(name)}`);
 }

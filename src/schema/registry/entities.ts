@@ -1,7 +1,7 @@
 /** Writes schemas and versions as the API returns them. As in Confluent's, fields that have their default are left out. */
 import { schemaOf } from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaState, SchemaUse, StoredSchema } from '../../cluster/metadata/schemas/index.ts';
-import type { SchemaBody, VersionEntity } from '../client/index.ts';
+import type { RuleSet, SchemaBody, VersionEntity } from '../client/index.ts';
 import { unsupported } from './errors.ts';
 import { quoted } from './input.ts';
 import type { RegistryCall } from './route.ts';
@@ -16,7 +16,7 @@ export async function schemaEntity(
   state: SchemaState,
   stored: StoredSchema,
 ): Promise<SchemaBody & { readonly id: number }> {
-  const { id, guid, type, references, metadata } = stored;
+  const { id, guid, type, references, metadata, ruleSet } = stored;
   const format = query.get('format') ?? defaultFormat(body);
   if (format !== '' && format !== 'serialized') throw unsupported(`the format ${quoted(format)}`);
   const schema = format !== '' && type === 'PROTOBUF' ? await parser.serialized(state, stored) : stored.text;
@@ -26,11 +26,17 @@ export async function schemaEntity(
     ...(type !== 'AVRO' && { schemaType: type }),
     ...(references.length > 0 && { references }),
     ...(metadata !== '' && { metadata: JSON.parse(metadata) as unknown }),
+    ...(ruleSet !== undefined && { ruleSet: JSON.parse(ruleSet) as RuleSet }),
     schema,
   };
 }
 
 export async function versionEntity(call: RegistryCall, state: SchemaState, use: SchemaUse): Promise<VersionEntity> {
   const { subject, version, id, deleted } = use;
-  return { subject, version, ...(await schemaEntity(call, state, schemaOf(state, id))), ...(deleted && { deleted }) };
+  return {
+    subject,
+    version,
+    ...(await schemaEntity(call, state, schemaOf(state, subject, id))),
+    ...(deleted && { deleted }),
+  };
 }

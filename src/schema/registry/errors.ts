@@ -25,6 +25,7 @@ const CODES = {
   'not-permitted': 42_205,
   referenced: 42_206,
   'invalid-subject': 42_208,
+  'invalid-rules': 42_210,
   internal: 50_001,
   unavailable: 50_301,
   stale: 50_301,

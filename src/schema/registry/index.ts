@@ -1,5 +1,5 @@
 /** The schema registry's API: finds the route, authorizes and reports errors. A node loads this bundle on first use. */
-import { GLOBAL } from '../../cluster/metadata/schemas/index.ts';
+import { GLOBAL, qualified } from '../../cluster/metadata/schemas/index.ts';
 import type { JobWorker, Ports } from '../../platform/ports/index.ts';
 import { queryOf, RouteTable, segmentsOf } from '../../platform/routes/index.ts';
 import { RequestAccess } from '../../security/index.ts';
@@ -8,7 +8,7 @@ import { RegistryError } from '../client/index.ts';
 import type { RegistryRequest, RegistryResponse, SchemaService } from '../client/index.ts';
 import { authorize } from './access.ts';
 import { failure, unsupported } from './errors.ts';
-import { parseBody, readSubject } from './input.ts';
+import { parseBody, readContext, readScope, readSubject } from './input.ts';
 import { SchemaParser } from './parser.ts';
 import { REGISTRATION_ROUTES } from './registration-routes.ts';
 import { route } from './route.ts';
@@ -29,7 +29,6 @@ export interface RegistryNode extends StoreNode {
 
 export const REGISTRY_ROUTES: readonly RegistryRoute[] = [
   route('GET /', 'filtered', () => ({})),
-  route('GET /contexts', 'filtered', () => ['.']),
   ...SCHEMA_ROUTES,
   ...SUBJECT_ROUTES,
   ...REGISTRATION_ROUTES,
@@ -44,10 +43,11 @@ export function createRegistry(node: RegistryNode): SchemaService {
   const { authorizer, audit } = node.security;
   const services = { store: new SchemaStore(node), parser: new SchemaParser(node.ports, node.worker) };
   const serve = async (caller: Caller, request: RegistryRequest): Promise<RegistryResponse> => {
-    const { route: found, param, query } = findRoute(request);
+    const { route: found, param, query, context } = findRoute(request);
     const name = `schema registry ${found.method} ${found.path}`;
     const access = new RequestAccess(authorizer, caller, name).withoutVhostGrants();
-    const subject = found.path.includes('/:subject') ? readSubject(param('subject')) : GLOBAL;
+    const read = SETTINGS_ROUTES.includes(found) ? readScope : readSubject;
+    const subject = found.path.includes('/:subject') ? read(qualified(context, param('subject'))) : context;
     if (found.requires === 'administrator') authorize(access, 'alter', GLOBAL);
     else if (found.requires !== 'filtered') authorize(access, found.requires, subject);
     const result = await found.handle({
@@ -75,12 +75,14 @@ function findRoute({ method, target }: RegistryRequest): {
   readonly route: RegistryRoute;
   readonly param: (name: string) => string;
   readonly query: URLSearchParams;
+  readonly context: string;
 } {
   if (target.length > TARGET_LENGTH_MAX)
     throw failure('bad-request', `the path and query exceed ${TARGET_LENGTH_MAX} characters`);
   const segments = segmentsOf(target.replace(/^\/+/, '/'));
   if (segments === null) throw failure('bad-request', 'the path is not percent-encoded UTF-8');
-  const found = TABLE.find(method, segments);
+  const named = segments[0] === 'contexts' ? segments[1] : undefined;
+  const found = TABLE.find(method, named === undefined ? segments : segments.slice(2));
   if (found.route === null)
     throw found.allowed.length === 0
       ? failure('no-route', 'HTTP 404 Not Found')
@@ -88,5 +90,5 @@ function findRoute({ method, target }: RegistryRequest): {
   const query = queryOf(target);
   for (const name of UNSUPPORTED_PARAMETERS)
     if (!['', 'false'].includes(query.get(name) ?? '')) throw unsupported(`the parameter ${name}`);
-  return { ...found, query };
+  return { ...found, query, context: readContext(named ?? '.') };
 }

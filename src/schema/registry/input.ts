@@ -1,13 +1,14 @@
 /** Reads and checks the parts of a request: subjects, numbers, flags and bodies. */
 import { Buffer, isUtf8 } from 'node:buffer';
 import { SCHEMA_NUMBER_MAX } from '../../cluster/controller/index.ts';
-import { SCHEMA_TYPES } from '../../cluster/metadata/schemas/index.ts';
+import { contextOf, isContext, SCHEMA_TYPES } from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaContent, SchemaReference } from '../../cluster/metadata/schemas/index.ts';
-import { REGISTRY_BODY_BYTES_MAX } from '../client/index.ts';
+import { REGISTRY_BODY_BYTES_MAX, RULE_LISTS } from '../client/index.ts';
 import { failure, unsupported } from './errors.ts';
 
 const NAME_LENGTH_MAX = 512;
 const METADATA_BYTES_MAX = 64 << 10;
+const RULE_SET_BYTES_MAX = 256 << 10;
 export const REFERENCES_MAX = 200;
 const DEFAULT_CONTEXT = ':.:';
 const GUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -15,7 +16,7 @@ const GUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /** A schema as the caller wrote it. */
-export type SchemaInput = Pick<SchemaContent, 'type' | 'text' | 'references' | 'metadata'>;
+export type SchemaInput = Pick<SchemaContent, 'type' | 'text' | 'references' | 'metadata' | 'ruleSet' | 'context'>;
 
 function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -44,11 +45,8 @@ export function parseBody(bytes: Uint8Array): JsonObject {
   }
 }
 
-/** Removes the name of the default context, which is the only one. */
-export function withoutContext(name: string): string {
-  const plain = name.startsWith(DEFAULT_CONTEXT) ? name.slice(DEFAULT_CONTEXT.length) : name;
-  if (plain.startsWith(':.') || plain.startsWith(':*:')) throw unsupported(`schema contexts, as in ${quoted(name)}`);
-  return plain;
+export function withoutDefaultContext(name: string): string {
+  return name.startsWith(DEFAULT_CONTEXT) ? name.slice(DEFAULT_CONTEXT.length) : name;
 }
 
 function isName(name: unknown): name is string {
@@ -60,13 +58,32 @@ function isName(name: unknown): name is string {
   );
 }
 
+/** A subject, or a context alone. */
+export function readScope(name: unknown): string {
+  if (name === DEFAULT_CONTEXT) return '';
+  const scope = typeof name === 'string' ? withoutDefaultContext(name) : name;
+  if (!isName(scope))
+    throw failure(
+      'invalid-subject',
+      `invalid subject ${quoted(name)}: expected 1 to ${NAME_LENGTH_MAX} characters, and no control character`,
+    );
+  const context = contextOf(scope);
+  if (context === ':.__GLOBAL:' || /^:(\.|\*:)/.test(scope.slice(context.length)))
+    throw unsupported(`the context of ${quoted(name)}; write :.CONTEXT:SUBJECT`);
+  return scope;
+}
+
 export function readSubject(name: unknown): string {
-  const subject = typeof name === 'string' ? withoutContext(name) : name;
-  if (isName(subject)) return subject;
-  throw failure(
-    'invalid-subject',
-    `invalid subject ${quoted(name)}: expected 1 to ${NAME_LENGTH_MAX} characters, and no control character`,
-  );
+  const subject = readScope(name);
+  if (isContext(subject)) throw failure('invalid-subject', `invalid subject ${quoted(name)}: it names only a context`);
+  return subject;
+}
+
+/** From `NAME`, `.NAME` or `:.NAME:`. */
+export function readContext(name: string): string {
+  const context = readScope(`:.${name.replace(/^:?\.?|:$/g, '')}:`);
+  if (isContext(context)) return context;
+  throw failure('bad-request', `invalid context ${quoted(name)}: it contains a colon`);
 }
 
 function isNumber(value: unknown, least: number): value is number {
@@ -94,15 +111,21 @@ export function pageOf<Row>(rows: readonly Row[], query: URLSearchParams): reado
 }
 
 export function readSchemaInput(body: JsonObject): SchemaInput {
-  for (const field of ['ruleSet', 'schemaTagsToAdd', 'schemaTagsToRemove'])
-    if (!isUnset(body[field])) throw unsupported(field);
+  for (const field of ['schemaTagsToAdd', 'schemaTagsToRemove']) if (!isUnset(body[field])) throw unsupported(field);
   const { schema: text, schemaType } = body;
   if (typeof text !== 'string' || text === '')
     throw failure('invalid-schema', 'schema must be a string that holds the schema');
   const type = isUnset(schemaType) ? 'AVRO' : SCHEMA_TYPES.find((each) => each === schemaType);
   if (type === undefined)
     throw failure('invalid-schema', `invalid schemaType ${quoted(schemaType)}: expected ${SCHEMA_TYPES.join(', ')}`);
-  return { type, text, references: readReferences(body['references'] ?? []), metadata: readMetadata(body['metadata']) };
+  const [metadata, ruleSet] = [readMetadata(body['metadata']), readRuleSet(body['ruleSet'])];
+  return {
+    type,
+    text,
+    references: readReferences(body['references'] ?? []),
+    metadata,
+    ...(ruleSet !== '' && { ruleSet }),
+  };
 }
 
 /** A version of -1 means the latest. */
@@ -124,7 +147,7 @@ function sorted(fields: JsonObject): JsonObject {
 }
 
 /** With sorted keys, because it is part of the schema's identity. */
-function readMetadata(given: unknown): string {
+export function readMetadata(given: unknown): string {
   if (isUnset(given)) return '';
   const invalid = failure(
     'invalid-schema',
@@ -141,6 +164,38 @@ function readMetadata(given: unknown): string {
   const text = JSON.stringify(Object.fromEntries(fields));
   if (Buffer.byteLength(text) > METADATA_BYTES_MAX)
     throw failure('invalid-schema', `metadata exceeds ${METADATA_BYTES_MAX} bytes`);
+  return text;
+}
+
+function readRule(rule: unknown): JsonObject {
+  if (!isObject(rule) || !isName(rule['name']))
+    throw failure('invalid-rules', 'each rule must be an object with a name');
+  const fields = Object.entries(sorted(rule)).flatMap(([key, value]): [string, unknown][] => {
+    if ((value ?? false) === false) return [];
+    if (typeof value !== 'object' || isTexts(value)) return [[key, value]];
+    if (isObject(value) && Object.values(value).every(isText)) return [[key, sorted(value)]];
+    throw failure('invalid-rules', `${quoted(key)} of rule ${quoted(rule['name'])} may hold only texts`);
+  });
+  return Object.fromEntries(fields);
+}
+
+/** Clients run the rules, so only their form is checked. Keys are sorted, as in the metadata. */
+export function readRuleSet(given: unknown): string {
+  if (isUnset(given)) return '';
+  const invalid = failure(
+    'invalid-rules',
+    'a rule set may have domainRules, migrationRules, encodingRules (lists) and enableAt',
+  );
+  if (!isObject(given)) throw invalid;
+  const fields = Object.entries(sorted(given)).flatMap(([key, value]): [string, unknown][] => {
+    if (isUnset(value, 1)) return [];
+    if (key === 'enableAt' && isText(value)) return [[key, value]];
+    if (!RULE_LISTS.some((list) => list === key) || !Array.isArray(value)) throw invalid;
+    return [[key, value.map(readRule)]];
+  });
+  const text = JSON.stringify(Object.fromEntries(fields));
+  if (Buffer.byteLength(text) > RULE_SET_BYTES_MAX)
+    throw failure('invalid-rules', `the rule set exceeds ${RULE_SET_BYTES_MAX} bytes`);
   return text;
 }
 

@@ -1,10 +1,10 @@
 /** Parses schemas with their references, and compares them. That can take seconds, so a worker thread does it. */
 import { Buffer } from 'node:buffer';
-import { present } from '../../../raft/index.ts';
-import { findVersion, schemaOf } from '../../cluster/metadata/schemas/index.ts';
+import { findReferenced, qualified, schemaOf } from '../../cluster/metadata/schemas/index.ts';
 import type {
   CompatibilityLevel,
   SchemaContent,
+  SchemaReference,
   SchemaState,
   SubjectVersion,
 } from '../../cluster/metadata/schemas/index.ts';
@@ -26,6 +26,8 @@ export interface Candidate {
   readonly flaw: string | null;
   /** False: the text is kept as it is, and `flaw` says why it does not parse. */
   readonly isParsed: boolean;
+  /** The fingerprint that it has if it was stored while it did not parse. */
+  readonly verbatimFingerprint: string;
 }
 
 export class SchemaParser {
@@ -41,10 +43,11 @@ export class SchemaParser {
     return this.#run({ kind: 'serialized', source: sourceOf(state, stored) });
   }
 
-  /** What would be stored for `input`. Its references must exist in `state`. */
+  /** What would be stored for `input`. */
   async candidate(state: SchemaState, input: SchemaInput, normalize: boolean): Promise<Candidate> {
-    const source = sourceOf(state, input);
-    const parsed = await this.#attempt({ kind: 'texts', source });
+    const { missing, ...source } = sourceOf(state, input);
+    const parsed =
+      missing === null ? await this.#attempt({ kind: 'texts', source }) : ({ ok: false, reason: missing } as const);
     if (!parsed.ok && Buffer.byteLength(input.text) > UNPARSED_BYTES_MAX)
       throw failure('invalid-schema', `Invalid schema: ${parsed.reason}`);
     const texts = parsed.ok ? parsed.value : { canonical: input.text, normalized: input.text, flaw: parsed.reason };
@@ -54,11 +57,15 @@ export class SchemaParser {
     if (/\p{Surrogate}/u.test(stored.text))
       throw failure('invalid-schema', 'Invalid schema: it contains a lone surrogate');
     const fingerprint = this.#hash(stored);
-    const guid = fingerprint.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
+    // The same references name other schemas in another context.
+    const unique =
+      input.context === undefined ? fingerprint : this.#hash({ ...stored, text: input.context + fingerprint });
+    const guid = unique.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
     return {
       source,
       flaw: texts.flaw,
       isParsed: parsed.ok,
+      verbatimFingerprint: this.#hash(input),
       content: { ...stored, fingerprint, normalizedFingerprint: this.#hash(normalized), guid },
     };
   }
@@ -66,6 +73,7 @@ export class SchemaParser {
   /** Why `next` may not follow these versions at this level. It stops at the first version that it conflicts with. */
   async incompatibilities(
     state: SchemaState,
+    subject: string,
     next: SchemaSource,
     level: CompatibilityLevel,
     versions: readonly SubjectVersion[],
@@ -83,7 +91,7 @@ export class SchemaParser {
           'unavailable',
           `comparing ${versions.length} versions took more than ${CHECK_MS_MAX} ms; retry, or delete old ones`,
         );
-      const stored = schemaOf(state, id);
+      const stored = schemaOf(state, subject, id);
       if (stored.type !== next.type)
         return [`version ${version} is ${stored.type}, and the new schema is ${next.type}`];
       const previous = sourceOf(state, stored);
@@ -115,14 +123,20 @@ export class SchemaParser {
     return outcome.value as Outcome<SchemaJobResults[Job['kind']]>;
   }
 
-  #hash({ type, text, references, metadata }: SchemaInput): string {
+  #hash({ type, text, references, metadata, ruleSet }: SchemaInput): string {
     const names = references.map(({ name, subject, version }) => [name, subject, version]);
-    return this.ports.crypto.hash('sha256', Buffer.from(JSON.stringify([type, text, names, metadata]))).toString('hex');
+    const fields = [type, text, names, metadata, ...(ruleSet === undefined ? [] : [ruleSet])];
+    return this.ports.crypto.hash('sha256', Buffer.from(JSON.stringify(fields))).toString('hex');
   }
 }
 
+export function missingReference({ name, subject, version }: SchemaReference): string {
+  return `the reference '${name}' names version ${version} of '${subject}', which does not exist`;
+}
+
 /** With direct and indirect references, each after those that it needs. The first reference with a name counts, as in clients. */
-function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource {
+function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource & { readonly missing: string | null } {
+  let missing: string | null = null;
   const resolved: { readonly name: string; readonly schema: string }[] = [];
   const seen = new Set<string>();
   const visit = (from: SchemaInput): void => {
@@ -134,7 +148,13 @@ function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource {
           'invalid-schema',
           `Invalid schema: it has more than ${REFERENCES_MAX} direct and indirect references`,
         );
-      const schema = schemaOf(state, present(findVersion(state, reference), `the reference ${name}`).id);
+      const { context = '' } = from;
+      const found = findReferenced(state, context, reference);
+      if (found === undefined) {
+        missing ??= from === root ? missingReference(reference) : `the indirect reference '${name}' does not exist`;
+        continue;
+      }
+      const schema = schemaOf(state, qualified(context, reference.subject), found.id);
       if (schema.type !== root.type)
         throw failure('invalid-schema', `Invalid schema: the reference '${name}' is ${schema.type}`);
       visit(schema);
@@ -142,5 +162,5 @@ function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource {
     }
   };
   visit(root);
-  return { type: root.type, schema: root.text, references: resolved };
+  return { type: root.type, schema: root.text, references: resolved, missing };
 }

@@ -1,7 +1,11 @@
 /** The routes that take a schema: register it, look it up, or test its compatibility. */
 import {
+  contextOf,
   effectiveSettings,
+  findVersion,
   GLOBAL,
+  qualified,
+  schemaKey,
   schemaOf,
   verdictBasis,
   versionsOf,
@@ -11,12 +15,13 @@ import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas
 import { present } from '../../../raft/index.ts';
 import type { VersionEntity } from '../client/index.ts';
 import { authorize } from './access.ts';
+import { inheritedMetadata, withContract } from './contracts.ts';
 import { versionEntity } from './entities.ts';
 import { failure } from './errors.ts';
 import { readFlag, readOptionalNumber, readPlacement, readSchemaInput, readVersion } from './input.ts';
-import { CHECK_MS_MAX } from './parser.ts';
+import { CHECK_MS_MAX, missingReference } from './parser.ts';
 import type { Candidate } from './parser.ts';
-import { requireVersion, requireVersions, route } from './route.ts';
+import { inAnyContext, requireVersion, requireVersions, route } from './route.ts';
 import type { RegistryCall, RegistryRoute } from './route.ts';
 
 const MESSAGES_MAX = 20;
@@ -29,36 +34,68 @@ function normalizes({ query, subject, body }: RegistryCall, state: SchemaState):
   );
 }
 
-/** @param withDeleted whether a reference may name a soft-deleted version */
+/** @param withDeleted whether a reference may name a soft-deleted version. One that names no version at all is a flaw. */
 function candidateOf(call: RegistryCall, state: SchemaState, withDeleted: boolean): Promise<Candidate> {
-  const input = readSchemaInput(call.body);
-  const references = input.references.map(({ name, subject, version }) => {
+  const [input, context] = [readSchemaInput(call.body), contextOf(call.subject)];
+  const references = input.references.map((reference) => {
+    const subject = qualified(context, reference.subject);
     authorize(call.access, 'describe', subject);
-    const versions = versionsOf(state, subject, withDeleted && version !== -1);
-    const found = version === -1 ? versions.at(-1) : versions.find((each) => each.version === version);
-    if (found !== undefined) return { name, subject, version: found.version };
-    throw failure(
-      'invalid-schema',
-      `Invalid schema: the reference '${name}' names version ${version} of '${subject}', which does not exist`,
-    );
+    const version = reference.version === -1 ? versionsOf(state, subject, false).at(-1)?.version : reference.version;
+    if (version === undefined || (!withDeleted && findVersion(state, { subject, version })?.deleted === true))
+      throw failure('invalid-schema', `Invalid schema: ${missingReference(reference)}`);
+    return { ...reference, version };
   });
-  return call.parser.candidate(state, { ...input, references }, normalizes(call, state));
+  return call.parser.candidate(
+    state,
+    { ...input, references, ...(context !== '' && { context }) },
+    normalizes(call, state),
+  );
 }
 
 /** A Protobuf schema that was registered as text is also found by its descriptor, which spells it differently. */
 function findSame(
   call: RegistryCall,
   state: SchemaState,
-  { content }: Candidate,
+  { content, verbatimFingerprint }: Candidate,
   withDeleted: boolean,
 ): SubjectVersion | undefined {
   const versions = versionsOf(state, call.subject, withDeleted);
-  const by = (field: 'fingerprint' | 'normalizedFingerprint'): SubjectVersion | undefined =>
-    versions.findLast(({ id }) => schemaOf(state, id)[field] === content[field]);
+  const by = (field: 'fingerprint' | 'normalizedFingerprint', hash = content[field]): SubjectVersion | undefined =>
+    versions.findLast(({ id }) => schemaOf(state, call.subject, id)[field] === hash);
   return (
     by('fingerprint') ??
+    by('fingerprint', verbatimFingerprint) ??
     (content.type === 'PROTOBUF' || normalizes(call, state) ? by('normalizedFingerprint') : undefined)
   );
+}
+
+interface Match {
+  readonly candidate: Candidate;
+  readonly same: SubjectVersion | undefined;
+}
+
+/** Looks for the schema as it is written, and then with the rules and metadata that it inherits. */
+async function match(call: RegistryCall, state: SchemaState, written: Candidate, withDeleted: boolean): Promise<Match> {
+  const exact = findSame(call, state, written, withDeleted);
+  const body = withContract(state, call.subject, call.body);
+  if (body === null) return { candidate: written, same: exact };
+  const candidate = await candidateOf({ ...call, body }, state, true);
+  const { text, references, ruleSet, metadata } = candidate.content;
+  const differsOnlyInNumber = ({ id }: SubjectVersion): boolean => {
+    const stored = schemaOf(state, call.subject, id);
+    if (stored.text !== text || stored.ruleSet !== ruleSet) return false;
+    return JSON.stringify(stored.references) === JSON.stringify(references) && inheritedMetadata(stored) === metadata;
+  };
+  const same = exact ?? findSame(call, state, candidate, withDeleted);
+  return { candidate, same: same ?? versionsOf(state, call.subject, withDeleted).findLast(differsOnlyInNumber) };
+}
+
+/** An imported schema stays as it was stored, even if it parses by now. */
+function asImported({ byId }: SchemaState, candidate: Candidate, id: number | null): Match {
+  const stored = id === null ? undefined : byId.get(schemaKey(candidate.content.context, id));
+  if (stored?.fingerprint !== candidate.verbatimFingerprint) return { candidate, same: undefined };
+  const { id: _, ...content } = stored;
+  return { candidate: { ...candidate, content }, same: undefined };
 }
 
 function refuseFlaw({ flaw }: Candidate): void {
@@ -73,13 +110,16 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
   for (let state = await store.current(); ; state = store.local) {
     const { mode, compatibility } = effectiveSettings(state, subject);
     const isImport = placement.id !== null || mode === 'IMPORT';
-    const candidate = await candidateOf(call, state, isImport);
-    const same = placement.id !== null || placement.deleted ? undefined : findSame(call, state, candidate, false);
+    const written = await candidateOf(call, state, isImport);
+    const { candidate, same } =
+      placement.id !== null || placement.deleted
+        ? asImported(state, written, placement.id)
+        : await match(call, state, written, false);
     if (same !== undefined && (placement.version ?? same.version) === same.version)
       return versionEntity(call, state, { subject, ...same });
     if (!isImport || !(candidate.isParsed || readFlag(call.query, 'verbatim'))) refuseFlaw(candidate);
     const compared = isImport || mode !== 'READWRITE' ? [] : versionsToCompare(state, subject);
-    const reasons = await parser.incompatibilities(state, candidate.source, compatibility, compared);
+    const reasons = await parser.incompatibilities(state, subject, candidate.source, compatibility, compared);
     if (reasons.length > 0) {
       const details = reasons.slice(0, MESSAGES_MAX).join('; ');
       throw failure(
@@ -94,19 +134,20 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
       call.audit();
       const use = { subject, ...present(versions[0], 'the registered version') };
       // It may have been deleted again, so it is not read back. An imported id keeps its own GUID.
-      const stored = store.local.byId.get(`${use.id}`) ?? { ...schema, id: use.id };
-      return versionEntity(call, { ...state, byId: state.byId.with(`${use.id}`, stored) }, use);
+      const key = schemaKey(subject, use.id);
+      const stored = store.local.byId.get(key) ?? { ...schema, id: use.id };
+      return versionEntity(call, { ...state, byId: state.byId.with(key, stored) }, use);
     }
     if (refusal.reason !== 'stale' || parser.ports.clock.now() > deadline)
       throw failure(refusal.reason, refusal.message);
   }
 }
 
-async function lookUp(call: RegistryCall): Promise<VersionEntity> {
-  const [state, withDeleted] = [await call.store.current(), readFlag(call.query, 'deleted')];
+async function lookUp(request: RegistryCall): Promise<VersionEntity> {
+  const [state, withDeleted] = [await request.store.current(), readFlag(request.query, 'deleted')];
+  const call = inAnyContext(request, state);
   requireVersions(state, call.subject, withDeleted);
-  const candidate = await candidateOf(call, state, true);
-  const same = findSame(call, state, candidate, withDeleted);
+  const { candidate, same } = await match(call, state, await candidateOf(call, state, true), withDeleted);
   if (same === undefined && !candidate.isParsed) refuseFlaw(candidate);
   if (same === undefined) throw failure('schema-not-found', 'Schema not found');
   return versionEntity(call, state, { subject: call.subject, ...same });
@@ -123,6 +164,7 @@ async function testCompatibility(call: RegistryCall, version: number | 'latest' 
   const versions = version === null ? versionsToCompare(state, subject) : chosen(version);
   const reasons = await parser.incompatibilities(
     state,
+    subject,
     candidate.source,
     effectiveSettings(state, subject).compatibility,
     versions,

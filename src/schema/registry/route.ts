@@ -1,7 +1,8 @@
 /** The form of a route of the registry. It cannot be written without stating who may call it. */
 import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
-import { versionsOf } from '../../cluster/metadata/schemas/index.ts';
+import { contextOf, versionsOf } from '../../cluster/metadata/schemas/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
+import { mayDescribe } from './access.ts';
 import { failure } from './errors.ts';
 import type { JsonObject } from './input.ts';
 import type { SchemaParser } from './parser.ts';
@@ -11,7 +12,7 @@ export interface RegistryCall {
   readonly store: SchemaStore;
   readonly parser: SchemaParser;
   readonly access: RequestAccess;
-  /** The path's `:subject`, or `GLOBAL`. */
+  /** The path's `:subject` with its context, or else the context alone, which by default is `GLOBAL`. */
   readonly subject: string;
   readonly query: URLSearchParams;
   readonly body: JsonObject;
@@ -40,6 +41,15 @@ export function route(
 ): RegistryRoute {
   const [method = '', path = ''] = line.split(' ');
   return { method, path, requires, handle };
+}
+
+/** Clients that only read need not know the context: a subject that the default one lacks is sought in the others. */
+export function inAnyContext(call: RegistryCall, { subjects }: SchemaState): RegistryCall {
+  if (subjects.has(call.subject)) return call;
+  const [subject = call.subject] = [...subjects.keys()]
+    .filter((each) => each === contextOf(each) + call.subject && mayDescribe(call.access, each))
+    .toSorted();
+  return { ...call, subject };
 }
 
 export function requireVersions(state: SchemaState, subject: string, withDeleted: boolean): readonly SubjectVersion[] {

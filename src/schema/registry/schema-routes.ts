@@ -1,14 +1,22 @@
 /** The routes that read schemas by id or GUID, and list them. */
-import { SCHEMA_TYPES, usesOf, versionsOf } from '../../cluster/metadata/schemas/index.ts';
+import {
+  contextOf,
+  contextsOf,
+  qualified,
+  SCHEMA_TYPES,
+  schemasByHash,
+  usesOf,
+  versionsOf,
+} from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaState, SchemaUse, StoredSchema } from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaBody, VersionEntity } from '../client/index.ts';
 import { mayDescribe, resourceOf } from './access.ts';
 import { schemaEntity, versionEntity } from './entities.ts';
 import { failure } from './errors.ts';
-import { pageOf, quoted, readFlag, withoutContext } from './input.ts';
+import { pageOf, quoted, readFlag, withoutDefaultContext } from './input.ts';
 import { route } from './route.ts';
 import type { RegistryCall, RegistryRoute } from './route.ts';
-import { visibleSubjects } from './subject-routes.ts';
+import { contextName, visibleSubjects } from './subject-routes.ts';
 
 const LIST_BYTES_MAX = 16 << 20;
 
@@ -16,17 +24,23 @@ type Key = 'id' | 'guid';
 
 /** The schemas that the path names. Several can share a GUID. */
 function namedSchemas(call: RegistryCall, state: SchemaState, key: Key): readonly StoredSchema[] {
-  withoutContext(call.query.get('subject') ?? '');
   const name = call.param(key);
-  const ids = key === 'guid' ? (state.idsByHash.get(name.toLowerCase()) ?? []) : [name];
-  return ids.flatMap((id) => state.byId.get(`${id}`) ?? []);
+  if (key === 'guid')
+    return schemasByHash(state, name.toLowerCase()).toSorted((a, b) => Number('context' in a) - Number('context' in b));
+  if (!/^\d+$/.test(name)) return [];
+  const subject = qualified(call.subject, withoutDefaultContext(call.query.get('subject') ?? ''));
+  // A deserializer names its subject, but need not know the context in which that has the id.
+  const hasId = (context: string): boolean =>
+    versionsOf(state, context + subject, true).some(({ id }) => id === Number(name));
+  const found = state.byId.get((contextsOf(state).find(hasId) ?? contextOf(subject)) + name);
+  return found === undefined ? [] : [found];
 }
 
 /** Those that belong to a subject which the caller may describe. */
 function visibleSchemas(call: RegistryCall, state: SchemaState, key: Key): readonly StoredSchema[] {
   const { access } = call;
   return namedSchemas(call, state, key).filter(
-    ({ id }) => access.user === null || usesOf(state, id).some(({ subject }) => mayDescribe(access, subject)),
+    (schema) => access.user === null || usesOf(state, schema).some(({ subject }) => mayDescribe(access, subject)),
   );
 }
 
@@ -36,7 +50,7 @@ function requireSchema(call: RegistryCall, state: SchemaState, key: Key): Stored
   const [hidden] = namedSchemas(call, state, key);
   if (hidden === undefined) throw failure('schema-not-found', `Schema ${quoted(call.param(key))} not found`);
   // For the audit log. The response names no subject.
-  call.access.denies('describe', 'topic', resourceOf(usesOf(state, hidden.id)[0]?.subject ?? ''));
+  call.access.denies('describe', 'topic', resourceOf(usesOf(state, hidden)[0]?.subject ?? ''));
   throw failure(
     'denied',
     `access denied: ${call.access.user} needs describe on a subject of schema ${call.param(key)}`,
@@ -48,22 +62,29 @@ async function getSchema(call: RegistryCall, key: Key): Promise<SchemaBody> {
   const { store } = call;
   const fetchMaxId = readFlag(call.query, 'fetchMaxId');
   const state = !fetchMaxId && visibleSchemas(call, store.local, key).length > 0 ? store.local : await store.current();
+  const schema = requireSchema(call, state, key);
+  // It tells the client in which context the references are.
+  const use =
+    schema.context === undefined
+      ? undefined
+      : usesOf(state, schema).find(({ subject }) => mayDescribe(call.access, subject));
   return {
-    ...(await schemaEntity(call, state, requireSchema(call, state, key))),
+    ...(use && { subject: use.subject, version: use.version }),
+    ...(await schemaEntity(call, state, schema)),
     ...(fetchMaxId && { maxId: state.nextId - 1 }),
   };
 }
 
 async function listUses(call: RegistryCall): Promise<readonly SchemaUse[]> {
   const [state, withDeleted] = [await call.store.current(), readFlag(call.query, 'deleted')];
-  const uses = usesOf(state, requireSchema(call, state, 'id').id);
+  const uses = usesOf(state, requireSchema(call, state, 'id'));
   return uses.filter(({ subject, deleted }) => (withDeleted || !deleted) && mayDescribe(call.access, subject));
 }
 
 async function listIds(call: RegistryCall): Promise<readonly object[]> {
   const state = await call.store.current();
   requireSchema(call, state, 'guid');
-  return visibleSchemas(call, state, 'guid').map(({ id }) => ({ context: '.', id }));
+  return visibleSchemas(call, state, 'guid').map(({ context = '', id }) => ({ context: contextName(context), id }));
 }
 
 async function listSchemas(call: RegistryCall): Promise<readonly VersionEntity[]> {

@@ -1,18 +1,19 @@
 /** The routes for compatibility levels and modes, of a subject or of the whole registry. */
 import {
   COMPATIBILITY_LEVELS,
+  CONTRACT_SETTINGS,
   effectiveSettings,
-  GLOBAL,
+  isContext,
   REGISTRY_MODES,
 } from '../../cluster/metadata/schemas/index.ts';
-import type { SubjectSettings } from '../../cluster/metadata/schemas/index.ts';
+import type { EffectiveSettings, SubjectSettings } from '../../cluster/metadata/schemas/index.ts';
 import { failure, unsupported } from './errors.ts';
-import { isUnset, quoted, readFlag, readOptionalNumber } from './input.ts';
+import { isUnset, quoted, readFlag, readMetadata, readOptionalNumber, readRuleSet } from './input.ts';
 import { route } from './route.ts';
 import type { RegistryCall, RegistryRoute } from './route.ts';
 
 /** Some clients send back what GET returned, with `compatibilityLevel`. */
-const CONFIG_FIELDS = ['compatibility', 'compatibilityLevel', 'normalize'];
+const CONFIG_FIELDS = ['compatibility', 'compatibilityLevel', 'normalize', ...CONTRACT_SETTINGS];
 
 function choice<Value extends string>(
   values: readonly Value[],
@@ -29,10 +30,10 @@ function choice<Value extends string>(
 async function settingsOf(
   { store, subject, query }: RegistryCall,
   keys: readonly (keyof SubjectSettings)[],
-): Promise<Required<SubjectSettings>> {
+): Promise<EffectiveSettings> {
   const state = await store.current();
   const own = state.settings.get(subject) ?? {};
-  if (subject === GLOBAL || readFlag(query, 'defaultToGlobal') || keys.some((key) => key in own))
+  if (isContext(subject) || readFlag(query, 'defaultToGlobal') || keys.some((key) => key in own))
     return effectiveSettings(state, subject);
   const [reason, what] = keys.includes('mode')
     ? (['no-mode', 'mode'] as const)
@@ -40,9 +41,27 @@ async function settingsOf(
   throw failure(reason, `Subject '${subject}' does not have subject-level ${what} configured`);
 }
 
+function contractEntity(settings: Readonly<Record<string, string | null>>): object {
+  return Object.fromEntries(
+    CONTRACT_SETTINGS.flatMap((key) => (settings[key] ? [[key, JSON.parse(settings[key]) as unknown]] : [])),
+  );
+}
+
+/** An empty object removes the setting. */
+function readContract(body: RegistryCall['body']): Readonly<Record<string, string | null>> {
+  const given = CONTRACT_SETTINGS.filter((key) => body[key]);
+  return Object.fromEntries(
+    given.map((key) => [key, (key.endsWith('RuleSet') ? readRuleSet : readMetadata)(body[key]) || null]),
+  );
+}
+
 async function getConfig(call: RegistryCall): Promise<object> {
-  const { compatibility, normalize } = await settingsOf(call, ['compatibility', 'normalize']);
-  return { compatibilityLevel: compatibility, ...(normalize && { normalize }) };
+  const { compatibility, normalize, ...rest } = await settingsOf(call, [
+    'compatibility',
+    'normalize',
+    ...CONTRACT_SETTINGS,
+  ]);
+  return { compatibilityLevel: compatibility, ...(normalize && { normalize }), ...contractEntity(rest) };
 }
 
 async function putConfig(call: RegistryCall): Promise<object> {
@@ -52,15 +71,16 @@ async function putConfig(call: RegistryCall): Promise<object> {
   const [level, normalize] = [body['compatibility'] ?? body['compatibilityLevel'] ?? null, body['normalize'] ?? null];
   if (normalize !== null && typeof normalize !== 'boolean')
     throw failure('unprocessable', 'normalize must be true or false');
+  const contract = readContract(body);
   const settings = {
-    ...((level !== null || normalize === null) && {
+    ...((level !== null || (normalize === null && Object.keys(contract).length === 0)) && {
       compatibility: choice(COMPATIBILITY_LEVELS, level, 'invalid-level'),
     }),
     ...(normalize !== null && { normalize }),
   };
   call.audit();
-  await call.store.change({ kind: 'configure', subject, settings, force: false });
-  return settings;
+  await call.store.change({ kind: 'configure', subject, settings: { ...settings, ...contract }, force: false });
+  return { ...settings, ...contractEntity(contract) };
 }
 
 async function deleteConfig(call: RegistryCall): Promise<object> {
@@ -69,7 +89,11 @@ async function deleteConfig(call: RegistryCall): Promise<object> {
   await call.store.change({
     kind: 'configure',
     subject: call.subject,
-    settings: { compatibility: null, normalize: null },
+    settings: {
+      compatibility: null,
+      normalize: null,
+      ...Object.fromEntries(CONTRACT_SETTINGS.map((key) => [key, null])),
+    },
     force: false,
   });
   return before;

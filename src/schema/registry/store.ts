@@ -1,6 +1,6 @@
 /** Reads and changes the registry's replicated state from any node. */
 import { millis } from '../../../raft/index.ts';
-import { noAnswer, SCHEMAS_NEED_LEVEL } from '../../cluster/controller/index.ts';
+import { noAnswer, schemaLevelRefusal } from '../../cluster/controller/index.ts';
 import type { CommandPort, SchemaAnswer, SchemaOperation } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
@@ -37,7 +37,8 @@ export class SchemaStore {
 
   /** Includes every change that was acknowledged before the call. Concurrent calls share one question to the controller. */
   async current(): Promise<SchemaState> {
-    if (await this.#isTooEarly()) return this.local;
+    // Below feature level 3 the registry is empty, and the controller may not know its command.
+    if ((await this.#imageWithLevel()).featureLevel < FeatureLevel.V3) return this.local;
     if (this.#nextRead === null) {
       this.#nextRead = this.#lastRead.then(() => {
         this.#nextRead = null;
@@ -51,7 +52,8 @@ export class SchemaStore {
 
   /** Resolves once this node has applied the state that the controller decided on. */
   async submit(operation: SchemaOperation): Promise<SchemaAnswer> {
-    if (await this.#isTooEarly()) throw failure('not-permitted', SCHEMAS_NEED_LEVEL);
+    const refusal = schemaLevelRefusal(await this.#imageWithLevel(), operation);
+    if (refusal !== null) throw failure(refusal.reason, refusal.message);
     for (let attempt = 1; ; attempt += 1) {
       const outcome = await this.#node.commands().submit({ kind: 'change-schemas', operation }, TIMEOUT);
       if (outcome.kind === 'answer') {
@@ -70,10 +72,10 @@ export class SchemaStore {
     return versions;
   }
 
-  /** Below feature level 3 the registry is empty, and the controller may not know its command. A starting node knows no level yet. */
-  async #isTooEarly(): Promise<boolean> {
+  /** A starting node knows no feature level yet. */
+  async #imageWithLevel(): Promise<MetadataImage> {
     await this.#until((image) => image.featureLevel >= FeatureLevel.V3 || this.#node.isRegistered(image));
-    return this.#node.image().featureLevel < FeatureLevel.V3;
+    return this.#node.image();
   }
 
   async #until(applied: (image: MetadataImage) => boolean): Promise<void> {

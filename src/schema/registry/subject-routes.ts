@@ -1,22 +1,44 @@
 /** The routes that list, read and delete subjects and their versions. */
-import { referrersOf, schemaOf, usesOf, versionsOf } from '../../cluster/metadata/schemas/index.ts';
+import {
+  contextOf,
+  qualified,
+  referrersOf,
+  schemaOf,
+  usesOf,
+  versionsOf,
+} from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
 import type { VersionEntity } from '../client/index.ts';
 import { mayDescribe } from './access.ts';
 import { versionEntity } from './entities.ts';
 import { failure } from './errors.ts';
-import { pageOf, readFlag, readVersion, withoutContext } from './input.ts';
-import { requireVersion, requireVersions, route } from './route.ts';
+import { pageOf, readFlag, readVersion, withoutDefaultContext } from './input.ts';
+import { inAnyContext, requireVersion, requireVersions, route } from './route.ts';
 import type { RegistryCall, RegistryRoute } from './route.ts';
 
-const ANY_CONTEXT = /^:\*:/;
+const ANY_CONTEXT = ':*:';
 
 /** The subjects with the request's `subjectPrefix` that the caller may describe, sorted. */
-export function visibleSubjects({ query, access }: RegistryCall, state: SchemaState): readonly string[] {
-  const prefix = withoutContext((query.get('subjectPrefix') ?? '').replace(ANY_CONTEXT, ''));
-  return [...state.subjects.keys()]
-    .filter((subject) => subject.startsWith(prefix) && mayDescribe(access, subject))
-    .toSorted();
+export function visibleSubjects(
+  { query, access, subject: context }: RegistryCall,
+  state: SchemaState,
+): readonly string[] {
+  const given = query.get('subjectPrefix') ?? ANY_CONTEXT;
+  const isWildcard = given.startsWith(ANY_CONTEXT);
+  const prefix = qualified(context, withoutDefaultContext(isWildcard ? given.slice(ANY_CONTEXT.length) : given));
+  const matches = (subject: string): boolean =>
+    (isWildcard || contextOf(subject) === contextOf(prefix)) &&
+    subject.startsWith(qualified(contextOf(subject), prefix));
+  return [...state.subjects.keys()].filter((subject) => matches(subject) && mayDescribe(access, subject)).toSorted();
+}
+
+/** As lists show it: `.NAME`, or `.` for the default one. */
+export const contextName = (scope: string): string => contextOf(scope).slice(1, -1) || '.';
+
+async function listContexts({ store, access, query }: RegistryCall): Promise<readonly string[]> {
+  const { subjects, settings } = await store.current();
+  const visible = [...subjects.keys(), ...settings.keys()].filter((subject) => mayDescribe(access, subject));
+  return pageOf([...new Set(['.', ...visible.map(contextName)])].toSorted(), query);
 }
 
 async function listSubjects(call: RegistryCall): Promise<readonly string[]> {
@@ -39,8 +61,8 @@ async function listVersions({ store, subject, query }: RegistryCall): Promise<re
 }
 
 async function getVersion(call: RegistryCall): Promise<VersionEntity> {
-  const { subject, query } = call;
   const [wanted, state] = [readVersion(call.param('version')), await call.store.current()];
+  const { subject, query } = inAnyContext(call, state);
   return versionEntity(call, state, { subject, ...requireVersion(state, subject, wanted, readFlag(query, 'deleted')) });
 }
 
@@ -50,7 +72,7 @@ async function getByMetadata(call: RegistryCall): Promise<VersionEntity> {
   const [keys, values, state] = [query.getAll('key'), query.getAll('value'), await call.store.current()];
   if (keys.length !== values.length) throw failure('bad-request', 'give one value for each key');
   const matches = ({ id }: SubjectVersion): boolean => {
-    const { properties = {} } = JSON.parse(schemaOf(state, id).metadata || '{}') as {
+    const { properties = {} } = JSON.parse(schemaOf(state, subject, id).metadata || '{}') as {
       properties?: Record<string, string>;
     };
     return keys.every((key, at) => properties[key] === values[at]);
@@ -64,10 +86,11 @@ async function listReferrers(call: RegistryCall): Promise<readonly number[]> {
   const { subject, query, access } = call;
   const [wanted, state] = [readVersion(call.param('version')), await call.store.current()];
   const { version } = requireVersion(state, subject, wanted, wanted !== 'latest');
-  const ids = referrersOf(state, subject, new Set([version])).map(({ id }) => id);
-  const visible = ids.filter((id) => usesOf(state, id).some((use) => !use.deleted && mayDescribe(access, use.subject)));
+  const visible = referrersOf(state, subject, new Set([version])).filter((schema) =>
+    usesOf(state, schema).some((use) => !use.deleted && mayDescribe(access, use.subject)),
+  );
   return pageOf(
-    visible.toSorted((a, b) => a - b),
+    visible.map(({ id }) => id).toSorted((a, b) => a - b),
     query,
   );
 }
@@ -82,6 +105,7 @@ async function deleteVersions(call: RegistryCall, wanted: number | 'latest' | nu
 }
 
 export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
+  route('GET /contexts', 'filtered', listContexts),
   route('GET /subjects', 'filtered', listSubjects),
   route('GET /subjects/:subject/versions', 'describe', listVersions),
   route('GET /subjects/:subject/versions/:version', 'describe', getVersion),

@@ -5,6 +5,7 @@ import {
   applySchemaChange,
   changesOf,
   COMPATIBILITY_LEVELS,
+  CONTRACT_SETTINGS,
   emptySchemas,
   REGISTRY_MODES,
   SCHEMA_TYPES,
@@ -19,14 +20,14 @@ export function writeSchemaChange(change: SchemaChange): ChangeMessage {
     case 'add-schema':
       return { addSchema: { ...change.schema, references: [...change.schema.references] } };
     case 'remove-schema':
-      return { removeSchema: { id: change.id } };
+      return { removeSchema: { id: change.id, context: change.context ?? null } };
     case 'set-versions':
       return { setVersions: { subject: change.subject, versions: [...change.versions] } };
     case 'remove-versions':
       return { removeVersions: { subject: change.subject, versions: change.versions.map((version) => ({ version })) } };
     case 'set-settings': {
-      const { compatibility = '', mode = '', normalize = '' } = change.settings;
-      return { setSettings: { subject: change.subject, compatibility, mode, normalize: `${normalize}` } };
+      const { compatibility = '', mode = '', normalize = '', ...contract } = change.settings;
+      return { setSettings: { subject: change.subject, compatibility, mode, normalize: `${normalize}`, ...contract } };
     }
     case 'reserve-ids':
       return { reserveIds: { id: change.nextId } };
@@ -36,7 +37,12 @@ export function writeSchemaChange(change: SchemaChange): ChangeMessage {
 export function readSchemaChange(message: ChangeMessage): SchemaChange {
   const { addSchema, removeSchema, setVersions, removeVersions, setSettings, reserveIds } = message;
   if (addSchema) return { kind: 'add-schema', schema: readSchema(addSchema) };
-  if (removeSchema) return { kind: 'remove-schema', id: removeSchema.id ?? 0 };
+  if (removeSchema)
+    return {
+      kind: 'remove-schema',
+      id: removeSchema.id ?? 0,
+      ...(removeSchema.context ? { context: removeSchema.context } : {}),
+    };
   if (setSettings)
     return { kind: 'set-settings', subject: setSettings.subject ?? '', settings: readSettings(setSettings) };
   if (reserveIds) return { kind: 'reserve-ids', nextId: reserveIds.id ?? 0 };
@@ -72,18 +78,18 @@ function readSchema(message: flotilla.metadata.Schema.$Properties): StoredSchema
     fingerprint: message.fingerprint ?? '',
     normalizedFingerprint: message.normalizedFingerprint ?? '',
     guid: message.guid ?? '',
+    ...(message.context ? { context: message.context } : {}),
+    ...(message.ruleSet ? { ruleSet: message.ruleSet } : {}),
   };
 }
 
-function readSettings({
-  compatibility,
-  mode,
-  normalize,
-}: flotilla.metadata.SubjectSettings.$Properties): SubjectSettings {
+function readSettings(message: flotilla.metadata.SubjectSettings.$Properties): SubjectSettings {
+  const { compatibility, mode, normalize } = message;
   return {
     ...(compatibility ? { compatibility: oneOf(COMPATIBILITY_LEVELS, compatibility) } : {}),
     ...(normalize ? { normalize: normalize === 'true' } : {}),
     ...(mode ? { mode: oneOf(REGISTRY_MODES, mode) } : {}),
+    ...Object.fromEntries(CONTRACT_SETTINGS.flatMap((key) => (message[key] ? [[key, message[key]]] : []))),
   };
 }
 

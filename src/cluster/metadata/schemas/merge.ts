@@ -1,4 +1,5 @@
 /** Adds the registry of a backup to that of a running cluster, without overwriting anything. */
+import { schemaKey } from './contexts.ts';
 import { findVersion } from './queries.ts';
 import { applySchemaChange, changesOf, REGISTRY_BYTES_MAX } from './state.ts';
 import type { SchemaChange, SchemaRecord, SchemaState } from './state.ts';
@@ -24,8 +25,8 @@ export function mergeSchemas(current: SchemaState, wanted: SchemaState): SchemaM
 /** What `current` lacks of `change`, if anything. A conflict is added to `conflicts`. */
 export function missingPart(current: SchemaState, change: SchemaChange, conflicts: string[]): SchemaChange | null {
   if (change.kind === 'add-schema') {
-    const { id, fingerprint } = change.schema;
-    const existing = current.byId.get(`${id}`);
+    const { id, context, fingerprint } = change.schema;
+    const existing = current.byId.get(schemaKey(context, id));
     if (existing === undefined) return change;
     if (existing.fingerprint !== fingerprint) conflicts.push(`schema id ${id} belongs to a different schema`);
     return null;

@@ -1,24 +1,42 @@
 /** Questions about the registry's state that both the controller and the API ask. */
 import { present } from '../../../../raft/index.ts';
-import { GLOBAL } from './state.ts';
+import { contextOf, qualified, schemaKey } from './contexts.ts';
+import { CONTRACT_SETTINGS, contractBytes, GLOBAL } from './state.ts';
 import type { SchemaReference, SchemaState, StoredSchema, SubjectSettings, SubjectVersion } from './state.ts';
 
 export interface SchemaUse extends SubjectVersion {
   readonly subject: string;
 }
 
-const DEFAULTS: Required<SubjectSettings> = { compatibility: 'BACKWARD', normalize: false, mode: 'READWRITE' };
-const USES = new WeakMap<SchemaState['subjects'], ReadonlyMap<number, readonly SchemaUse[]>>();
+export type EffectiveSettings = SubjectSettings &
+  Required<Pick<SubjectSettings, 'compatibility' | 'normalize' | 'mode'>>;
 
-export function effectiveSettings({ settings }: SchemaState, subject: string): Required<SubjectSettings> {
-  const global = settings.get(GLOBAL);
-  const merged = { ...DEFAULTS, ...global, ...settings.get(subject) };
-  return global?.mode === 'READONLY_OVERRIDE' ? { ...merged, mode: global.mode } : merged;
+const DEFAULTS: EffectiveSettings = { compatibility: 'BACKWARD', normalize: false, mode: 'READWRITE' };
+const USES = new WeakMap<SchemaState['subjects'], ReadonlyMap<string, readonly SchemaUse[]>>();
+const CONTEXTS = new WeakMap<SchemaState['subjects'], readonly string[]>();
+
+/** Those that have subjects, sorted, so the default one is first. */
+export function contextsOf({ subjects }: SchemaState): readonly string[] {
+  const contexts = CONTEXTS.get(subjects) ?? [...new Set([...subjects.keys()].map(contextOf))].sort();
+  CONTEXTS.set(subjects, contexts);
+  return contexts;
 }
 
-/** For an id that a version names. */
-export function schemaOf({ byId }: SchemaState, id: number): StoredSchema {
-  return present(byId.get(`${id}`), `schema ${id}`);
+/** Of the global settings, only the mode reaches other contexts. */
+export function effectiveSettings({ settings }: SchemaState, subject: string): EffectiveSettings {
+  const [mode, shared] = [settings.get(GLOBAL)?.mode ?? DEFAULTS.mode, settings.get(contextOf(subject))];
+  const merged = { ...DEFAULTS, mode, ...shared, ...settings.get(subject) };
+  return [mode, shared?.mode].includes('READONLY_OVERRIDE') ? { ...merged, mode: 'READONLY_OVERRIDE' } : merged;
+}
+
+/** For an id that a version of `subject` names. */
+export function schemaOf({ byId }: SchemaState, subject: string, id: number): StoredSchema {
+  return present(byId.get(schemaKey(subject, id)), `schema ${id}`);
+}
+
+/** By fingerprint or GUID, in all contexts. */
+export function schemasByHash({ byId, keysByHash }: SchemaState, hash: string): readonly StoredSchema[] {
+  return (keysByHash.get(hash) ?? []).flatMap((key) => byId.get(key) ?? []);
 }
 
 export function versionsOf(state: SchemaState, subject: string, withDeleted: boolean): readonly SubjectVersion[] {
@@ -34,19 +52,29 @@ export function findVersion(
   return subjects.get(subject)?.find((each) => each.version === version);
 }
 
-/** The versions that name `id`, soft-deleted ones too. The first call after a change indexes all versions. */
-export function usesOf({ subjects }: SchemaState, id: number): readonly SchemaUse[] {
+/** `scope` is the context of the schema that has the reference, or a subject in it. Only an import leaves a reference dangling. */
+export function findReferenced(
+  state: SchemaState,
+  scope: string,
+  { subject, version }: SchemaReference,
+): SubjectVersion | undefined {
+  return findVersion(state, { subject: qualified(contextOf(scope), subject), version });
+}
+
+/** The versions that name the schema, soft-deleted ones too. The first call after a change indexes all versions. */
+export function usesOf({ subjects }: SchemaState, { context, id }: StoredSchema): readonly SchemaUse[] {
+  const key = schemaKey(context, id);
   const known = USES.get(subjects);
-  if (known !== undefined) return known.get(id) ?? [];
-  const index = new Map<number, SchemaUse[]>();
+  if (known !== undefined) return known.get(key) ?? [];
+  const index = new Map<string, SchemaUse[]>();
   for (const [subject, versions] of subjects)
     for (const each of versions) {
-      const uses = index.get(each.id) ?? [];
+      const uses = index.get(schemaKey(subject, each.id)) ?? [];
       uses.push({ subject, ...each });
-      index.set(each.id, uses);
+      index.set(schemaKey(subject, each.id), uses);
     }
   USES.set(subjects, index);
-  return index.get(id) ?? [];
+  return index.get(key) ?? [];
 }
 
 /** The schemas that refer directly to one of these versions. */
@@ -55,8 +83,8 @@ export function referrersOf(
   subject: string,
   versions: ReadonlySet<number>,
 ): readonly StoredSchema[] {
-  return [...state.byId.values()].filter(({ references }) =>
-    references.some((each) => each.subject === subject && versions.has(each.version)),
+  return [...state.byId.values()].filter(({ context = '', references }) =>
+    references.some((each) => qualified(context, each.subject) === subject && versions.has(each.version)),
   );
 }
 
@@ -68,11 +96,23 @@ export function versionsToCompare(state: SchemaState, subject: string): readonly
   return compatibility.endsWith('_TRANSITIVE') ? live.toReversed() : live.slice(-1);
 }
 
+/** The latest schema of a subject that has rules or contract settings. A new version inherits its rules and metadata. */
+export function contractSource(state: SchemaState, subject: string): StoredSchema | undefined {
+  const latest = state.subjects.get(subject)?.findLast(({ deleted }) => !deleted);
+  const schema = latest && schemaOf(state, subject, latest.id);
+  return schema?.ruleSet !== undefined || contractBytes(effectiveSettings(state, subject)) > 0 ? schema : undefined;
+}
+
 /** Everything that a node's verdict on a new schema depends on. The controller accepts the verdict only while this is unchanged. */
 export function verdictBasis(state: SchemaState, subject: string, references: readonly SchemaReference[]): string {
+  const settings = effectiveSettings(state, subject);
+  const { compatibility, normalize, mode } = settings;
+  const contract = [...CONTRACT_SETTINGS.map((key) => settings[key]), contractSource(state, subject)?.id];
   return JSON.stringify([
-    effectiveSettings(state, subject),
+    { compatibility, normalize, mode },
     versionsToCompare(state, subject).map(({ id }) => id),
-    references.map((reference) => findVersion(state, reference) ?? null),
+    references.map((reference) => findReferenced(state, subject, reference) ?? null),
+    // Without a contract, it is the text that a controller of feature level 3 expects.
+    ...(contract.some((each) => each !== undefined) ? contract : []),
   ]);
 }

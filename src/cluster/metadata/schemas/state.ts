@@ -6,6 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { assert, present } from '../../../../raft/index.ts';
 import { PersistentMap } from '../persistent-map.ts';
+import { contextOf, schemaKey } from './contexts.ts';
 
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export const COMPATIBILITY_LEVELS = [
@@ -18,7 +19,10 @@ export const COMPATIBILITY_LEVELS = [
   'FULL_TRANSITIVE',
 ] as const;
 export const REGISTRY_MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const;
+/** JSON that is merged into each new version, below or above what that brings itself. */
+export const CONTRACT_SETTINGS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'] as const;
 
+export type ContractSettings = { readonly [Key in (typeof CONTRACT_SETTINGS)[number]]?: string };
 export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number];
 export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
@@ -41,11 +45,15 @@ export interface SchemaContent {
   readonly references: readonly SchemaReference[];
   /** The user's tags and properties as JSON, or empty. */
   readonly metadata: string;
+  /** The rules that clients run, as JSON. */
+  readonly ruleSet?: string;
   /** A hash of the fields above. Two schemas are the same if it is equal. */
   readonly fingerprint: string;
   /** The same hash with the normalized text. */
   readonly normalizedFingerprint: string;
   readonly guid: string;
+  /** Absent: the default one. */
+  readonly context?: string;
 }
 
 export interface StoredSchema extends SchemaContent {
@@ -59,8 +67,8 @@ export interface SubjectVersion {
   readonly deleted: boolean;
 }
 
-/** An absent field is inherited from the global settings, and then from the defaults. */
-export interface SubjectSettings {
+/** An absent field is inherited from the context's settings, and then from the defaults. */
+export interface SubjectSettings extends ContractSettings {
   readonly compatibility?: CompatibilityLevel;
   readonly normalize?: boolean;
   readonly mode?: RegistryMode;
@@ -69,13 +77,14 @@ export interface SubjectSettings {
 export interface SchemaState {
   /** The number of changes so far. */
   readonly revision: number;
-  /** Above every id that was ever stored. */
+  /** Above every id that was ever stored, in any context. */
   readonly nextId: number;
   /** Counts towards {@link REGISTRY_BYTES_MAX}. */
   readonly bytes: number;
+  /** By `schemaKey`. */
   readonly byId: PersistentMap<StoredSchema>;
-  /** By fingerprint and by GUID. Only an import gives one schema several ids. */
-  readonly idsByHash: PersistentMap<readonly number[]>;
+  /** By fingerprint and by GUID. Only an import gives one schema several ids in a context. */
+  readonly keysByHash: PersistentMap<readonly string[]>;
   /** In ascending order, and never empty. */
   readonly subjects: PersistentMap<readonly SubjectVersion[]>;
   readonly settings: PersistentMap<SubjectSettings>;
@@ -83,7 +92,7 @@ export interface SchemaState {
 
 export type SchemaChange =
   | { readonly kind: 'add-schema'; readonly schema: StoredSchema }
-  | { readonly kind: 'remove-schema'; readonly id: number }
+  | { readonly kind: 'remove-schema'; readonly id: number; readonly context?: string }
   /** Adds these versions, or replaces those with the same numbers. */
   | { readonly kind: 'set-versions'; readonly subject: string; readonly versions: readonly SubjectVersion[] }
   | { readonly kind: 'remove-versions'; readonly subject: string; readonly versions: readonly number[] }
@@ -102,7 +111,7 @@ export function emptySchemas(): SchemaState {
     nextId: 1,
     bytes: 0,
     byId: PersistentMap.from(),
-    idsByHash: PersistentMap.from(),
+    keysByHash: PersistentMap.from(),
     subjects: PersistentMap.from(),
     settings: PersistentMap.from(),
   };
@@ -117,7 +126,7 @@ function changedFields(state: SchemaState, change: SchemaChange): Partial<Schema
     case 'add-schema':
       return withSchema(state, change.schema);
     case 'remove-schema':
-      return withoutSchema(state, present(state.byId.get(`${change.id}`), `schema ${change.id}`));
+      return withoutSchema(state, present(state.byId.get(schemaKey(change.context, change.id)), `schema ${change.id}`));
     case 'set-versions': {
       const numbers = change.versions.map(({ version }) => version);
       return withVersions(state, change.subject, numbers, change.versions);
@@ -131,26 +140,28 @@ function changedFields(state: SchemaState, change: SchemaChange): Partial<Schema
   }
 }
 
-export function schemaBytes({ text, metadata, references }: SchemaContent): number {
-  return ENTRY_BYTES + Buffer.byteLength(text) + Buffer.byteLength(metadata + JSON.stringify(references));
+export function schemaBytes({ text, metadata, ruleSet = '', references }: SchemaContent): number {
+  return ENTRY_BYTES + Buffer.byteLength(text) + Buffer.byteLength(metadata + ruleSet + JSON.stringify(references));
 }
 
 function withSchema(state: SchemaState, schema: StoredSchema): Partial<SchemaState> {
   const { id, fingerprint, guid } = schema;
-  assert(!state.byId.has(`${id}`), () => `schema ${id} exists`);
-  let { idsByHash } = state;
-  for (const hash of [fingerprint, guid]) idsByHash = idsByHash.with(hash, [...(idsByHash.get(hash) ?? []), id]);
+  const key = schemaKey(schema.context, id);
+  assert(!state.byId.has(key), () => `schema ${key} exists`);
+  let { keysByHash } = state;
+  for (const hash of [fingerprint, guid]) keysByHash = keysByHash.with(hash, [...(keysByHash.get(hash) ?? []), key]);
   const nextId = Math.max(state.nextId, id + 1);
-  return { byId: state.byId.with(`${id}`, schema), idsByHash, nextId, bytes: state.bytes + schemaBytes(schema) };
+  return { byId: state.byId.with(key, schema), keysByHash, nextId, bytes: state.bytes + schemaBytes(schema) };
 }
 
 function withoutSchema(state: SchemaState, schema: StoredSchema): Partial<SchemaState> {
-  let { idsByHash } = state;
+  let { keysByHash } = state;
+  const key = schemaKey(schema.context, schema.id);
   for (const hash of [schema.fingerprint, schema.guid]) {
-    const others = (idsByHash.get(hash) ?? []).filter((id) => id !== schema.id);
-    idsByHash = others.length === 0 ? idsByHash.without(hash) : idsByHash.with(hash, others);
+    const others = (keysByHash.get(hash) ?? []).filter((each) => each !== key);
+    keysByHash = others.length === 0 ? keysByHash.without(hash) : keysByHash.with(hash, others);
   }
-  return { byId: state.byId.without(`${schema.id}`), idsByHash, bytes: state.bytes - schemaBytes(schema) };
+  return { byId: state.byId.without(key), keysByHash, bytes: state.bytes - schemaBytes(schema) };
 }
 
 function withVersions(
@@ -159,7 +170,7 @@ function withVersions(
   removed: readonly number[],
   added: readonly SubjectVersion[],
 ): Partial<SchemaState> {
-  for (const { id } of added) assert(byId.has(`${id}`), () => `schema ${id} does not exist`);
+  for (const { id } of added) assert(byId.has(schemaKey(subject, id)), () => `schema ${id} does not exist`);
   const [before, numbers] = [subjects.get(subject) ?? [], new Set(removed)];
   const after = [...before.filter(({ version }) => !numbers.has(version)), ...added];
   after.sort((a, b) => a.version - b.version);
@@ -173,7 +184,19 @@ function withSettings(state: SchemaState, subject: string, given: SubjectSetting
   const settings =
     Object.keys(given).length === 0 ? state.settings.without(subject) : state.settings.with(subject, given);
   const added = settings.size - state.settings.size;
-  return { settings, bytes: state.bytes + added * (ENTRY_BYTES + Buffer.byteLength(subject)) };
+  const grown = contractBytes(given) - contractBytes(state.settings.get(subject) ?? {});
+  return { settings, bytes: state.bytes + grown + added * (ENTRY_BYTES + Buffer.byteLength(subject)) };
+}
+
+export function contractBytes(settings: { readonly [Key in keyof ContractSettings]?: string | null }): number {
+  return CONTRACT_SETTINGS.reduce((sum, key) => sum + Buffer.byteLength(settings[key] ?? ''), 0);
+}
+
+/** Older nodes would drop a context or a rule set. */
+export function isLevel4Change(change: SchemaChange): boolean {
+  if (change.kind === 'add-schema') return (change.schema.context ?? change.schema.ruleSet) !== undefined;
+  if (change.kind === 'set-settings' && contractBytes(change.settings) > 0) return true;
+  return 'subject' in change ? contextOf(change.subject) !== '' : 'context' in change;
 }
 
 /** The changes that make `state` from an empty registry. */

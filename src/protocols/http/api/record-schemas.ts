@@ -34,10 +34,14 @@ function accessOf(
 /** One result for each record. A page is still shown when the registry is unavailable. */
 export async function decodeAll(
   call: ApiCall,
+  topic: string,
   records: readonly NewRecord[],
 ): Promise<readonly (DecodedRecord | null)[]> {
   const { clock } = call.node.options.ports;
-  const decoder = new RecordDecoder(accessOf(call, (reason) => ({ ok: false, reason })));
+  const decoder = new RecordDecoder(
+    accessOf(call, (reason) => ({ ok: false, reason })),
+    topic,
+  );
   const deadline = clock.now() + DECODING_MS_MAX;
   const results: (DecodedRecord | null)[] = [];
   let length = 0;

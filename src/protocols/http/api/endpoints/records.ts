@@ -139,6 +139,7 @@ const read = endpoint({
     const decoded = call.query.decode
       ? await decodeAll(
           call,
+          topic.name,
           records.map(({ record }) => record),
         )
       : [];

@@ -1,0 +1,138 @@
+/** An import takes contexts, rule sets and missing references, and the registry then serves them as the source did. */
+import { beforeAll, expect, it } from 'vitest';
+import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts';
+import { schemaEntries } from '../../../src/backup/restore/definitions.ts';
+import { sendMetadata } from '../../../src/backup/restore/requests.ts';
+import { importRegistry, overKafka, schemaLookup } from '../../../src/schema/client/index.ts';
+import type { RegistryTransport } from '../../../src/schema/client/index.ts';
+import { RecordDecoder, recordEncoder } from '../../../src/schema/records/index.ts';
+import { record, referring, startRegistry } from './rig.ts';
+
+type Registry = Awaited<ReturnType<typeof startRegistry>>;
+
+const ruleSet = { domainRules: [{ name: 'pii', kind: 'TRANSFORM', type: 'ENCRYPT', tags: ['PII'] }] };
+const tags = { 'Secret.a': ['PII'] };
+const dangling = referring('Dangling', 'Gone', 'gone');
+const HELD = {
+  ':.eu:orders-value': { id: 2, ...referring('Order', 'Base', 'base') },
+  ':.eu:base': { id: 1, ...record('Base', 'eu') },
+  base: { id: 1, ...record('Base', 'us') },
+  secret: { id: 2, ...record('Secret', 'a'), ruleSet, metadata: { tags, properties: { 'confluent:version': '1' } } },
+  dangling: { id: 3, ...dangling, schema: ` ${dangling.schema}` },
+};
+const CONFIG = {
+  compatibilityLevel: 'FULL',
+  defaultMetadata: { properties: { owner: 'eu' } },
+  overrideRuleSet: { domainRules: [{ name: 'check', type: 'CEL' }] },
+};
+const PAGES = new Map<string, unknown>([
+  ['/subjects', Object.keys(HELD)],
+  ['/config/:.eu:', CONFIG],
+  ...Object.entries(HELD).flatMap(([subject, entity]): [string, unknown][] => [
+    [`/subjects/${subject}/versions`, [1]],
+    [`/subjects/${subject}/versions/1`, entity],
+  ]),
+]);
+
+const source: RegistryTransport = async ({ target }) => {
+  const page = PAGES.get(decodeURIComponent(target.replace(/\?.*/, '')));
+  return { status: page ? 200 : 404, body: JSON.stringify(page ?? { error_code: 40_401, message: 'not found' }) };
+};
+
+let clients = 0;
+const clientOf = ({ cluster }: Registry) => cluster.client(`client${(clients += 1)}`);
+
+async function importInto(target: Registry): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  const onWarning = (text: string): void => void warnings.push(text);
+  await target.cluster.wait(importRegistry(source, overKafka(clientOf(target)), { config: true, onWarning }));
+  return warnings;
+}
+
+let registry: Registry;
+let warned: readonly string[];
+
+beforeAll(async () => {
+  registry = await startRegistry();
+  warned = await importInto(registry);
+});
+
+it('serves every version as the source did, and warns of what needs attention', async () => {
+  for (const [subject, entity] of Object.entries(HELD))
+    expect(await registry.ok(`GET /subjects/${subject}/versions/1`)).toMatchObject(entity);
+  expect(warned).toEqual([expect.stringMatching(/"secret".*keys/), expect.stringMatching(/"dangling".*'gone'/)]);
+  expect(await importInto(registry)).toEqual(warned);
+});
+
+it('gives each context its own ids, subjects and config', async () => {
+  const { ok, code } = registry;
+  expect(await ok('GET /contexts')).toEqual(['.', '.eu']);
+  expect(await ok('GET /contexts/.eu/subjects')).toEqual([':.eu:base', ':.eu:orders-value']);
+  expect(await ok('GET /subjects?subjectPrefix=:*:ba')).toEqual([':.eu:base', 'base']);
+  expect(await ok('GET /contexts/.eu/config')).toEqual(CONFIG);
+  for (const query of ['', '?subject=base']) expect(await ok(`GET /schemas/ids/1${query}`)).toMatchObject(HELD.base);
+  for (const path of [
+    '/schemas/ids/1?subject=:.eu:',
+    '/contexts/.eu/schemas/ids/1',
+    '/contexts/eu/subjects/base/versions/1',
+  ])
+    expect(await ok(`GET ${path}`)).toMatchObject(HELD[':.eu:base']);
+  expect((await ok('GET /subjects/orders-value/versions/1')).subject).toBe(':.eu:orders-value');
+  expect(await code('GET /contexts/.eu/schemas/ids/3')).toBe(40_403);
+  expect(await code('DELETE /subjects/:.eu:base')).toBe(42_206);
+  for (const query of ['', '?permanent=true']) await ok(`DELETE /subjects/base${query}`);
+  expect(await code('GET /schemas/ids/1')).toBe(40_403);
+  expect(await ok('GET /contexts/.eu/schemas/ids/1/subjects')).toEqual([':.eu:base']);
+});
+
+it("decodes a topic's records with the schemas of its context, and encodes none past its rules", async () => {
+  const access = { lookUp: schemaLookup(overKafka(clientOf(registry))) };
+  const decoding = new RecordDecoder(access, 'orders').decode({ key: null, value: Buffer.of(0, 0, 0, 0, 2, 6) });
+  expect(await registry.cluster.wait(decoding)).toMatchObject({ value: { json: '{"inner":{"eu":3}}' } });
+  expect(await registry.cluster.wait(recordEncoder(access, { valueSchema: 'secret' }))).toEqual({
+    ok: false,
+    reason: expect.stringContaining('has rules'),
+  });
+});
+
+it('passes rules and tags on to a producer that registers without them', async () => {
+  const { register, ok } = registry;
+  expect(await register('secret', record('Secret', 'a'))).toMatchObject({ id: 2, ruleSet });
+  expect(await ok('POST /subjects/secret', record('Secret', 'a'))).toMatchObject({ id: 2 });
+  expect(await register('secret', record('Secret', 'a', 'b?'))).toMatchObject({
+    version: 2,
+    ruleSet,
+    metadata: { tags },
+  });
+  expect(await register('secret', { ...record('Secret', 'a', 'b?'), ruleSet: {} })).not.toHaveProperty('ruleSet');
+  const added = await register(':.eu:new', { ...record('New'), ruleSet });
+  expect(added.ruleSet.domainRules.map(({ name }) => name)).toEqual(['pii', 'check']);
+  expect(added.metadata).toEqual(CONFIG.defaultMetadata);
+  expect(await register(':.eu:new', record('New'))).toEqual(added);
+});
+
+it('accepts a missing reference only in an import, and finds that schema before and after the reference appears', async () => {
+  const { id, ...body } = HELD.dangling;
+  expect(await registry.code('POST /subjects/other/versions?verbatim=true', body)).toBe(42_201);
+  expect(await registry.ok('POST /subjects/dangling', body)).toMatchObject({ id });
+  await registry.register('gone', record('Gone'));
+  expect(await registry.ok('POST /subjects/dangling', body)).toMatchObject({ id });
+  expect(await importInto(registry)).toHaveLength(1);
+});
+
+it('keeps all of it in a snapshot and a restore', async () => {
+  const image = registry.cluster.image();
+  expect(decodeImage(encodeImage(image)).image.schemas).toEqual(image.schemas);
+  const other = await startRegistry();
+  await other.cluster.wait(sendMetadata(clientOf(other), schemaEntries(image)));
+  for (const line of ['GET /schemas', 'GET /config/:.eu:'])
+    expect(await other.ok(line)).toEqual(await registry.ok(line));
+});
+
+it('imports only the rest below feature level 4, and restores nothing', async () => {
+  const old = await startRegistry(1, 'feature.level.initial=3');
+  await expect(importInto(old)).rejects.toThrow(/feature level 4.*5 refused/);
+  const restoring = sendMetadata(clientOf(old), schemaEntries(registry.cluster.image()));
+  await expect(old.cluster.wait(restoring)).rejects.toThrow('feature level 4');
+  expect(await old.ok('GET /subjects')).toEqual(['base']);
+});
