@@ -273,6 +273,15 @@ describe('changes nothing', () => {
     await nodes.submit(1, 1);
     await expect(nodes.run(log.backup('/data/backup'))).rejects.toThrow('outside');
     await expect(nodes.run(log.backup('/missing/backup'))).rejects.toThrow('does not exist');
+    const { disk } = nodes.ports(1);
+    await nodes.run(disk.makeDirectory('/folder'));
+    for (const path of ['/folder', '/'])
+      expect(await nodes.failure(log.backup(path))).toMatchObject({
+        code: 'invalid-argument',
+        message: expect.stringContaining('is a directory'),
+      });
+    await expect(nodes.run(log.backup('/backup/file'))).rejects.toThrow('/backup is not a directory');
+    await nodes.run(disk.removeTree('/folder'));
     const controller = new AbortController();
     const calls = Promise.allSettled([log.backup('/backup', { signal: controller.signal }), log.backup('/backup')]);
     controller.abort();

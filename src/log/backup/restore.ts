@@ -17,7 +17,7 @@ import { importLog, TERM_MAX } from './import-log.ts';
 import type { Floors, Target } from './import-log.ts';
 import { batchRuns } from './log-copy.ts';
 import type { LogCopy } from './log-copy.ts';
-import { checkPath, isWithin, parentOf } from './paths.ts';
+import { checkPath, isWithin, kindOf, parentOf } from './paths.ts';
 
 const OPTIONS = ['from', 'id', 'directory', 'voters', 'minTerm', 'minIndex', 'signal'];
 const FILES_MAX = 1000;
@@ -116,8 +116,8 @@ export async function restoreLogOn(ports: LogPorts, options: RestoreOptions): Pr
   return await guarded(plan, async (guard) => {
     for (const path of paths) {
       if (!(await ports.disk.exists(path))) throw invalid(`the backup ${path} does not exist`);
-      const entry = (await ports.disk.list(parentOf(path))).find(({ name }) => name === path.split(/[\\/]/).at(-1));
-      if (entry?.kind === 'directory') throw invalid(`${path} is a directory: for that of a survivor, call recoverLog`);
+      if ((await kindOf(ports.disk, path)) === 'directory')
+        throw invalid(`${path} is a directory: for that of a survivor, call recoverLog`);
     }
     return fillDirectory(ports, plan, guard, async (add, target) => {
       for (const path of paths) {

@@ -5,7 +5,7 @@ import type { LogPorts } from '../contract.ts';
 import { storageError } from '../errors.ts';
 import { invalid } from '../options.ts';
 import type { BackupInfo } from './api.ts';
-import { parentOf } from './paths.ts';
+import { kindOf, parentOf } from './paths.ts';
 
 /** Another `start` discards the bytes before it. */
 export type BackupPart = { readonly start: Omit<BackupInfo, 'bytes'> } | { readonly chunk: Uint8Array };
@@ -42,6 +42,9 @@ async function replaceFile(
   parts: AsyncIterable<BackupPart>,
 ): Promise<BackupInfo> {
   if (!(await disk.exists(parentOf(path)))) throw invalid(`the directory ${parentOf(path)} does not exist`);
+  if ((await kindOf(disk, parentOf(path))) === 'file') throw invalid(`${parentOf(path)} is not a directory`);
+  if ((await kindOf(disk, path)) === 'directory')
+    throw invalid(`${path} is a directory: a backup is one file, so add a file name`);
   const temporary = `${path}.${Buffer.from(random.bytes(4)).toString('hex')}.tmp`;
   const file = await disk.open(temporary, 'exclusive');
   try {
