@@ -1,6 +1,7 @@
 /** A log whose state is wrong on one node before the faults begin. That state must be reported, and must not spread (S12). */
 import { millis, present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
+import type { LogError } from '../../src/log/errors.ts';
 import type { StateMachine } from '../../src/log/open-log.ts';
 import { violated } from '../workload/index.ts';
 import { isTransient } from './log-nodes.ts';
@@ -78,7 +79,16 @@ export class DivergedReplica implements LogUser {
     const failed = (error: unknown): void => {
       if (!isTransient(error) && this.#nodes.process(node) === process) this.#nodes.world.fail(error);
     };
-    process?.ports.clock.defer(() => void this.#log(node)?.submit(null).catch(failed));
+    const read = ({ isWrong }: State): void => {
+      if (isWrong) this.#nodes.fail('S12', `node ${node} has answered a linearizable query from its wrong state`);
+    };
+    const refused = (error: LogError): void => {
+      if (node !== this.node || error.code !== 'refused') failed(error);
+    };
+    process?.ports.clock.defer(() => {
+      this.#log(node)?.submit(null).catch(failed);
+      this.#log(node)?.query(read).catch(refused);
+    });
   }
 
   /** An empty directory or a healthy node's snapshot may have repaired it. */

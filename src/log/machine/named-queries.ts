@@ -78,7 +78,7 @@ export class NamedQueries<State> {
 
   /** The first value is linearizable, so a watch that moves to this replica never goes back in time. */
   async *changes(name: string, argument: unknown, signal: AbortSignal | undefined): AsyncGenerator<Buffer, void> {
-    const reader = this.#readerOf(name, argument);
+    const reader = this.#queries.unlessDiverged(this.#readerOf(name, argument));
     if (this.#watches >= WATCHES_MAX) throw new LogError('overloaded', `this node already has ${WATCHES_MAX} watches`);
     let seen = 0;
     const read = (state: State): unknown => {

@@ -61,12 +61,21 @@ export class Queries<State> {
         throw new LogError('invalid-argument', 'query needs a function that reads the state, or the name of a query');
       const stale = isStale(options);
       const query = new Query<State>(resolve, reject, options, this.#drop);
-      query.read = read;
+      query.read = stale ? read : this.unlessDiverged(read);
       query.barrier = this.#recovered;
       this.#pending.add(query);
       if (stale) this.#runOrWait(query);
       else this.#confirmSoon(query);
     });
+  }
+
+  /** Checked when `read` runs, because the verdict may be among the entries that the query waits for. */
+  unlessDiverged(read: (state: State) => unknown): (state: State) => unknown {
+    return (state) => {
+      if (this.#group.machineOf(this.#group.settings.id)?.health !== 'diverged') return read(state);
+      const next = 'query another node, and reopen this one with an empty directory';
+      throw new LogError('refused', `the majority contradicts the state of this replica: ${next}`);
+    };
   }
 
   /** Runs `read` between commands, once the entries below `offset` are applied. */

@@ -53,6 +53,32 @@ describe('an unhealthy machine', () => {
     await expect(nodes.run(nodes.logs[1].addVoter('4@node4:7000', { timeoutMs: 8000 }))).rejects.toThrow(text);
   });
 
+  it('that the majority contradicts answers only stale queries, and ends its watches', async () => {
+    const nodes = await ledBy({
+      ...counter,
+      initial: () => ({ total: 100 }),
+      queries: { total: ({ total }) => total },
+    });
+    const log = nodes.logs[1];
+    const watch = log.watch('total');
+    await nodes.run(watch.next());
+    await nodes.submit(2, 1);
+    await nodes.run(nodes.logs[2].snapshot());
+    await nodes.world.runFor(1000);
+    for (const read of [
+      () => log.query(({ total }) => total),
+      () => log.query('total'),
+      () => watch.next(),
+      () => log.watch('total').next(),
+    ])
+      expect(await nodes.failure(read())).toMatchObject({
+        code: 'refused',
+        message: expect.stringContaining('majority contradicts'),
+      });
+    expect(await nodes.run(log.query('total', null, { stale: true }))).toBe(101);
+    expect(await nodes.totals([2, 3])).toEqual([1, 1]);
+  });
+
   it('that the majority contradicts passes its state to nobody, also after a restart', async () => {
     const wrong = { ...counter, apply: (state, add) => (state.total += 100 * add) };
     const nodes = await ledBy(wrong);
