@@ -155,8 +155,10 @@ export function describeInput(input: Input): string {
       return `transfer to ${input.to}`;
     case 'read':
       return `read ${input.id}`;
-    case 'expect-stall':
-      return `expect-stall ${input.node} until ${input.until}`;
+    case 'peer-alive':
+      return `peer-alive ${input.peer}`;
+    case 'stalled':
+      return `stalled for ${input.duration}`;
     case 'pause-commits':
       return input.paused ? 'pause-commits' : 'resume-commits';
     case 'assign': {

@@ -8,7 +8,6 @@ import { diskPatience, majorityContact } from './election.ts';
 import { type Millis, millis } from './ids.ts';
 import { givesWayAt, leaveAt, repeatAt } from './in-sync.ts';
 import { progressDue } from './replication.ts';
-import { afterStalls } from './stalls.ts';
 import type { CoreState, LeaderRole } from './state.ts';
 
 function sooner(left: Millis | null, right: Millis | null): Millis | null {
@@ -33,13 +32,13 @@ function isrDue(state: CoreState, leader: LeaderRole): Millis | null {
 
 function quorumDue(state: CoreState, leader: LeaderRole): Millis | null {
   const quorumLost = millis(majorityContact(state, leader) + state.config.electionTimeoutMax);
-  return sooner(sooner(afterStalls(state, quorumLost), diskPatience(state)), leader.transfer?.until ?? null);
+  return sooner(sooner(quorumLost, diskPatience(state)), leader.transfer?.until ?? null);
 }
 
 /** The instant from which on a tick does something; null when none does. */
 export function computeDue(state: CoreState): Millis | null {
   const { role } = state;
-  if (role.kind !== 'leader') return role.electionAt === null ? null : afterStalls(state, role.electionAt);
+  if (role.kind !== 'leader') return role.electionAt;
   let due = state.config.policy === 'isr' ? isrDue(state, role) : quorumDue(state, role);
   for (const progress of role.progress.values()) due = sooner(due, progressDue(state, role, progress));
   return due;

@@ -22,7 +22,6 @@ import { draftSequence, isTermDurable, send, sendInTerm, sendWhenDurable } from 
 import { majorityValue, tally, type Tally } from './quorum.ts';
 import { addProgress, advanceAll } from './replication.ts';
 import { isCompared, maySupport, noteComplete, notePreVote } from './restart-guard.ts';
-import { afterStalls } from './stalls.ts';
 import {
   type CandidateRole,
   type CoreState,
@@ -313,8 +312,7 @@ export function diskPatience(state: CoreState): Millis | null {
  * cannot win again, because its vote for itself needs that disk.
  */
 export function checkQuorum(state: CoreState, leader: LeaderRole): void {
-  const alone =
-    state.now >= afterStalls(state, millis(majorityContact(state, leader) + state.config.electionTimeoutMax));
+  const alone = state.now >= majorityContact(state, leader) + state.config.electionTimeoutMax;
   const patience = diskPatience(state);
   const hung = patience !== null && state.now >= patience;
   if (hung && !alone) callSuccessor(state, leader);

@@ -96,8 +96,10 @@ export type Input =
   | { readonly kind: 'read'; readonly id: number }
   /** While paused, this replica commits nothing as a leader, in any term. It still appends and replicates. */
   | { readonly kind: 'pause-commits'; readonly paused: boolean }
-  /** quorum: `node`, which may be this one, may be blocked until then. Timeouts of the leadership count from there. */
-  | { readonly kind: 'expect-stall'; readonly node: NodeId; readonly until: Millis }
+  /** quorum: a heartbeat from a peer whose event loop is blocked. */
+  | { readonly kind: 'peer-alive'; readonly peer: NodeId }
+  /** quorum: this node's event loop has just been blocked. It must come before the next tick. */
+  | { readonly kind: 'stalled'; readonly duration: Millis }
   /** quorum: give up leadership or candidacy now (clean shutdown). */
   | { readonly kind: 'resign' }
   /** isr: what the applied metadata says. */

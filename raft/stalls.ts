@@ -1,24 +1,26 @@
-/**
- * Announced stalls postpone the timeouts that would end a leadership. They never delay an election once the leader is lost.
- * A node that renews its notice is running, so renewals do not add up: one silence is excused for the length of one stall.
- */
+/** Keeps a leadership while a node's event loop is blocked. Only timeouts move: nothing here commits an entry or confirms a read. */
 import { type Millis, millis, type NodeId } from './ids.ts';
-import type { CoreState } from './state.ts';
+import { type CoreState, diskSilentSince } from './state.ts';
+import { noteLeader } from './transitions.ts';
 
-/** Replaces the last notice of `node`. Its length is kept, because the notice that ends a stall has none. */
-export function onExpectStall(state: CoreState, node: NodeId, until: Millis): void {
-  const longest = millis(Math.max(0, until - state.now, state.stalls?.get(node)?.longest ?? 0));
-  (state.stalls ??= new Map()).set(node, { until, longest });
+/** Counts as contact with `peer`. It never restores a leader that was given up. */
+export function onPeerAlive(state: CoreState, peer: NodeId): void {
+  const { role } = state;
+  if (role.kind === 'leader') {
+    const progress = role.progress.get(peer);
+    if (progress !== undefined) progress.lastContact = state.now;
+  } else if ((role.kind === 'follower' || role.kind === 'observer') && role.leader === peer) noteLeader(state, role);
 }
 
-/** `deadline`, or one election timeout after the stalls that could explain the silence. */
-export function afterStalls({ stalls, role, config }: CoreState, deadline: Millis): Millis {
-  if (stalls === null) return deadline;
-  if (role.kind !== 'leader' && (role.kind !== 'follower' || role.leader === null)) return deadline;
-  const timeout = role.kind === 'leader' ? config.electionTimeoutMax : role.electionTimeout;
-  let latest: number = deadline;
-  for (const [node, { until, longest }] of stalls)
-    if (role.kind === 'leader' || node === role.leader || node === config.self.node)
-      latest = Math.max(latest, Math.min(until + timeout, deadline + longest));
-  return millis(latest);
+/** The time in which this node could not listen is not silence of its peers, or of its disk. */
+export function onStalled(state: CoreState, duration: Millis): void {
+  const { role, now } = state;
+  const later = (at: number, latest: number = now): Millis => millis(Math.min(at + duration, latest));
+  if (role.kind === 'leader') {
+    for (const progress of role.progress.values()) progress.lastContact = later(progress.lastContact);
+    state.persistedAt = later(diskSilentSince(state) ?? state.persistedAt);
+  } else if ((role.kind === 'follower' || role.kind === 'observer') && role.contactAt !== null) {
+    role.contactAt = later(role.contactAt);
+    if (role.electionAt !== null) role.electionAt = later(role.electionAt, now + role.electionTimeout);
+  }
 }

@@ -173,8 +173,6 @@ export interface CoreState {
   highWatermark: Offset;
   /** See the input `pause-commits`. */
   commitsPaused: boolean;
-  /** See the input `expect-stall`. */
-  stalls: Map<NodeId, { readonly until: Millis; readonly longest: Millis }> | null;
   role: RoleState;
   readonly peers: Map<NodeId, Peer>;
   readonly suspicions: Map<NodeId, Suspicion>;

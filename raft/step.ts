@@ -50,7 +50,7 @@ import {
   settleLeader,
   sendHeartbeats,
 } from './step-leader.ts';
-import { afterStalls, onExpectStall } from './stalls.ts';
+import { onPeerAlive, onStalled } from './stalls.ts';
 import { onSuspect } from './suspicion.ts';
 import { onTransfer } from './transfer.ts';
 import { adoptTerm, becomeFollower, noteLeader } from './transitions.ts';
@@ -94,7 +94,6 @@ export function createCore(config: GroupConfig, recovered: RecoveredLog, now: Mi
     durableStart: log.start,
     highWatermark,
     commitsPaused: false,
-    stalls: null,
     role: idle,
     peers: new Map(),
     suspicions: new Map(),
@@ -191,8 +190,10 @@ function dispatch(state: CoreState, input: Input): void {
     case 'pause-commits':
       state.commitsPaused = input.paused;
       return;
-    case 'expect-stall':
-      return onExpectStall(state, input.node, input.until);
+    case 'peer-alive':
+      return onPeerAlive(state, input.peer);
+    case 'stalled':
+      return onStalled(state, input.duration);
     case 'resign':
       return onResign(state);
     case 'assign':
@@ -211,7 +212,7 @@ function dispatch(state: CoreState, input: Input): void {
 function onTick(state: CoreState): void {
   const { role } = state;
   if (role.kind === 'leader') onLeaderTick(state, role);
-  else if (role.electionAt !== null && state.now >= afterStalls(state, role.electionAt)) startPreVote(state);
+  else if (role.electionAt !== null && state.now >= role.electionAt) startPreVote(state);
 }
 
 function onMessage(state: CoreState, from: NodeId, message: Message, compactedEnd: Offset): void {

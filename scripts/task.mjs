@@ -41,6 +41,7 @@ const TASKS = {
   'log:open': ['all', 'bench/log-open.ts', 'time and size of opening flotilla/log from the tarball'],
   'log:fixture': ['none', 'test/e2e/compatibility/write-log-fixture.ts', 'archive the directories of embedded logs'],
   'log:upgrade': ['none', 'test/e2e/compatibility/log-upgrade.ts', 'upgrade a released embedded log under load'],
+  'log:slow-snapshot': ['none', 'test/e2e/operations/log-slow-snapshot.ts', 'keep a leader through slow snapshots'],
   'log:speed': ['none', 'bench/log/main.ts', 'compare flotilla/log with etcd and DLedger'],
   'log:large-state': ['none', 'bench/large-state/main.ts', 'add a voter to an embedded log with 1 GB of state'],
   'management:bench': ['bin', 'bench/management.ts', "time RabbitMQ's management API with 10,000 queues"],

@@ -215,6 +215,7 @@ function checkLogShape(shape: Partial<LogShape>): void {
       'divergences',
       'recoveries',
       'stallMs',
+      'blockMs',
       'clients',
       'tailBytes',
     ].includes(name)

@@ -1,7 +1,7 @@
 /** Random calls of the key-value example: puts, compare-and-set on the revisions seen last, and leases that are renewed or expire. */
 import { keyValueMachine } from '../../examples/key-value/machine.js';
 import type { Command, Result, State } from '../../examples/key-value/machine.js';
-import { millis } from '../../raft/index.ts';
+import { millis, present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import type { Machine, MachineSettings } from '../../src/log/machine/index.ts';
 import type { RemoteLog } from '../../src/log/remote/index.ts';
@@ -39,20 +39,29 @@ export interface KeyValueShape {
   readonly upgrades: number;
   /** One `apply` in 50 takes this long. */
   readonly stallMs: number;
+  /** One snapshot in 4 blocks its node's event loop for this long. */
+  readonly blockMs: number;
 }
 
 export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
   readonly #padding: number;
   readonly #stallMs: number;
+  readonly #blockMs: number;
   readonly #revisions = new Map<string, number>();
   readonly #watchers = new Map<number, Watcher>();
   #lease = 0;
 
-  constructor(nodes: LogNodes, name: string, settings: MachineSettings, { padding, upgrades, stallMs }: KeyValueShape) {
+  constructor(
+    nodes: LogNodes,
+    name: string,
+    settings: MachineSettings,
+    { padding, upgrades, stallMs, blockMs }: KeyValueShape,
+  ) {
     const code = upgrades > 0 ? { machine: SECOND_VERSION, previous: keyValueMachine } : { machine: keyValueMachine };
     super(nodes, name, { ...code, invariant }, { ...settings, acceptChangedOutcomes: false });
     this.#padding = padding;
     this.#stallMs = stallMs;
+    this.#blockMs = blockMs;
   }
 
   override options(process: Process): ReturnType<MachineWorkload<State, Command, Result>['options']> {
@@ -62,7 +71,11 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
       new Promise((resume) => process.ports.clock.setTimer(millis(this.#stallMs), resume));
     const apply: typeof machine.apply = (...call) =>
       this.#stallMs > 0 && random.below(50) === 0 ? stall().then(() => machine.apply(...call)) : machine.apply(...call);
-    return { ...settings, machine: { ...machine, apply } };
+    const capture = async (state: State): Promise<State> => {
+      if (random.below(4) === 0) await this.nodes.machine(process.node).block(this.#blockMs);
+      return state;
+    };
+    return { ...settings, machine: { ...machine, apply, ...(this.#blockMs > 0 && { capture }) } };
   }
 
   override opened(process: Process, log: Handle): void {
@@ -82,6 +95,7 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
   /** Makes one random call. */
   act(node: number, random: Random, abortMs: number | undefined): Promise<unknown> {
     const roll = random.below(40);
+    if (roll >= 38 && this.nodes.clients.has(node)) this.#loseResponses(node, random);
     if (roll < 14 && this.nodes.clients.has(node)) return this.query(node, false);
     if (roll === 0) return this.snapshot(node);
     if (roll === 13) return this.backup(node, { kind: 'backup' });
@@ -91,7 +105,15 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
       if (command.op === 'grant') this.#lease = lease ?? 0;
       if ('key' in command) this.#revisions.set(command.key, revision ?? 0);
     });
-    return roll < 26 ? this.readAround(write, random, (reader) => this.query(reader, false)) : write;
+    return roll < 26 ? this.readAround(write, random, (reader) => this.query(reader, false, roll < 18)) : write;
+  }
+
+  /** Resets the client's connections within their next response. Random faults rarely hit the moment between a commit and its reply. */
+  #loseResponses(client: number, random: Random): void {
+    const { nodes } = this;
+    const machine = nodes.clientMachine(present(nodes.clients.get(client), 'a client').name);
+    for (const node of nodes.numbers())
+      nodes.world.network.cut(nodes.machine(node), machine, 'reset', 1 + random.below(8), null);
   }
 
   #draw(random: Random): Command {

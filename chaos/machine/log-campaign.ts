@@ -102,6 +102,7 @@ export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): Log
     divergences: oneOf(random, 0, 0, 0, 1),
     recoveries: oneOf(random, 0, 0, 1),
     clients: oneOf(random, 0, 2, 2, 3),
+    blockMs: oneOf(random, 0, 0, 0, 1500),
     ...fixed,
   };
 }
@@ -115,6 +116,7 @@ export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShap
     () => ({ creepMs: 0 }),
     () => ({ upgrades: 0 }),
     () => ({ stallMs: 0 }),
+    () => ({ blockMs: 0 }),
     () => ({ divergences: 0 }),
     () => ({ recoveries: 0 }),
     ({ everyMs }) => ({ everyMs: 4 * everyMs }),

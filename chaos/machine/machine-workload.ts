@@ -32,6 +32,11 @@ interface Reading {
 export const EMPTY_COMMAND = 'empty command';
 const SHOWN = 200;
 
+async function firstOf<Value>(watch: AsyncIterable<Value>): Promise<Value> {
+  for await (const value of watch) return value;
+  throw new LogError('closed', 'the watch has ended');
+}
+
 export class MachineWorkload<State, Command, Result> extends Workload<Log<State, Command>, Input<Command>> {
   readonly history: MachineHistory<State, Command, Result>;
   readonly #settings: MachineSettings;
@@ -107,13 +112,16 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     );
   }
 
-  query(node: number, stale: boolean): Promise<Call<unknown> | null> {
+  /** `byWatch`: takes the first value of a new watch, which must be linearizable too. */
+  query(node: number, stale: boolean, byWatch = false): Promise<Call<unknown> | null> {
     return this.call(node, { kind: stale ? 'stale query' : 'query' }, async (log, _options, process) => {
       const least = { ...this.#seen };
       const read = this.#readers.get(process);
-      const { text, index, version } = await (read === undefined
-        ? log.query<Reading>('reading')
-        : log.query(read, { stale }));
+      const { text, index, version } = await (byWatch
+        ? firstOf(log.watch<Reading>('reading'))
+        : read === undefined
+          ? log.query<Reading>('reading')
+          : log.query(read, { stale }));
       if (stale) return text;
       // The search of `judge` compares states, and so cannot see that a command without an effect is missing.
       if (index < least.index || version < least.version)

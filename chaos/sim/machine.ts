@@ -5,18 +5,20 @@
  *   kill()       kill -9: the page cache stays
  *   powerLoss()  the machine dies too: unsynced data is kept, lost or torn, the boot id changes
  *   pause()      SIGSTOP: its events are held back; resume() brings them as a burst
+ *   block()      a long synchronous step: the same, but its threads keep running
  */
 import { assert } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { drawCrashMode } from './disk-tree.ts';
 import type { CrashMode } from './disk-tree.ts';
-import type { Ports } from '../../src/platform/ports/index.ts';
+import type { HeartbeatThread, Ports, StartHeartbeatThread } from '../../src/platform/ports/index.ts';
 import type { LifeWatch } from './event-queue.ts';
 import { Life } from './life.ts';
 import type { Scheduler } from './scheduler.ts';
 import { MachineClock, SimClock } from './sim-clock.ts';
 import { SimDiskPort } from './sim-disk-port.ts';
 import { SimDisk } from './sim-disk.ts';
+import { SimHeartbeatThread } from './sim-heartbeat-thread.ts';
 import { SimHost } from './sim-host.ts';
 import { SimKeyValueOpener, SimKeyValueStores } from './sim-key-value.ts';
 import type { SilentDamage } from './sim-key-value.ts';
@@ -27,6 +29,7 @@ import { SimCron } from './sim-cron.ts';
 import { SimCrypto } from './sim-crypto.ts';
 
 const LONG_PAUSE_MS = 10_000;
+const THREAD_START_MS = 30;
 
 export interface MachineParts {
   readonly name: string;
@@ -64,6 +67,8 @@ export class Machine implements NetworkMachine {
   readonly #scheduler: Scheduler;
   readonly #stores: SimKeyValueStores;
   #life: Life | null = null;
+  readonly #threads = new Set<Life>();
+  #blocks = 0;
   #lives = 0;
   #boots = 1;
   #powered = true;
@@ -110,11 +115,18 @@ export class Machine implements NetworkMachine {
   }
 
   /** Starts a process (and the machine, when it is off); none may be running. */
-  ports(): Ports {
+  ports(): Ports & { readonly startHeartbeatThread: StartHeartbeatThread } {
     assert(!this.running, () => `${this.name} runs already`);
     this.#lives += 1;
     const label = `${this.name}/${this.#lives}`;
-    const life = new Life(this.#scheduler, this.index, label, this.#random.fork(`chance ${label}`), () => this.paused);
+    const life = new Life(
+      this.#scheduler,
+      this.index,
+      label,
+      this.#random.fork(`chance ${label}`),
+      () => this.paused || this.#blocks > 0,
+    );
+    this.#blocks = 0;
     life.watch = this.#watch;
     this.#life = life;
     this.powerOn();
@@ -129,7 +141,29 @@ export class Machine implements NetworkMachine {
       patterns: new SimPatterns(),
       cron: new SimCron(),
       crypto: new SimCrypto(label),
+      startHeartbeatThread: () =>
+        new Promise((resolve) => life.schedule('event', THREAD_START_MS, () => resolve(this.#startThread(life)))),
     };
+  }
+
+  #startThread(process: Life): HeartbeatThread {
+    const life = new Life(this.#scheduler, this.index, process.label, process.chance.fork('thread'), () => this.paused);
+    this.#threads.add(life);
+    life.onEnd(() => this.#threads.delete(life));
+    life.onEnd(process.onEnd((how) => life.end(how)));
+    return new SimHeartbeatThread(new SimClock(life, this.clock), this.#network.port(life, this), () =>
+      life.end('process'),
+    );
+  }
+
+  /** Blocks the event loop of the process. Resolves as one of the events that were held back. */
+  block(milliseconds: number): Promise<void> {
+    const life = this.#life;
+    this.#blocks += 1;
+    this.#scheduler.schedule(null, 'event', milliseconds, () => {
+      if (life === this.#life && --this.#blocks === 0) life?.release();
+    });
+    return new Promise((resolve) => life?.schedule('event', 0, resolve));
   }
 
   /** Told of every step of the process, and of those after it; null: nobody is. */
@@ -192,6 +226,7 @@ export class Machine implements NetworkMachine {
     this.#longPauses = this.longPauses;
     this.#pausedAt = null;
     this.#life?.release();
+    for (const thread of this.#threads) thread.release();
   }
 
   #exited(life: string, code: number, reason: string): void {

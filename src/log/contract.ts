@@ -1,7 +1,16 @@
 /** The options of `flotilla/log`, and the interface on which the log API, the state machine and the admin calls are built. */
 import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
-import type { Endpoint, LogFields, LogLevel, LogSink, Network, Ports, TlsPolicy } from '../platform/ports/index.ts';
+import type {
+  Endpoint,
+  LogFields,
+  LogLevel,
+  LogSink,
+  Network,
+  Ports,
+  StartHeartbeatThread,
+  TlsPolicy,
+} from '../platform/ports/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
@@ -60,6 +69,8 @@ export interface TlsOptions {
 
 export interface SecuredNetwork {
   readonly network: Network;
+  /** Replaces that of the ports. */
+  readonly startHeartbeatThread?: StartHeartbeatThread;
   /** Stops reloading the certificates. */
   close(): void;
 }
@@ -73,6 +84,8 @@ export interface LogPorts extends Pick<Ports, 'clock' | 'random' | 'disk' | 'key
   readonly host: Pick<Ports['host'], 'bootId'>;
   /** Rejects with a `LogError` if the files cannot be used. The simulator has no TLS. */
   readonly secure?: (policy: TlsPolicy, log: LogSink) => Promise<SecuredNetwork>;
+  /** Absent: a blocked event loop sends no heartbeats. */
+  readonly startHeartbeatThread?: StartHeartbeatThread;
   /** Makes a path absolute and canonical. Absent: it is already. */
   readonly resolvePath?: (path: string) => string;
   /** The simulator sets small ones, to reach the code behind each threshold. */
@@ -107,7 +120,7 @@ export interface Host {
   readonly transport: PeerTransport;
   /** Serve each method once per host, and name the log in its request. */
   readonly rpc: Rpc;
-  /** Runs work that may block the event loop, and has the peers wait for this node meanwhile. */
+  /** Runs work that may block the event loop, and keeps sending heartbeats meanwhile. */
   readonly stalls: { during<T>(work: () => Promise<T>): Promise<T> };
   /** The open logs, by name. */
   readonly groups: ReadonlyMap<string, Group>;

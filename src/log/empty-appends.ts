@@ -9,7 +9,7 @@ import type { Clock } from '../../storage/index.ts';
 import type { ReplicaTransport } from '../replication/replica/index.ts';
 
 /** From a commit, through `apply` and the caller's next `submit`, to its batch. */
-const TURNS = 4;
+export const HELD_TURNS = 4;
 
 /** One per group. */
 export class EmptyAppends implements ReplicaTransport {
@@ -33,7 +33,7 @@ export class EmptyAppends implements ReplicaTransport {
     if (message.kind !== 'append' || message.batches.length > 0)
       return this.#transport.send(to, group, message, attachment);
     this.#held.set(to, [group, message]);
-    if (!this.#isWaiting) this.#wait(TURNS);
+    if (!this.#isWaiting) this.#wait(HELD_TURNS);
     return true;
   }
 

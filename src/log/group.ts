@@ -50,6 +50,7 @@ export interface GroupHost extends Host {
   readonly turns: TurnQueue;
   readonly time: ClusterClock;
   readonly duplicateIds: DuplicateIds;
+  readonly stalls: Host['stalls'] & { readonly problem: string | null };
   readonly halted: Promise<LogError>;
   dial(): void;
   problemWith(node: NodeId): string | undefined;
@@ -312,8 +313,9 @@ export class ReplicatedGroup implements Group {
   }
 
   hostProblems(): readonly string[] {
-    const { time, duplicateIds } = this.host;
+    const { time, duplicateIds, stalls } = this.host;
     const problems = duplicateIds.problems();
+    if (stalls.problem !== null) problems.push(stalls.problem);
     const [skew, lead] = [time.skewMs, this.ledger.timestamp - time.wallNow()];
     const seconds = (ms: number): string => `${Math.round(Math.abs(ms) / 1000)} s`;
     if (Math.abs(skew) > SKEW_REPORTED_MS)

@@ -18,11 +18,12 @@ import { failureError, LogError, storageError } from './errors.ts';
 import { Fuse } from './fuse.ts';
 import { ReplicatedGroup } from './group.ts';
 import type { GroupHost } from './group.ts';
+import { HeartbeatReceiver } from './heartbeat-receiver.ts';
 import { DEFAULT_SIZES, securedNetwork } from './options.ts';
 import { FORWARD, HELLO, MACHINE, READ_INDEX, RETRY } from './protocol.ts';
 import { groupIdOf, recoverGroup } from './recovery.ts';
 import { ServedConnection } from './remote/index.ts';
-import { StallNotices } from './stall-notices.ts';
+import { Stalls } from './stalls.ts';
 
 const LOGS_MAX = 1000;
 /** With more than this waiting for the disk, no log takes further batches. */
@@ -48,12 +49,13 @@ export class LogHost implements Host, GroupHost {
   readonly turns: TurnQueue;
   readonly time: ClusterClock;
   readonly duplicateIds: DuplicateIds;
-  readonly stalls: StallNotices;
+  readonly stalls: Stalls;
   readonly groups = new Map<string, ReplicatedGroup>();
   /** Resolves when the store has failed and its files are closed. Nothing that waits for the disk settles after that. */
   readonly halted: Promise<LogError>;
   readonly #fuse: Fuse;
   readonly #secured: SecuredNetwork;
+  readonly #heartbeats = new HeartbeatReceiver(this);
   readonly #byId = new Map<GroupId, ReplicatedGroup>();
   readonly #connected = new Set<NodeId>();
   readonly #handshakeProblems = new Map<NodeId, string>();
@@ -100,7 +102,12 @@ export class LogHost implements Host, GroupHost {
     this.self = { node: settings.id, directory: store.identity.directory };
     this.incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
     this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));
-    this.replicas = new Replicas(ports.clock, this.turns, () => store.status().waitingBytes > BACKLOG_BYTES_MAX);
+    this.replicas = new Replicas(
+      ports.clock,
+      this.turns,
+      () => store.status().waitingBytes > BACKLOG_BYTES_MAX,
+      () => this.stalls.measure(),
+    );
     const self = {
       ...this.self,
       incarnation: this.incarnation,
@@ -121,6 +128,7 @@ export class LogHost implements Host, GroupHost {
             ports.clock,
             statusPages(this),
             (connection, onAdmitted) => new ServedConnection(this, connection, onAdmitted),
+            (connection, onAdmitted) => this.#heartbeats.accept(connection, onAdmitted),
           ),
           log: this.#transportSink(),
         },
@@ -130,7 +138,7 @@ export class LogHost implements Host, GroupHost {
     );
     this.transport.onRoom(() => this.replicas.onRoom());
     this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
-    this.stalls = new StallNotices(this);
+    this.stalls = new Stalls(this, secured.startHeartbeatThread ?? ports.startHeartbeatThread);
     this.#serve();
     this.time.start({
       rpc: this.rpc,
@@ -205,6 +213,8 @@ export class LogHost implements Host, GroupHost {
   async close(): Promise<void> {
     this.#spaceTimer?.cancel();
     this.time.stop();
+    this.stalls.close();
+    this.#heartbeats.close();
     this.#secured.close();
     this.rpc.close();
     await this.transport.stop();
@@ -277,11 +287,12 @@ export class LogHost implements Host, GroupHost {
       },
       onDisconnected: (node) => {
         this.#connected.delete(node);
+        this.#heartbeats.disconnect(node);
         this.time.onDisconnected(node);
         for (const group of this.groups.values()) group.members.onDisconnected(node);
         this.rpc.onDisconnected(node);
       },
-      mayBeSilent: (node) => this.stalls.covers(node),
+      mayBeSilent: (node) => this.#heartbeats.takeNews(node),
       onCall: (from, item) => this.rpc.onCall(from, item),
       onPost: (from, body) => this.rpc.streams.onPost(from.node, body),
       onSuspect: (node) => this.replicas.onSuspect(node),

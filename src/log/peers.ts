@@ -93,6 +93,10 @@ export class Peers {
     return [...this.#linked.values()].map(({ node, directory }) => ({ node, directory }));
   }
 
+  heartbeatReceivers(): readonly NodeId[] {
+    return [...this.#linked.keys()].filter((node) => this.#logOf(node)?.acceptsHeartbeats === true);
+  }
+
   isLinked(node: NodeId): boolean {
     return this.#linked.has(node);
   }
@@ -275,6 +279,7 @@ export class Peers {
           restore: this.#restore,
           floor: this.#floor,
           isClosing: stopped !== null,
+          acceptsHeartbeats: true,
           machine: this.#machine,
         }
       : null;

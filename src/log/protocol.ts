@@ -29,6 +29,8 @@ export interface PeerLog {
   readonly floor?: LogPosition | undefined;
   /** It takes no more calls, and stays only while others need it. */
   readonly isClosing: boolean;
+  /** Its port accepts connections of heartbeat threads. */
+  readonly acceptsHeartbeats?: boolean;
   /** Null: the machine has not started yet. Absent: the log has none, or the release does not report it. */
   readonly machine?: MachineReport | null | undefined;
 }
@@ -78,9 +80,6 @@ export const MACHINE = defineMethod<{ readonly name: string }, MachineReport | n
   timeoutMs: 2000,
   isRequest: hasFields({ name: isName }),
 });
-
-/** The sender may be blocked for so many milliseconds. It concerns all its logs, and replaces its previous notice. */
-export const STALL = defineMethod<number, null>('log.stall', { timeoutMs: 1000, isRequest: isWhole });
 
 export interface Proposal {
   /** Counts the proposals of one origin, from 0. */

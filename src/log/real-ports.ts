@@ -9,6 +9,7 @@ import {
   NodeNetwork,
   nodeRandom,
   realPath,
+  startNodeHeartbeatThread,
 } from '../platform/runtime/index.ts';
 import type { LogPorts, SecuredNetwork } from './contract.ts';
 import { LogError } from './errors.ts';
@@ -27,7 +28,11 @@ async function secure(network: NodeNetwork, policy: TlsPolicy, log: LogSink): Pr
       ? new LogError('invalid-argument', `tls: ${error.message}`, { cause: error })
       : error;
   }
-  return { network: tls.network(policy), close: () => tls.close() };
+  return {
+    network: tls.network(policy),
+    startHeartbeatThread: (onError) => startNodeHeartbeatThread(onError, () => tls.forThread(policy)),
+    close: () => tls.close(),
+  };
 }
 
 export function realClientPorts(): ClientPorts {
@@ -63,6 +68,7 @@ export function realPorts(): LogPorts {
     random: nodeRandom(),
     disk: new NodeDisk(common.clock),
     keyValues: KEY_VALUES,
+    startHeartbeatThread: startNodeHeartbeatThread,
     host: new NodeHost(() => undefined),
     // LevelDB's lock does not keep a process from opening one directory under two names.
     resolvePath: (path) => realPath(absolutePath(path)),

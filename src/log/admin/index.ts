@@ -2,4 +2,4 @@
 export { adminApi, machineAdminApi, statusPages } from './admin-api.ts';
 export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MachineAdmin, MemberStatus } from './api.ts';
 export { FOUNDERS } from './members.ts';
-export { CLIENT_PREFACE, withStatusEndpoint } from './status-endpoint.ts';
+export { CLIENT_PREFACE, HEARTBEAT_PREFACE, withStatusEndpoint } from './status-endpoint.ts';

@@ -1,13 +1,14 @@
 /**
  * Answers `GET /status` and `GET /metrics` on the peer port, so that the CLI and Prometheus need no second port. It lies above
  * TLS, so the same certificates are required. No peer frame begins with `GET `: as a length, that exceeds the handshake limit.
- * The same holds for the preface of a remote client, which is all that a client's certificate may send.
+ * The same holds for the prefaces of a heartbeat thread and of a remote client. The latter is all that a client's certificate may send.
  */
 import { millis } from '../../../raft/index.ts';
 import { PROMETHEUS_TYPE } from '../../platform/metrics/index.ts';
 import type { Clock, Connection, ConnectionHandler, Network } from '../../platform/ports/index.ts';
 
 export const CLIENT_PREFACE = 'FLOG';
+export const HEARTBEAT_PREFACE = 'BEAT';
 const GET = 'GET ';
 const REQUEST_BYTES_MAX = 8192;
 const CONNECTIONS_MAX = 64;
@@ -49,6 +50,7 @@ export function withStatusEndpoint(
   clock: Clock,
   pages: StatusPages,
   acceptClient: AcceptClient,
+  acceptHeartbeats: AcceptClient,
 ): Network {
   return {
     connect: (...args) => network.connect(...args),
@@ -72,7 +74,14 @@ export function withStatusEndpoint(
           release();
           return acceptPeer(connection);
         };
-        return dispatch(connection, pages, toPeer, () => acceptClient(connection, release), release);
+        return dispatch(
+          connection,
+          pages,
+          toPeer,
+          () => acceptClient(connection, release),
+          () => acceptHeartbeats(connection, release),
+          release,
+        );
       };
       const listener = await network.listen(host, port, accept);
       return {
@@ -92,6 +101,7 @@ function dispatch(
   pages: StatusPages,
   toPeer: () => ConnectionHandler,
   toClient: () => ConnectionHandler,
+  toHeartbeats: () => ConnectionHandler,
   onClose: () => void,
 ): ConnectionHandler {
   let peer: ConnectionHandler | null = null;
@@ -109,6 +119,10 @@ function dispatch(
         peer.onData(bytes.subarray(CLIENT_PREFACE.length));
       } else if (CLIENT_PREFACE.startsWith(text)) received = bytes;
       else if (connection.isClientOnly === true) connection.destroy();
+      else if (text.startsWith(HEARTBEAT_PREFACE)) {
+        peer = toHeartbeats();
+        peer.onData(bytes.subarray(HEARTBEAT_PREFACE.length));
+      } else if (HEARTBEAT_PREFACE.startsWith(text)) received = bytes;
       else if (!GET.startsWith(text.slice(0, GET.length))) {
         peer = toPeer();
         peer.onData(bytes);

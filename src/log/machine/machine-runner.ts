@@ -287,7 +287,7 @@ export class MachineRunner<State> {
     await this.#dispose();
     this.#updateReport();
     const stored = await this.#group.openSnapshot();
-    if (stored !== null) return this.#restore(stored);
+    if (stored !== null) return this.#group.host.stalls.during(() => this.#restore(stored));
     if (!first) throw new Error(`the log starts above offset ${this.#progress.applied}, and there is no snapshot`);
     const state = checkState(await this.#machine.initial(), 'initial');
     this.#replicated = new ReplicatedState(this.#environment, state);

@@ -3,6 +3,7 @@ export { optimizeEarly } from './early-optimization.ts';
 export { freePorts, reservePorts } from './port-reservation.ts';
 export { keepHeapRoom, heapGrowingPercent, processHeap } from './heap-growth.ts';
 export { NodeClock } from './node-clock.ts';
+export { startNodeHeartbeatThread } from './node-heartbeat-thread.ts';
 export { NodeHost } from './node-host.ts';
 export { NodeHttp } from './node-http.ts';
 export { NodeLog } from './node-log.ts';

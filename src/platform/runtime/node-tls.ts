@@ -7,6 +7,7 @@ import { present } from '../../../raft/index.ts';
 import type { LogSink, Network, Tls, TlsPolicy } from '../ports/index.ts';
 import { certificateValidity } from './certificate-validity.ts';
 import type { Validities } from './certificate-validity.ts';
+import type { ThreadTls } from './node-heartbeat-thread.ts';
 import type { NodeNetwork } from './node-network.ts';
 import type { SocketSecurity } from './socket-security.ts';
 import { contextOptions, TlsAcceptor } from './tls-acceptor.ts';
@@ -76,6 +77,12 @@ export class NodeTls implements Tls {
   expiresAt({ files }: TlsPolicy): string {
     const { current } = present(this.#credentials.get(JSON.stringify(files)), 'loaded TLS files');
     return new Date(new X509Certificate(current.cert).validTo).toISOString();
+  }
+
+  /** What another thread needs to dial peers. */
+  forThread(policy: TlsPolicy): ThreadTls {
+    const { current } = present(this.#credentials.get(JSON.stringify(policy.files)), 'loaded TLS files');
+    return { context: contextOptions(current, policy), peerNames: present(policy.peerNames, 'the names of peers') };
   }
 
   security(policy: TlsPolicy): SocketSecurity {

@@ -45,7 +45,7 @@ export interface PeerEvents {
    * same incarnation again backs off up to the session timeout (docs/internals/controller.md).
    */
   onSuspect(node: NodeId, incarnation: Incarnation): void;
-  /** True while the peer has announced that it may be blocked, so that its silence does not end the connection. */
+  /** True while the peer is known to be alive but blocked, so that its silence does not end the connection. */
   mayBeSilent?(node: NodeId): boolean;
   onCall?(from: PeerIdentity, item: CallItem): void;
   /** `body` is the receiver's to keep. */
@@ -56,6 +56,8 @@ export interface PeerStatus {
   readonly node: NodeId;
   readonly connected: boolean;
   readonly identity: PeerIdentity | null;
+  /** Where it is dialled. */
+  readonly endpoint: Endpoint | null;
   /**
    * Reconnecting was refused, no connection of its last incarnation stands, and that incarnation was hinted: what a new
    * controller asks about brokers that died before it came to office.

@@ -84,6 +84,7 @@ export class Peer {
       node: this.node,
       connected: link !== null && link.connected,
       identity: this.#identity,
+      endpoint: this.#target(),
       suspected: this.#suspected,
       lastFrameAt: this.#lastFrameAt,
       dataSilentMs: this.#dataSilentMs,

@@ -22,6 +22,7 @@ export class Replicas {
   readonly #clock: Clock;
   readonly #turns: TurnQueue;
   readonly isBacklogged: () => boolean;
+  readonly #beforeTick: (() => void) | undefined;
   #messages = 0;
   readonly #byGroup = new Map<GroupId, Replica>();
   readonly #connected = new Map<NodeId, PeerIdentity>();
@@ -37,7 +38,8 @@ export class Replicas {
   #closed = false;
 
   /** @param isBacklogged whether so much waits for this node's disk that it accepts no more batches */
-  constructor(clock: Clock, turns: TurnQueue, isBacklogged: () => boolean = () => false) {
+  constructor(clock: Clock, turns: TurnQueue, isBacklogged: () => boolean = () => false, beforeTick?: () => void) {
+    this.#beforeTick = beforeTick;
     this.#clock = clock;
     this.#turns = turns;
     this.isBacklogged = isBacklogged;
@@ -159,6 +161,7 @@ export class Replicas {
     this.#tickedAt = now;
     // Replicas announce what they want next while they are ticked; one timer is set when all have been.
     this.#timerDue = Number.NEGATIVE_INFINITY;
+    this.#beforeTick?.();
     let next = Number.POSITIVE_INFINITY;
     // Heartbeats of all groups leave as one frame for each peer.
     this.#turns.together(() => {

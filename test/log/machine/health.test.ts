@@ -1,6 +1,7 @@
 /** Replicas whose machine, clock or id is wrong: what they report, and what they give up. */
 import { describe, expect, it, vi } from 'vitest';
 import { openLogOn } from '../../../src/log/open-log.ts';
+import { sleep } from '../../../src/platform/ports/index.ts';
 import { Rpc } from '../../../src/replication/rpc/index.ts';
 import { counter, SimMachines } from './sim-machines.ts';
 
@@ -106,31 +107,32 @@ describe('an unhealthy machine', () => {
 });
 
 describe('a snapshot that blocks the event loop', () => {
-  /** Returns one second into a snapshot that blocks these nodes. */
-  async function blocking(ids) {
+  /** Returns one second into a snapshot that blocks these nodes, in steps of the given lengths. */
+  async function blocking(ids, steps) {
     const nodes = new SimMachines('blocked');
-    const captureOn = (id) => (state) => {
-      if (!ids.includes(id)) return state;
-      // The followers first have to hear that the snapshot's entry is committed.
-      nodes.world.after(50, () => nodes.machine(id).pause());
-      return new Promise((resume) => nodes.ports(id).clock.setTimer(100, () => resume(state)));
+    const captureOn = (id) => async (state) => {
+      for (const ms of ids.includes(id) ? steps : []) {
+        await nodes.machine(id).block(ms);
+        await sleep(nodes.ports(id).clock, 1);
+      }
+      return state;
     };
     for (const id of nodes.ids) await nodes.start(id, { ...counter, capture: captureOn(id) });
     const others = await nodes.openAll({ name: 'other' });
     for (const log of [nodes.logs[1], others[0]]) await nodes.run(log.transferLeadership(1));
     await nodes.world.runFor(500);
     const signals = [...Object.values(nodes.logs), ...others].map((log) => log.leadership().signal);
-    const snapshot = nodes.logs[2].snapshot();
+    const snapshot = Promise.allSettled([nodes.logs[2].snapshot()]);
     await nodes.world.runFor(1000);
-    expect(nodes.ids.filter((id) => nodes.machine(id).paused)).toEqual(ids);
     return { nodes, signals, snapshot };
   }
 
   it.each([[[1]], [[2, 3]], [[1, 2, 3]]])('of nodes %j ends no leadership in the directory', async (ids) => {
-    const { nodes, signals, snapshot } = await blocking(ids);
-    await nodes.world.runFor(4000);
-    for (const id of ids) nodes.machine(id).resume();
-    await nodes.run(snapshot);
+    const { nodes, signals, snapshot } = await blocking(ids, [25_000]);
+    await nodes.world.runFor(23_000);
+    expect(nodes.ids.filter((id) => nodes.logs[id].machineStatus().snapshot === null)).toEqual(ids);
+    await nodes.world.runFor(1000);
+    expect(await nodes.run(snapshot)).toMatchObject([{ status: 'fulfilled' }]);
     await nodes.world.runFor(3000);
     expect(signals.filter(({ aborted }) => aborted)).toEqual([]);
     nodes.machine(1).pause();
@@ -140,14 +142,67 @@ describe('a snapshot that blocks the event loop', () => {
 
   it.each([
     ['kill', 1000],
-    ['pause', 12_000],
+    ['pause', 2000],
+    ['powerLoss', 2000],
   ])('lets the others replace a leader after a %s within %i ms', async (fault, ms) => {
-    const { nodes } = await blocking([1]);
+    const { nodes } = await blocking([1], [25_000]);
     nodes.machine(1)[fault]();
     await nodes.world.runFor(ms);
     expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
   });
+
+  it('blocks the leader and its followers at the same time', async () => {
+    const { nodes, snapshot } = await blocking([1, 2, 3], [5000]);
+    await nodes.run(snapshot);
+    await nodes.world.runFor(1000);
+    const start = nodes.world.now();
+    await nodes.run(nodes.logs[2].snapshot());
+    expect(nodes.world.now() - start).toBeLessThan(6000);
+  });
+
+  it('for over a minute loses the leadership', async () => {
+    const { nodes } = await blocking([1], [DAY]);
+    await nodes.world.runFor(58_000);
+    expect(nodes.logs[2].leadership().leader).toBe(1);
+    await nodes.world.runFor(4000);
+    expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
+  });
+
+  it('again and again does not hide a lost leader', async () => {
+    const { nodes } = await blocking(
+      [2, 3],
+      Array.from({ length: 200 }, () => 150),
+    );
+    nodes.machine(1).powerLoss();
+    await nodes.world.runFor(8000);
+    expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
+  });
 });
+
+it('takes a snapshot and reports it when the heartbeat thread cannot start', async () => {
+  const nodes = new SimMachines('no thread');
+  vi.spyOn(nodes.ports(1), 'startHeartbeatThread').mockRejectedValueOnce(new Error('no threads'));
+  await nodes.startAll(counter);
+  await nodes.run(nodes.logs[1].snapshot());
+  expect(nodes.problems(1)).toMatch(/heartbeat thread failed.*no threads/);
+  await nodes.run(nodes.logs[1].snapshot());
+  expect(nodes.problems(1)).toBe('');
+});
+
+it.each(['BEAT2 earlier\n.', 'BEAT9 x\n', 'BEAT\n', 'BEAT'.padEnd(200)])(
+  'refuses heartbeats of no connected process (%#)',
+  async (text) => {
+    const nodes = await new SimMachines('greeting').startAll(counter);
+    const onClose = vi.fn();
+    const opened = (connection) => {
+      connection.write([Buffer.from(text)]);
+      return { onData: never, onDrain: never, onClose };
+    };
+    nodes.ports(4).network.connect('node1', 7000, opened, never);
+    await nodes.world.runFor(500);
+    expect(onClose).toHaveBeenCalled();
+  },
+);
 
 it.each([[[1]], [[2, 3]]])('replaces a leader that is cut off while nodes %j write a long snapshot', async (ids) => {
   const nodes = new SimMachines('long snapshot');
@@ -157,7 +212,7 @@ it.each([[[1]], [[2, 3]]])('replaces a leader that is cut off while nodes %j wri
   await nodes.run(nodes.logs[ids.includes(1) ? 2 : 1].snapshot());
   await nodes.world.runFor(1000);
   nodes.world.network.isolate(nodes.machine(1));
-  await nodes.world.runFor(13_000);
+  await nodes.world.runFor(2500);
   expect(nodes.logs[1].leadership().isLeader).toBe(false);
   expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
 });
