@@ -198,7 +198,7 @@ it.each(['BEAT2 earlier\n.', 'BEAT9 x\n', 'BEAT\n', 'BEAT'.padEnd(200)])(
       connection.write([Buffer.from(text)]);
       return { onData: never, onDrain: never, onClose };
     };
-    nodes.ports(4).network.connect('node1', 7000, opened, never);
+    nodes.ports(4).network.connect('node1', 7000, opened, (reason) => expect.unreachable(reason));
     await nodes.world.runFor(500);
     expect(onClose).toHaveBeenCalled();
   },
