@@ -4,6 +4,7 @@ import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { exportDefinitions } from '../../src/cli/commands/definitions.ts';
 import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/commands/schedule.ts';
+import { partitionOfKey } from '../../src/kafka-wire/index.ts';
 import { textHeader } from '../../src/message/index.ts';
 import { scheduleMetrics } from '../../src/protocols/http/node-metrics.ts';
 import { nextRun, intervalTimetable } from '../../src/queue/operations/schedule/next-run.ts';
@@ -397,4 +398,80 @@ it('refuses a misleading zone abbreviation, but runs, renews and reports a store
   expect(((await set('old', 'BST')).nextRunAt / HOUR) % 24).toBe(3);
   const { findings } = await serveApi(simulation).ok('GET /cluster/doctor');
   expect(findings.find(({ check }) => check === 'schedules').message).toMatch(/india.*Kolkata.*old of q: BST.*Dhaka/);
+});
+
+const keyOf = (partition, count) =>
+  steps(0, 99, 1)
+    .map(String)
+    .find((key) => partitionOfKey(Buffer.from(key), count) === partition);
+
+it('sends a run to the partition of its order key, also after the key or the partition count changes', async () => {
+  const { cluster, simulation, queue, run } = await start({ partitions: 3 });
+  const expectTogether = async (orderKey) => {
+    const [job] = await run(queue.receive({ wait: '11s' }));
+    await run(queue.send('sent', { orderKey }));
+    const [sent] = await run(queue.receive({ wait: '1s' }));
+    expect([job.text(), sent.text(), job.partition]).toEqual(['run', 'sent', sent.partition]);
+    await run(Promise.all([job.ack(), sent.ack()]));
+  };
+  for (const orderKey of [1, 0, 2].map((partition) => keyOf(partition, 3))) {
+    await run(queue.schedule('s', { every: '10s' }, 'run', { orderKey }));
+    await expectTogether(orderKey);
+  }
+  await run(queue.schedule('s', { every: '10s' }, 'run', { orderKey: keyOf(3, 4) }));
+  const { node } = simulation.node(1);
+  const topics = [{ name: 'q', count: 4, assignments: null }];
+  await run(node.commands().submit({ kind: 'create-partitions', topics, validateOnly: false }, 5000));
+  await cluster.pass(11_000);
+  const counts = await run(node.operations.internal.run('counts', { topic: 'q' }));
+  expect(counts.value.map((each) => each.counts.ready)).toEqual([0, 0, 0, 1]);
+  expect(scheduleMetrics(node).map(({ value }) => value)).toEqual([1, 0, 4]);
+});
+
+it('enqueues a run with an order key once when either leader dies at any step', async () => {
+  const { cluster, simulation, queue, run, watch } = await start({
+    nodes: 3,
+    partitions: 2,
+    segmentBytes: 4096,
+    configs: { 'queue.lock.ms': '2000' },
+  });
+  const set = (name) => run(queue.schedule(name, '* * * * * *', 'x'.repeat(300), { orderKey: keyOf(1, 2) }));
+  const schedules = [await set('a'), await set('b')];
+  const timesOf = watch();
+  for (const victim of [0, 1])
+    for (const records of [1, 2, 4]) {
+      await cluster.pass(2500 - (simulation.machine(1).clock.wallNow() % 1000));
+      const [leader, target] = [cluster.leader('q', victim), simulation.replica(cluster.leader('q', 1), 'q', 1)];
+      const end = target.logEnd + records;
+      await cluster.until(() => target.highWatermark >= end);
+      cluster.kill(leader);
+      await cluster.pass(1500);
+      await cluster.start(leader);
+    }
+  const end = simulation.machine(1).clock.wallNow();
+  await cluster.pass(6000);
+  for (const { name, nextRunAt } of schedules) {
+    const times = timesOf(name).sort((left, right) => left - right);
+    expect(times).toEqual(steps(nextRunAt, times.length));
+    expect(times.at(-1)).toBeGreaterThan(end);
+  }
+});
+
+it('holds back only the runs of an order key whose partition is down or full, and says why', async () => {
+  const { cluster, queue, run, watch } = await start({ nodes: 3, partitions: 2, replicationFactor: 1, maxLength: 20 });
+  const { nextRunAt } = await run(queue.schedule('keyed', SECOND, 0, { orderKey: keyOf(1, 2) }));
+  await run(queue.schedule('plain', { every: '5s' }, 0));
+  const leader = cluster.leader('q', 1);
+  cluster.kill(leader);
+  await cluster.pass(12_000);
+  expect(await run(queue.schedules())).toMatchObject([
+    { lastRunAt: null, problem: expect.stringContaining('no leader') },
+    { lastRunAt: expect.any(Number), problem: null },
+  ]);
+  await cluster.start(leader);
+  await cluster.pass(12_000);
+  expect((await run(queue.schedules()))[0].problem).toContain('full');
+  const timesOf = watch();
+  await cluster.until(() => timesOf('keyed').length >= 26);
+  expect(timesOf('keyed')).toEqual(steps(nextRunAt, timesOf('keyed').length));
 });

@@ -85,7 +85,10 @@ async function own(context: ScenarioContext, target: Target, runs: Runs): Promis
   const user = context.user(`owner-${target.name}`);
   const { client } = connectNatively(context, user);
   const [sender, receiver] = [await target.sender(client), await target.receiver(client)];
-  const set = (name: keyof typeof TIMINGS) => sender.schedule(name, TIMINGS[name], valueOf(context, name), OPTIONS);
+  // A changing order key moves the runs between partitions.
+  const options = (): ScheduleOptions =>
+    user.oneIn(4) ? OPTIONS : { ...OPTIONS, orderKey: user.pick('a', 'd', 'e', 'f') };
+  const set = (name: keyof typeof TIMINGS) => sender.schedule(name, TIMINGS[name], valueOf(context, name), options());
   const schedules = [await set('interval'), await set('cron')];
   context.task(`check-${target.name}`, async () => {
     while (context.isBusy()) {

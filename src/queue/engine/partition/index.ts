@@ -15,7 +15,7 @@ export { resultsMsOf, subscriptionPolicy } from './policy.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';
 export type { Copier, FinishedMessage, HistoryFilter, PartitionHistory, ReplayRange } from './history-api.ts';
-export { LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from './schedule-notes.ts';
+export { LAST_RUN_NOTE, lastRunOf, RELAYED_NOTE, SCHEDULE_NOTE } from './schedule-notes.ts';
 export { buildQueueControl } from './control-record.ts';
 export type { ControlEntry } from './control-record.ts';
 export { PartitionState } from './partition-state.ts';

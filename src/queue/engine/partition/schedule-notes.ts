@@ -9,6 +9,8 @@ import type { MessageBatch } from './message-batch.ts';
 
 export const SCHEDULE_NOTE = 'schedule/';
 export const LAST_RUN_NOTE = 'last-run/';
+/** On the other partitions: the last attempt of partition 0 to enqueue runs here, then the names of those in the log, after spaces. */
+export const RELAYED_NOTE = 'relayed-runs';
 
 export function lastRunOf(notes: ReadonlyMap<string, Uint8Array>, name: string): number | null {
   const note = notes.get(LAST_RUN_NOTE + name);
@@ -18,6 +20,10 @@ export function lastRunOf(notes: ReadonlyMap<string, Uint8Array>, name: string):
 export function noteRun(notes: Map<string, Uint8Array>, batch: MessageBatch): void {
   if (batch.header.producerId >= 0 || batch.header.recordCount !== 1) return;
   const run = readScheduledRun(batch.record(0).headers);
-  if (run !== null && notes.has(SCHEDULE_NOTE + run.name))
+  if (run === null) return;
+  const relayed = notes.get(RELAYED_NOTE);
+  if (relayed !== undefined)
+    notes.set(RELAYED_NOTE, new TextEncoder().encode(`${Buffer.from(relayed).toString()} ${run.name}`));
+  if (notes.has(SCHEDULE_NOTE + run.name))
     notes.set(LAST_RUN_NOTE + run.name, new TextEncoder().encode(String(run.time)));
 }

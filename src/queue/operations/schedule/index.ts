@@ -16,6 +16,8 @@ import type { QueueLeader } from '../../engine/index.ts';
 import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { LeaderCall, PartitionRef, QueueError, Result } from '../../service/index.ts';
 import type { Call, Operation, OperationContext } from '../operation.ts';
+import { RelayTarget } from './relay-target.ts';
+import type { RelayCall } from './run-relay.ts';
 import { Scheduler } from './scheduler.ts';
 
 /** `missed` comes from the wire. */
@@ -51,6 +53,7 @@ function refuseMessage({ value, headers }: ScheduleMessage, now: number): QueueE
 export class NodeSchedules {
   readonly #context: OperationContext;
   readonly #schedulers = new Map<QueueLeader, Scheduler>();
+  readonly #relay: RelayCall;
   readonly #set: LeaderCall<ScheduleDefinition, ScheduleStatus>;
   readonly #delete: LeaderCall<string, boolean>;
   readonly #list: LeaderCall<boolean, readonly ScheduleStatus[]>;
@@ -58,12 +61,14 @@ export class NodeSchedules {
   constructor(context: OperationContext) {
     this.#context = context;
     const isUnused = (leader: QueueLeader): boolean => leader.notes.size === 0 && !this.#schedulers.has(leader);
+    const target = new RelayTarget(context.clock);
+    this.#relay = this.#define('schedule-relay', (leader, request) => target.serve(leader, request));
     this.#set = this.#define('schedule-set', (leader, definition) => this.#of(leader).set(definition));
     this.#delete = this.#define('schedule-delete', (leader, name) => this.#of(leader).delete(name));
     this.#list = this.#define('schedule-list', async (leader, withMessages) =>
       isUnused(leader) ? ok([]) : this.#of(leader).list(withMessages),
     );
-    context.engine.onLeader((leader) => void (isUnused(leader) || this.#of(leader)));
+    context.engine.onLeader((leader) => void (leader.partition.id.index > 0 || isUnused(leader) || this.#of(leader)));
   }
 
   async set(topic: Topic, schedule: ScheduleRequest): Promise<Result<ScheduleStatus>> {
@@ -108,7 +113,8 @@ export class NodeSchedules {
 
   #of(leader: QueueLeader): Scheduler {
     const scheduler =
-      this.#schedulers.get(leader) ?? new Scheduler(leader, this.#context, () => this.#schedulers.delete(leader));
+      this.#schedulers.get(leader) ??
+      new Scheduler(leader, this.#context, this.#relay, () => this.#schedulers.delete(leader));
     this.#schedulers.set(leader, scheduler);
     return scheduler;
   }

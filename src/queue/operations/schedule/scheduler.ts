@@ -3,21 +3,27 @@
  *
  * Changes and rounds of runs take turns, and each ends only when the notes reflect what it has appended. So every decision sees all
  * earlier runs, those of former leaders too, and a run whose outcome was lost is repeated only if it is not in the log.
+ * A run for another partition outlasts its round, and its schedule waits for the outcome.
  */
 import { millis } from '../../../../raft/index.ts';
 import { buildBatch } from '../../../../storage/batch/index.ts';
 import type { Timer } from '../../../../storage/index.ts';
-import { runHeaders, SCHEDULE_LIMITS } from '../../../message/index.ts';
+import { partitionOfKey } from '../../../kafka-wire/index.ts';
+import { partitionKey, runHeaders, SCHEDULE_LIMITS } from '../../../message/index.ts';
 import type { ScheduleDefinition, ScheduleStatus, ScheduleTiming } from '../../../message/index.ts';
-import type { ProduceOutcome } from '../../../partition/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
-import type { Ports, Timetable } from '../../../platform/ports/index.ts';
+import type { Timetable } from '../../../platform/ports/index.ts';
 import { bytesMaxOf, LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from '../../engine/index.ts';
 import type { QueueLeader } from '../../engine/index.ts';
 import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { QueueError, Result } from '../../service/index.ts';
+import type { OperationContext } from '../operation.ts';
+import { appendRun } from './append-run.ts';
 import { intervalTimetable, nextRun } from './next-run.ts';
 import type { NextRun } from './next-run.ts';
+import { RunRelay } from './run-relay.ts';
+import type { RelayCall } from './run-relay.ts';
 import { decodeSchedule, encodeSchedule } from './stored-schedule.ts';
 import type { StoredSchedule } from './stored-schedule.ts';
 import { ambiguousZone } from './zone-abbreviations.ts';
@@ -27,13 +33,10 @@ const SLEEP_MS_MAX = 1000;
 const RETRY_MS = 500;
 /** Between two retries of any schedules. Planning an overdue cron run takes over a millisecond. */
 const RETRY_GAP_MS = 20;
-const INDEX_POLL_MS = 10;
 /** Bounds the cron arithmetic of one turn. */
 const ROUND_RUNS_MAX = 32;
-/** Runs are checked like batches of this Produce version. */
-const PRODUCE_VERSION = 11;
 
-export type SchedulerPorts = Pick<Ports, 'clock' | 'log' | 'cron'>;
+export type SchedulerPorts = Pick<OperationContext, 'clock' | 'log' | 'cron' | 'image'>;
 
 interface Entry {
   readonly schedule: StoredSchedule;
@@ -44,6 +47,13 @@ interface Entry {
   /** The wall time of the next attempt. */
   wakeAt: number;
   problem: string | null;
+}
+
+interface DueRun {
+  readonly entry: Entry;
+  readonly run: NextRun;
+  readonly partition: number;
+  readonly batch: Buffer;
 }
 
 const isSameTiming = (left: ScheduleTiming, right: ScheduleTiming): boolean =>
@@ -63,6 +73,7 @@ export class Scheduler {
   /** Runs that were committed in this term. */
   runs = 0;
   readonly #ports: SchedulerPorts;
+  readonly #relay: RunRelay;
   readonly #onEnd: () => void;
   readonly #entries = new Map<string, Entry>();
   readonly #loaded: Promise<void>;
@@ -72,12 +83,18 @@ export class Scheduler {
   #retryAt = -Infinity;
 
   /** `onEnd` is called within a second after the leader has closed. */
-  constructor(leader: QueueLeader, ports: SchedulerPorts, onEnd: () => void) {
+  constructor(leader: QueueLeader, ports: SchedulerPorts, call: RelayCall, onEnd: () => void) {
     this.leader = leader;
     this.#ports = ports;
     this.#onEnd = onEnd;
+    this.#relay = new RunRelay(leader, {
+      clock: ports.clock,
+      call,
+      onStalled: (partition, reason) => this.#onStalled(partition, reason),
+    });
     this.#loaded = this.#load();
     this.#turns = this.#loaded.then(() => this.#arm());
+    for (const resolved of this.#relay.resume()) void resolved.then(() => this.#inTurn(() => this.#round()));
   }
 
   get counts(): { readonly schedules: number; readonly blocked: number } {
@@ -209,41 +226,61 @@ export class Scheduler {
     if (this.leader.closed) return this.#onEnd();
     const now = this.#now();
     let delayMs = SLEEP_MS_MAX;
-    for (const { wakeAt } of this.#entries.values()) delayMs = Math.min(delayMs, Math.max(0, wakeAt - now));
+    for (const { wakeAt } of this.#runnable(now + SLEEP_MS_MAX)) delayMs = Math.min(delayMs, Math.max(0, wakeAt - now));
     this.#timer = this.#ports.clock.setTimer(millis(delayMs), () => void this.#inTurn(() => this.#round()));
   }
 
-  async #round(): Promise<void> {
-    const now = this.#now();
-    const due = [...this.#entries.values()].filter(({ wakeAt }) => wakeAt <= now);
-    due.sort((left, right) => left.wakeAt - right.wakeAt);
-    await Promise.all(due.slice(0, ROUND_RUNS_MAX).map((entry) => this.#run(entry)));
+  /** An older leader of partition 0 would not know of an attempt, and repeat its runs. */
+  #partitionOf({ schedule }: Entry): number {
+    const { featureLevel, topicsById } = this.#ports.image();
+    const count = topicsById.get(this.leader.partition.id.topicId)?.partitions.length ?? 1;
+    const key = count > 1 && featureLevel >= FeatureLevel.V4 ? partitionKey(schedule) : null;
+    return key === null ? 0 : partitionOfKey(key, count);
   }
 
-  async #run(entry: Entry): Promise<void> {
-    const { leader } = this;
-    const run = leader.closed ? null : this.#plan(entry);
-    if (run === null || run.time > this.#now()) return;
-    const outcome = await this.#append(entry.schedule, run.time);
-    // Even a refused run may be in the log, waiting for disk space.
-    for (const end = leader.partition.logEnd; !leader.closed && leader.applied < end;)
-      await sleep(this.#ports.clock, INDEX_POLL_MS);
-    if (leader.closed) return;
+  /** Those that are due by `time`, once the partition `awaited` has answered. */
+  #runnable(time: number, awaited: number | null = null): Entry[] {
+    return [...this.#entries.values()].filter(
+      (entry) => entry.wakeAt <= time && this.#relay.awaited(entry.schedule.name, this.#partitionOf(entry)) === awaited,
+    );
+  }
+
+  async #round(): Promise<void> {
+    if (this.leader.closed) return;
+    const entries = this.#runnable(this.#now()).sort((left, right) => left.wakeAt - right.wakeAt);
+    const due = entries.slice(0, ROUND_RUNS_MAX).flatMap((entry): DueRun[] => {
+      const [run, now] = [this.#plan(entry), this.#now()];
+      if (run === null || run.time > now) return [];
+      return [{ entry, run, partition: this.#partitionOf(entry), batch: runBatch(entry.schedule, run.time, now) }];
+    });
+    const dueIn = (index: number): readonly DueRun[] => due.filter(({ partition }) => partition === index);
+    for (const index of new Set(due.map(({ partition }) => partition)))
+      if (index > 0) void this.#relayRuns(index, dueIn(index));
+    await Promise.all(
+      dueIn(0).map(async (each) => this.#onOutcome(each, await appendRun(this.leader, this.#ports.clock, each.batch))),
+    );
+  }
+
+  async #relayRuns(partition: number, due: readonly DueRun[]): Promise<void> {
+    const runs = due.map(({ entry, run, batch }) => ({ name: entry.schedule.name, time: run.time, batch }));
+    const reasons = await this.#relay.send(partition, runs);
+    for (const [at, each] of due.entries())
+      this.#onOutcome(each, reasons[at] ?? `partition ${partition} was unavailable`);
+    await this.#inTurn(() => this.#round());
+  }
+
+  #onStalled(partition: number, reason: string): void {
+    for (const entry of this.#runnable(this.#now(), partition)) this.#block(entry, reason);
+  }
+
+  #onOutcome({ entry, run }: DueRun, reason: string): void {
+    if (this.leader.closed || !this.leader.notes.has(SCHEDULE_NOTE + entry.schedule.name)) return;
     this.#plan(entry);
     if (entry.lastRunAt === run.time) return this.#onEnqueued(entry, run);
     const now = this.#ports.clock.now();
     this.#retryAt = Math.max(now + RETRY_MS, this.#retryAt + RETRY_GAP_MS);
     entry.wakeAt = this.#now() + Math.ceil(this.#retryAt - now);
-    this.#block(entry, 'reason' in outcome ? outcome.reason : outcome.kind.replaceAll('-', ' '));
-  }
-
-  /** A run meets every check of a client's publish: the length limit, free space, in-sync replicas and a deletion's seal. */
-  #append(schedule: StoredSchedule, time: number): Promise<ProduceOutcome> {
-    const { leader } = this;
-    const origin = { internal: false, version: PRODUCE_VERSION, isVerified: true, isWithdrawn: () => leader.closed };
-    return new Promise((resolve) =>
-      leader.partition.produce(runBatch(schedule, time, this.#now()), 'all', origin, resolve),
-    );
+    this.#block(entry, reason);
   }
 
   #onEnqueued(entry: Entry, { time, droppedFrom }: NextRun): void {
