@@ -57,7 +57,7 @@ export const HEADERS = {
   forwardPath: 'flotilla-forward-path',
   /** On the first record of a forwarded batch: its source and sequence. */
   forwardId: 'flotilla-forward-id',
-  /** On a half message: `topic` or `topic:partition`. */
+  /** On a half message: `topic` or `topic:partition`, then the topic's instance. */
   halfTarget: 'flotilla-half-target',
   /** On a run of a schedule: its name, and when the run was due in milliseconds since 1970. */
   schedule: 'flotilla-schedule',

@@ -1,6 +1,7 @@
 /** What is deleted or erased leaves every file of every node, and does not come back under a reused name. */
 import { expect, it } from 'vitest';
 import { decodeImage, encodeImage, encodeRecord } from '../../src/cluster/metadata/index.ts';
+import { Rig } from './forwarding-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import { bodies, routingStory } from './routing-rig.ts';
 import { tell } from './story.ts';
@@ -107,3 +108,25 @@ it.each([3, 4])('restores instances only from level 4, at level %i', (level) =>
     expect([vhosts.has('tenant'), instances]).toEqual([true, level === 3 ? [] : ['v', 'x']]);
   }),
 );
+
+it('deletes the half messages of a deleted topic', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const [rig, { cluster }] = [new Rig(stage), stage];
+    const prepare = (topic, value) =>
+      rig.ok(rig.messages().prepare('shop', topic, { value: Buffer.from(value) }, { checkAfterMs: 0 }));
+    const commit = (id) => rig.ok(rig.messages().decide('shop', id, 'commit'));
+    for (const topic of ['orders', 'other']) await rig.queue(topic);
+    const [early, late] = [await prepare('orders', SECRET), await prepare('orders', SECRET)];
+    const other = await prepare('other', 'other');
+    await rig.ok(rig.operations.run('delete', { topic: 'orders' }));
+    await rig.queue('orders');
+    const fresh = await prepare('orders', 'fresh');
+    await commit(early);
+    const checks = await rig.ok(rig.messages().checkBacks('shop', { max: 9, waitMs: 100 }));
+    await cluster.run(70_000);
+    for (const id of [late, other, fresh]) await commit(id);
+    await rig.drained('__half.shop');
+    expect([await rig.values('orders'), await rig.values('other')]).toEqual([['fresh'], ['other']]);
+    expect(checks.map(({ id }) => id)).toEqual([other, fresh]);
+    expect(filesWith(cluster, SECRET)).toEqual([]);
+  }));

@@ -74,3 +74,17 @@ it('a message is checked 15 times, by members on any node, then buried, and can 
     expect(await rig.values('orders')).toEqual(['late']);
   });
 });
+
+it('a committed message goes to the partition of its order key', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.queue('orders', {}, { partitions: 4 });
+    const { partition } = await rig.ok(rig.send('orders', 'sent', { orderKey: 'k' }));
+    const message = { value: Buffer.from('half'), headers: optionHeaders({ orderKey: 'k' }) };
+    for (let count = 0; count < 3; count += 1) {
+      const id = await rig.ok(rig.messages().prepare('shop', 'orders', message));
+      await rig.ok(rig.messages().decide('shop', id, 'commit'));
+      await rig.drained(HALF);
+    }
+    expect((await rig.read('orders')).map((record) => record.partition)).toEqual(Array(4).fill(partition));
+  }));

@@ -18,6 +18,8 @@ import type { SourceContext } from './context.ts';
 import { FanOuts } from './fan-outs.ts';
 import { forwardedHeaders, routeOf } from './forward-plan.ts';
 import type { ExchangeRoute, ForwardSource } from './forward-plan.ts';
+import { isOrphanedHalf, unwrapHalf } from './half-record.ts';
+import type { HalfMessage } from './half-record.ts';
 import { Intake, PAGE_MESSAGES } from './intake.ts';
 import { allIntents, intentKey } from './intent.ts';
 import { Lane } from './lane.ts';
@@ -35,6 +37,9 @@ const EXCHANGE_TARGETS_MAX = 20_000;
 const EXCHANGE_TARGETS_BELOW_LEVEL_4 = 1000;
 /** Stands for all temporary queues among the targets of a message. */
 const TEMPORARY: PartitionRef = { topicId: 'temporary', partition: 0 };
+
+const halfOf = ({ cause, record }: PeekedMessage): HalfMessage | null =>
+  cause === 'commit' ? unwrapHalf(record.headers) : null;
 
 export class Forwarder implements LaneOwner {
   readonly context: SourceContext;
@@ -253,6 +258,7 @@ export class Forwarder implements LaneOwner {
     const parked = this.#intake.backlogs.owed(offset);
     const routed = this.#exchangeRoute(message);
     if (routed !== null || this.#isFanOut(offset)) return this.#fanOut(message, routed, parked);
+    if (isOrphanedHalf(this.context.image(), halfOf(message))) return this.#settle([offset], 'dropped');
     const route = routeOf(this.#source(), message);
     if (route.kind === 'cycle') return this.#settle([offset], 'dropped');
     if (route.kind === 'refused') return this.#bury([offset], route.reason);
@@ -326,7 +332,7 @@ export class Forwarder implements LaneOwner {
     message: PeekedMessage,
     parked: Owed | null,
   ): PartitionRef {
-    const key = partitionKey(message.record);
+    const key = partitionKey({ key: message.record.key, headers: (halfOf(message) ?? message.record).headers });
     const earlier = parked?.lanes.find(({ topicId }) => topicId === id);
     if (earlier !== undefined) return earlier;
     if (index !== null && index < partitions.length) return { topicId: id, partition: index };

@@ -9,7 +9,8 @@ export { hasBacklog, reroutingNotes } from './backlogs.ts';
 export type { ForwardingContext } from './context.ts';
 export type { ExchangeRouter } from './forward-plan.ts';
 export { PER_HOP } from './forward-plan.ts';
-export { unwrapHalf, wrapHalf } from './half-record.ts';
+export { isOrphanedHalf, unwrapHalf, wrapHalf } from './half-record.ts';
+export { eraseOrphans, ORPHAN_CHECK_MS, pauseAfterSweep } from './orphans.ts';
 
 export class Forwarding {
   readonly #pins: PinRelease;

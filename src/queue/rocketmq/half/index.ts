@@ -12,6 +12,8 @@ import {
   hasRoomFor,
   HOLDING_BYTES_MAX,
   invalidTopicName,
+  isHalfTopic,
+  metadataClock,
   queueMode,
 } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
@@ -21,7 +23,7 @@ import { sleep } from '../../../platform/ports/index.ts';
 import { RequestAccess } from '../../../security/index.ts';
 import type { Authorizer, Caller } from '../../../security/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
-import { unwrapHalf, wrapHalf } from '../../forwarding/index.ts';
+import { isOrphanedHalf, unwrapHalf, wrapHalf } from '../../forwarding/index.ts';
 import type { OperationContext, Operations } from '../../operations/index.ts';
 import {
   clientTopic,
@@ -37,6 +39,7 @@ import {
 import type { NewMessage, PartitionRef, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { decide } from './decisions.ts';
 import type { Decision } from './decisions.ts';
+import { watchOrphans } from './orphaned-halves.ts';
 
 export type { Decision } from './decisions.ts';
 
@@ -131,6 +134,10 @@ export class NodeHalfMessages {
   constructor(context: HalfContext, authorizer: Authorizer) {
     this.#authorizer = authorizer;
     this.#context = context;
+    context.engine.onSubscription((subscription) => {
+      if (isHalfTopic(context.image().topicsById.get(subscription.partition.id.topicId)))
+        void watchOrphans(context, subscription);
+    });
     this.#decideAtLeader = context.queues.leaders.define(
       'half-decide',
       async (partition, { offset, decision, wasAbsent }: DecideRequest) => {
@@ -174,10 +181,12 @@ export class NodeHalfMessages {
       engine.forwardCheck.refuseMessage(topic, payload) ??
       engine.forwardCheck.refuseOptions(target.value, payload, clock.wallNow());
     if (refusal !== null) return queueError(refusal.code, refusal.message);
+    const instance =
+      image().featureLevel < FeatureLevel.V4 ? null : { id: target.value.id, clock: metadataClock(image()) };
     const half = await this.#ensure(name.value);
     if (half.kind === 'error') return half;
     const headers = [
-      ...wrapHalf({ topic, partition: message.partition ?? null, headers: message.headers ?? [] }),
+      ...wrapHalf({ topic, instance, partition: message.partition ?? null, headers: message.headers ?? [] }),
       ...optionHeaders({ delay: options.checkAfterMs ?? CHECK_AFTER_MS, lock: options.checkEveryMs }),
     ];
     const stored = await queues.internal.publish(name.value, { ...message, headers, partition: 0 }, access.user);
@@ -236,7 +245,7 @@ export class NodeHalfMessages {
     for (const delivery of received.value) {
       const { offset, timestamp, key, value } = delivery;
       const [message, id, check] = [unwrapHalf(delivery.headers), `${half.id}:${offset}`, failuresOf(delivery) + 1];
-      if (message === null) continue;
+      if (message === null || isOrphanedHalf(this.#context.image(), message)) continue;
       if (options.mayCheck?.(message.topic) ?? access.allows('write', 'topic', message.topic))
         checks.push({ id, topic: message.topic, check, timestamp, key, value, headers: message.headers });
       // If this fails, its lock expires instead.

@@ -8,7 +8,7 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { hashOf } from '../../engine/index.ts';
 import type { Subscription } from '../../engine/index.ts';
-import { TIMER_MAX_MS } from '../context.ts';
+import { eraseOrphans, ORPHAN_CHECK_MS, pauseAfterSweep } from '../../forwarding/index.ts';
 import type { RoutingContext } from '../context.ts';
 import { holderState } from '../exchanges/rerouting.ts';
 import { DELAYED_TOPIC } from '../names.ts';
@@ -16,11 +16,6 @@ import { DELAYED_TOPIC } from '../names.ts';
 const EXCHANGES_NOTE = 'delayed/exchanges';
 /** Set from the first deletion until the bytes are erased. */
 const ERASE_NOTE = 'delayed/erase';
-const CHECK_MS = 5000;
-/** A sweep reads the whole queue, and erasing copies it. The pause after one is this many times its duration. */
-const PAUSE_FACTOR = 10;
-const PAGE_MESSAGES = 256;
-const PAGE_BYTES = 1 << 20;
 
 const holders = ({ exchanges, vhosts, vhostInstances }: RoutingTable): readonly string[] => [
   ...[...exchanges.values()].flatMap(({ instance }) => instance ?? []),
@@ -55,13 +50,13 @@ export class OrphanedDelays {
       const { routing, featureLevel } = this.#context.image();
       const deletions = this.#deletions;
       // Publishes that were routed before a deletion arrive meanwhile.
-      await sleep(clock, CHECK_MS);
+      await sleep(clock, ORPHAN_CHECK_MS);
       const isChecked = routing.exchanges === checked?.exchanges && routing.vhosts === checked.vhosts;
       if (isChecked || featureLevel < FeatureLevel.V4) continue;
       const startedAt = clock.now();
       if (await this.#check(subscription, routing, deletions > sweptDeletions))
         [checked, sweptDeletions] = [routing, deletions];
-      await sleep(clock, Math.min(TIMER_MAX_MS, Math.ceil(PAUSE_FACTOR * (clock.now() - startedAt))));
+      await pauseAfterSweep(clock, startedAt);
     }
   }
 
@@ -77,21 +72,8 @@ export class OrphanedDelays {
   }
 
   /** False if it has to be repeated. */
-  async #sweep(subscription: Subscription): Promise<boolean> {
+  #sweep(subscription: Subscription): Promise<boolean> {
     const { engine, image } = this.#context;
-    const { partition, group } = subscription;
-    for (let from = 0, end = partition.logEnd; from < end;) {
-      const offsets = subscription.list(null, from, PAGE_MESSAGES).map(({ offset }) => offset);
-      const messages = await subscription.peek(offsets, PAGE_BYTES);
-      if (messages === null) return false;
-      const orphans = messages.filter(({ record }) => holderState(image(), record.headers) === 'deleted');
-      if (orphans.length > 0) subscription.putNote(ERASE_NOTE, Uint8Array.of(1));
-      if ((await subscription.delete(orphans.map(({ offset }) => offset))) === null) return false;
-      from = (messages.at(-1)?.offset ?? offsets.at(-1) ?? end) + 1;
-    }
-    if (!subscription.notes.has(ERASE_NOTE)) return true;
-    if ((await engine.leader(partition)?.history.erase(group, Infinity)) !== 'erased') return false;
-    subscription.putNote(ERASE_NOTE, null);
-    return true;
+    return eraseOrphans(engine, subscription, ERASE_NOTE, (headers) => holderState(image(), headers) === 'deleted');
   }
 }
