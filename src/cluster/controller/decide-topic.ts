@@ -38,6 +38,7 @@ import type {
 } from './command.ts';
 import { refuseImport } from './decide-import.ts';
 import type { Decision, DecisionContext } from './decision.ts';
+import { QueueLimits } from './queue-limits.ts';
 import { refusal } from './refusal.ts';
 import { refuseRepeated, repeated } from './repeated.ts';
 import type { Refusal } from './refusal.ts';
@@ -57,6 +58,7 @@ interface Progress {
   readonly totals: TopicTotals;
   readonly topicIds: Set<string>;
   readonly queueNumbers: Set<number>;
+  readonly limits: QueueLimits;
   partitionsLeft: number;
 }
 
@@ -72,6 +74,7 @@ export function decideCreateTopics(
     totals,
     topicIds: new Set(),
     queueNumbers: new Set(),
+    limits: new QueueLimits(image),
     partitionsLeft: context.defaults.partitionsPerCommandMax,
   };
   const twice = repeated(command.topics.map(({ name }) => collisionKey(name)));
@@ -113,6 +116,11 @@ function createTopic(
   if (refused !== null) return refused;
   const assignments = assign(image, topic, progress, context);
   if ('reason' in assignments) return assignments;
+  // A backup may hold more queues than a limit that was set later.
+  const full = importing
+    ? null
+    : progress.limits.admitTopic({ ...topic, configs: new Map(configs.map(({ key, value }) => [key, value])) });
+  if (full !== null) return refusal('invalid-request', `cannot create queue ${topic.name}: ${full}`);
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
   const topicId = importing?.topicId ?? (isQueue ? queueId(progress, context.random) : randomId(context.random));

@@ -12,6 +12,7 @@ import type {
   Exchange,
   QueueHome,
 } from '../metadata/routing/index.ts';
+import { QueueLimits } from './queue-limits.ts';
 import type { ChangeRouting, RoutingRefusal } from './routing-command.ts';
 
 export type RoutingVerdict = 'apply' | 'unchanged' | RoutingRefusal;
@@ -110,17 +111,12 @@ function judgeParameter(image: MetadataImage, parameter: routing.Parameter): Rou
   return admit(image, routing.belongsToVhost(parameter) ? parameter.owner : routing.DEFAULT_VHOST, added);
 }
 
-/** A queue that replaces the entry of its name is not one more. */
 function admitQueue(image: MetadataImage, queue: DeclaredQueue): RoutingVerdict {
   const { vhost, name, topic } = queue;
-  const limit = routing.limitOf(image.routing, 'vhost-limit', vhost, 'max-queues');
-  const others =
-    limit === null
-      ? []
-      : [...image.routing.queues.values()].filter((each) => each.vhost === vhost && each.topic !== topic);
-  return limit !== null && others.length >= limit
-    ? refuse('conflict', `cannot declare queue '${name}': queue limit in vhost '${vhost}' (${limit}) is reached`)
-    : admit(image, vhost, routing.sizeOf(queue));
+  const full = new QueueLimits(image).admit(vhost, topic);
+  return full === null
+    ? admit(image, vhost, routing.sizeOf(queue))
+    : refuse('conflict', `cannot declare queue '${name}': ${full}`);
 }
 
 function judgePolicy(image: MetadataImage, scope: routing.PolicyScope, policy: routing.Policy): RoutingVerdict {
