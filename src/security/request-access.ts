@@ -1,6 +1,6 @@
 /** The authorizer as one request uses it: bound to the caller, and to the request's name for the audit log. */
-import { CLUSTER_RESOURCE, vhostResource } from '../cluster/metadata/index.ts';
-import type { Operation, ResourceType } from '../cluster/metadata/index.ts';
+import { CLUSTER_RESOURCE, queueMode, vhostResource } from '../cluster/metadata/index.ts';
+import type { Operation, ResourceType, Topic } from '../cluster/metadata/index.ts';
 import { isVhostGrant } from './authorizer.ts';
 import type { Authorizer, Verdict } from './authorizer.ts';
 import type { Caller } from './principal.ts';
@@ -36,6 +36,11 @@ export class RequestAccess {
     const access = new RequestAccess(this.#authorizer, this.#caller, this.#request);
     access.#hasVhostGrants = false;
     return access;
+  }
+
+  /** The same caller, for reading a topic by offset. RabbitMQ has that for streams, but a queue's log also holds finished messages. */
+  toLogOf(topic: Topic | undefined): RequestAccess {
+    return topic !== undefined && queueMode(topic) === 'queue' ? this.withoutVhostGrants() : this;
   }
 
   /** Audits a denial. */

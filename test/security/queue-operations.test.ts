@@ -33,7 +33,8 @@ it('has a request for every operation of the table', () => {
   expect(Object.keys(REQUESTS).sort()).toEqual(Object.keys(OPERATIONS).sort());
 });
 
-function isPermitted(user, { topic, group, topicWithGroup = topic, also, withoutVhostGrants }, hasGroup) {
+function isPermitted(user, { topic, group, topicWithGroup = topic, also, ...limits }, hasGroup) {
+  const withoutVhostGrants = limits.withoutVhostGrants ?? limits.withoutVhostGrantsFor?.({ state: 'delayed' });
   const has = (action, type) =>
     USERS[user].some((grant) => {
       const [operation, on] = grant.split(' ');

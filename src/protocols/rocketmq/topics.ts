@@ -81,6 +81,14 @@ export class Topics {
       : ok(topic);
   }
 
+  /** Like `find`, for a request that reads by offset. */
+  findLog(name: string, operation: Operation = 'read'): Result<Topic> {
+    const found = this.find(name, operation);
+    if (found.kind === 'error' || operation !== 'read' || this.#isAllowedByGroup(operation, name)) return found;
+    const isDenied = this.access.toLogOf(found.value).denies(operation, 'topic', found.value.name);
+    return isDenied ? queueError('denied', `not authorized to read topic ${name}`) : found;
+  }
+
   /** Audits nothing, and the topic need not exist. */
   allows(operation: 'read' | 'write' | 'describe', name: string): boolean {
     return (

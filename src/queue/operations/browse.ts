@@ -140,7 +140,7 @@ export class Browser {
 }
 
 export const browse: Operation<BrowseOptions, BrowsedPage, Browser> = {
-  permission: READ,
+  permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, { max }) => notWithin('max', max, 1, SCAN_MESSAGES),
   level: { min: FeatureLevel.V3, needs: 'browsing a queue needs' },

@@ -8,7 +8,7 @@ import { partitionOf } from './partitions.ts';
 const NOT_HELD: readonly MessageState[] = ['ready', 'delayed', 'buried'];
 
 export const cancel: Operation<MessageId & { readonly states?: readonly MessageState[] | undefined }, null> = {
-  permission: READ,
+  permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, { offset }) => outOfRange({ offset }),
   async run(call, { partition, offset, states = NOT_HELD }) {

@@ -132,7 +132,7 @@ export const duplicates: Operation<SentRange, KnownDuplicates, Deduplication> = 
 /** The last job that took this id. It may be finished. */
 export const findJob: Operation<{ readonly jobId: string }, MessageId | null, Deduplication> = {
   fields: { jobId: (value) => typeof value === 'string' },
-  permission: { topic: 'read' },
+  permission: { topic: 'read', withoutVhostGrants: true },
   check({ topic }, { jobId }) {
     if (queueMode(topic) !== 'queue')
       return queueError('conflict', `topic ${topic.name} is not a queue, so it has no job ids`);

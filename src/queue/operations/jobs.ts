@@ -8,7 +8,7 @@ import type { Operation } from './operation.ts';
 import { partitionOf } from './partitions.ts';
 
 export const jobs: Operation<JobQuery & { readonly partition: number }, Jobs> = {
-  permission: READ,
+  permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, { offsets }) =>
     offsets.map((offset) => outOfRange({ offset })).find((error) => error !== null) ?? null,

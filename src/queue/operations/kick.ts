@@ -6,7 +6,7 @@ import type { Operation } from './operation.ts';
 import { partitionOf } from './partitions.ts';
 
 export const kick: Operation<MessageId | { readonly state: 'buried' | 'delayed'; readonly max: number }, number> = {
-  permission: READ,
+  permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, which) => outOfRange('offset' in which ? { offset: which.offset } : which),
   async run(call, which) {

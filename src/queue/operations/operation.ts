@@ -24,6 +24,8 @@ export interface Permission<Input> {
   readonly topicWithGroup?: AclOperation;
   /** RabbitMQ has no such feature, so a permission on a virtual host does not grant it. */
   readonly withoutVhostGrants?: true;
+  /** The same, for some inputs. */
+  withoutVhostGrantsFor?(input: Input): boolean;
   /** What some inputs need on the topic in addition. */
   also?(input: Input): AclOperation | null;
 }

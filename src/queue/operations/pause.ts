@@ -5,7 +5,7 @@ import type { Operation } from './operation.ts';
 import { onPartitions } from './partitions.ts';
 
 export const pause: Operation<{ readonly durationMs: number }, null> = {
-  permission: READ,
+  permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, input) => outOfRange(input),
   async run(call, { durationMs }) {

@@ -77,8 +77,9 @@ export async function runOperation(
   invocation: Invocation,
 ): Promise<Result<unknown>> {
   const { operation, group, input, service } = invocation;
-  const access =
-    client && (operation.permission.withoutVhostGrants ? client.access.withoutVhostGrants() : client.access);
+  const { permission } = operation;
+  const isOwnFeature = permission.withoutVhostGrants ?? permission.withoutVhostGrantsFor?.(input) ?? false;
+  const access = client && (isOwnFeature ? client.access.withoutVhostGrants() : client.access);
   const refusal = (access && authorize(access, invocation)) ?? client?.fencedError();
   const topic = refusal ?? topicOf(context, invocation);
   if (topic.kind === 'error') return topic;

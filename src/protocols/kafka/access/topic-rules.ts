@@ -68,7 +68,7 @@ export const TOPIC_RULES = {
 
   describeProducers: async (request, { access, next }) => ({
     topics: await perItem(request.topics, {
-      check: ({ name }) => check(access, 'read', 'topic', name),
+      check: ({ name }) => check(access.withoutVhostGrants(), 'read', 'topic', name),
       serve: async (topics) => (await next({ topics })).topics,
       refuse: ({ name, partitionIndexes }, denial) => ({
         name,

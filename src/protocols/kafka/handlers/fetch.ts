@@ -103,7 +103,7 @@ function isDenied({ broker, request }: Fetching, access: RequestAccess, target: 
   if (Math.max(request.replicaId, request.replicaState.replicaId) >= 0 && access.denies('cluster-action', 'cluster'))
     return true;
   const name = target.name ?? broker.image().topicsById.get(target.topicId ?? '')?.name;
-  return name !== undefined && access.denies('read', 'topic', name);
+  return name !== undefined && access.toLogOf(broker.image().topicsByName.get(name)).denies('read', 'topic', name);
 }
 
 function lookUp(fetching: Fetching, target: FetchTarget): HostedPartition | FetchOutcome {

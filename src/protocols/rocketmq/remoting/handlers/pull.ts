@@ -41,7 +41,7 @@ interface MessageQueue extends PartitionRef {
 /** Null for a retry or trace topic that no message has created yet. Reports the request's fault, so read the other fields first. */
 function queueOf(client: Client, request: Request, operation: Operation): Result<MessageQueue | null> {
   const [name, partition] = [request.text('topic'), request.integer('queueId')];
-  const topic = request.fault ?? client.topics.find(name, operation);
+  const topic = request.fault ?? client.topics.findLog(name, operation);
   if (topic.kind === 'error') return topic.code === 'not-found' && isCreatedOnUse(name) ? ok(null) : topic;
   const { id, partitions } = topic.value;
   return partitions[partition] === undefined

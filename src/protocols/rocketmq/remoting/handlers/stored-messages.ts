@@ -46,7 +46,7 @@ async function locate(
   if (name === null) return missing;
   if (other !== undefined)
     return queueError('conflict', `offset ${packed} is ambiguous: query by topic and message id`);
-  const topic = client.topics.find(name, 'read');
+  const topic = client.topics.findLog(name);
   // The request does not name the topic, so the refusal must not either.
   if (topic.kind === 'error') return queueError(topic.code, `cannot read the topic of the message at offset ${packed}`);
   const record = await broker.logs.message({ topicId: topic.value.id, partition }, offset);
@@ -106,7 +106,7 @@ export const queryMessage: Handler = async (broker, client, request) => {
   const [begin, end] = [request.integer('beginTimestamp'), request.integer('endTimestamp')];
   const max = Math.max(1, Math.min(request.integer('maxNum'), FOUND_MAX));
   const isId = request.text('_UNIQUE_KEY_QUERY', '') === 'true' || request.text('indexType', '') === 'U';
-  const topic = request.fault ?? client.topics.find(name, 'read');
+  const topic = request.fault ?? client.topics.findLog(name);
   const fields = {
     indexLastUpdateTimestamp: String(Math.floor(broker.clock.wallNow())),
     indexLastUpdatePhyoffset: '0',
