@@ -455,3 +455,61 @@ it("needs an ACL on the topic for Flotilla's own features", async () => {
   await api.ok('POST /acls', acl('all', 'topic', 'q'));
   expect(await denials()).toEqual(Array(5).fill(false));
 });
+
+it('lets a read permission consume a queue and read a stream, but not manage jobs or read finished messages', async () => {
+  const { cluster, node, api, ok } = await start();
+  await api.ok('POST /queues', { name: 'q' });
+  await ok('PUT /queues/%2F/log', { durable: true, arguments: { 'x-queue-type': 'stream' } });
+  await api.ok('POST /topics/q/records', {
+    records: [{ value: 'ready' }, { value: 'later', headers: [{ key: 'flotilla-delay', value: '1h' }] }],
+  });
+  await ok('PUT /permissions/%2F/alice', ALL);
+  const [asAlice, alice] = [basic('alice', passwordOf('alice')), await cluster.login('alice')];
+  const [operations, queues] = [node.operations, node.queues].map((each) => each.as(callerOf('alice'), 'test'));
+  const isAllowed = async (call) => (await cluster.wait(call)).code !== 'denied';
+  const runs = (name, input) => isAllowed(operations.run(name, { topic: 'q' }, input));
+  const reads = async (topic) => {
+    const topics = [
+      {
+        topic,
+        topicId: node.image().topicsByName.get(topic).id,
+        partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 999 }],
+      },
+    ];
+    const fetched = await alice.ask('fetch', { topics, maxWaitMs: 0, minBytes: 0 });
+    return {
+      fetch: fetched.responses[0].partitions[0].errorCode !== 29,
+      records: (await api.send(`GET /topics/${topic}/records`, undefined, asAlice)).status !== 403,
+      stream: (await api.send(`GET /topics/${topic}/stream?from=nowhere`, undefined, asAlice)).status !== 403,
+      service: await isAllowed(queues.read(topic, 0, { from: 0, max: 1 })),
+    };
+  };
+  const features = async () => ({
+    ...(await reads('q')),
+    jobs: await runs('jobs', { partition: 0, offsets: [0], waitMs: null }),
+    findJob: await runs('findJob', { jobId: 'j' }),
+    kick: await runs('kick', { state: 'buried', max: 1 }),
+    cancel: await runs('cancel', { partition: 0, offset: 99 }),
+    pause: await runs('pause', { durationMs: 0 }),
+    browse: await runs('browse', { max: 0 }),
+    peekBuried: await runs('peek', { state: 'buried', max: 1 }),
+    peekDelayed: await runs('peek', { partition: 0, offset: 1 }),
+  });
+  const those = (found, value) => Object.keys(found).filter((name) => found[name] === value);
+  expect([those(await features(), true), those(await reads('log'), false)]).toEqual([[], []]);
+  expect(await runs('peek', { state: 'ready', max: 1 })).toBe(true);
+  expect((await cluster.wait(queues.receive({ topic: 'q' }, { max: 1, waitMs: 100 }))).value).toHaveLength(1);
+  expect(await runs('peek', { partition: 0, offset: 0 })).toBe(true);
+  await api.ok('POST /acls', acl('read', 'topic', 'q'));
+  expect(those(await features(), false)).toEqual([]);
+});
+
+it('lets a permission replace a topic that a reader created, but not write to it', async () => {
+  const { cluster, ok, sessionOf } = await start(['auto.create.topics.enable=true']);
+  await ok('PUT /permissions/%2F/alice', ALL);
+  await cluster.admin.ask('metadata', { topics: [{ name: 'q' }], allowAutoTopicCreation: true });
+  await cluster.run(100);
+  const alice = sessionOf('alice', '/');
+  const send = () => alice('publish', { exchange: '', routingKey: 'q', value: Buffer.from('x') });
+  expect([await send(), await alice('declareQueue', { name: 'q' }), await send()]).toEqual(['denied', 'ok', 'ok']);
+});

@@ -307,3 +307,20 @@ it('a silent member of a group is closed, and a silent producer is not', () =>
     await cluster.run(130_000);
     expect([eve.closed, ann.closed]).toEqual([true, false]);
   }));
+
+it("a RabbitMQ permission does not read a queue's log", () =>
+  story(async ({ node, wait, acl, ann, eve }) => {
+    await wait(node.queues.internal.declare('q'));
+    const offset = locationOf(await wait(ann.send('q', 'x', { KEYS: 'k' })));
+    const requests = [
+      [11, { consumerGroup: 'g', queueId: 0, queueOffset: 0, sysFlag: 4, subscription: '*', maxMsgNums: 1 }],
+      [12, { key: 'k', maxNum: 1, beginTimestamp: 0, endTimestamp: 2 ** 50 }],
+      [33, { offset }],
+    ];
+    const codes = () =>
+      wait(Promise.all(requests.map(async ([code, fields]) => (await eve.call(code, { topic: 'q', ...fields })).code)));
+    await acl('allow', 'eve', 'topic', 'vhost:/:q', 'read');
+    expect(await codes()).toEqual([16, 16, 16]);
+    await acl('allow', 'eve', 'topic', 'q', 'read');
+    expect(await codes()).toEqual([0, 0, 0]);
+  }));

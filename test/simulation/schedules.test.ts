@@ -433,7 +433,7 @@ it('enqueues a run with an order key once when either leader dies at any step', 
     nodes: 3,
     partitions: 2,
     segmentBytes: 4096,
-    configs: { 'queue.lock.ms': '2000' },
+    lock: '2s',
   });
   const set = (name) => run(queue.schedule(name, '* * * * * *', 'x'.repeat(300), { orderKey: keyOf(1, 2) }));
   const schedules = [await set('a'), await set('b')];

@@ -92,6 +92,7 @@ function queueRecords(
     image,
     { kind: 'create-topics', topics: [topic], validateOnly: false },
     context,
+    true,
   );
   const [result] = answer;
   return result?.kind === 'refused'
@@ -115,6 +116,7 @@ function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId
     partition,
     [node, ...replicas.filter((each) => each !== replaced)],
     replication,
+    record.leadership.leaderTerm - 1,
   );
 }
 

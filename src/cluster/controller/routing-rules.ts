@@ -1,7 +1,7 @@
 /** Whether the routing table accepts a change, by RabbitMQ's rules. Nodes use this too, to answer a redeclaration themselves. */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { queueMode, topicConfig } from '../metadata/index.ts';
+import { lastingTopic, queueMode, topicConfig } from '../metadata/index.ts';
 import type { MetadataImage, Topic } from '../metadata/index.ts';
 import * as routing from '../metadata/routing/index.ts';
 import type {
@@ -211,7 +211,7 @@ function judgeQueue(image: MetadataImage, queue: DeclaredQueue, ifMissing: boole
   const isSameHome = entry?.home && home ? homeInstance(entry.home) === homeInstance(home) : entry?.home === home;
   const existing = entry?.home && !isSameHome && !isReachable(image, entry.home) ? undefined : entry;
   if (existing === undefined) {
-    const topic = image.topicsByName.get(queue.topic);
+    const topic = lastingTopic(image, queue.topic);
     return topic === undefined ? admitQueue(image, queue) : judgeForeignQueue(image, topic, queue, ifMissing);
   }
   if (!isSameHome) return lockedQueue(vhost, name);

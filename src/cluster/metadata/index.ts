@@ -155,3 +155,4 @@ export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './co
 export type { LayeredConfigs } from './config-layers.ts';
 export { deadLetterSources, deadLetterTopicsOf, HeldNames } from './held-names.ts';
 export { queuesOfVhost, vhostOfQueue } from './vhost-queues.ts';
+export { isReplaceable, lastingTopic } from './provisional-topics.ts';

@@ -1,4 +1,4 @@
-/** Appends a schedule's run at a partition's leader. */
+/** Appends a schedule's run at a partition's leader, for the scheduler and for the target of a relay. */
 import type { ProduceOutcome } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';

@@ -13,6 +13,7 @@ import {
   HOLDING_BYTES_MAX,
   invalidTopicName,
   isHalfTopic,
+  lastingTopic,
   metadataClock,
   queueMode,
 } from '../../../cluster/metadata/index.ts';
@@ -262,7 +263,7 @@ export class NodeHalfMessages {
   }
 
   async #ensure(name: string): Promise<Result<Topic>> {
-    if (!this.#context.image().topicsByName.has(name)) {
+    if (lastingTopic(this.#context.image(), name) === undefined) {
       const creating = this.#creating.get(name) ?? this.#create(name);
       this.#creating.set(name, creating);
       const created = await creating;

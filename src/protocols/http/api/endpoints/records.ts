@@ -8,6 +8,7 @@ import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { InvalidInput, offsetsAt, positionOrNull, recordFromJson, recordJson } from '../../../../operations/index.ts';
 import type { Isolation, OffsetRange, Position } from '../../../../operations/index.ts';
 import type { HttpWrite } from '../../../../platform/ports/index.ts';
+import { RequestAccess } from '../../../../security/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError, apiErrorOf, orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
@@ -94,6 +95,17 @@ async function rangesFrom(
   });
 }
 
+function readableTopic(call: ApiCall, request: string): Topic {
+  const topic = topicOf(call);
+  const access = new RequestAccess(call.node.security.authorizer, call.caller, request).toLogOf(topic);
+  if (access.denies('read', 'topic', topic.name))
+    throw new ApiError(
+      403,
+      `access denied: ${call.caller.principal} needs read on topic ${JSON.stringify(topic.name)}`,
+    );
+  return topic;
+}
+
 const read = endpoint({
   method: 'GET',
   path: '/topics/:topic/records',
@@ -117,7 +129,11 @@ const read = endpoint({
       isolation,
       from: text = order === 'newest' ? 'end' : 'beginning',
     } = call.query;
-    const [topic, kafka, cursor] = [topicOf(call), call.kafka(), parseCursor(text)];
+    const [topic, kafka, cursor] = [
+      readableTopic(call, 'GET /api/v1/topics/:topic/records'),
+      call.kafka(),
+      parseCursor(text),
+    ];
     const partitions = selectPartitions(
       topic,
       cursor === null ? (partition === undefined ? undefined : [partition]) : [...cursor.keys()],
@@ -225,7 +241,7 @@ const stream = endpoint({
   async handle(call) {
     const { partition, isolation, from = 'end' } = call.query;
     const text = call.request.headers['last-event-id'] || from;
-    const [topic, cursor] = [topicOf(call), parseCursor(text)];
+    const [topic, cursor] = [readableTopic(call, 'GET /api/v1/topics/:topic/stream'), parseCursor(text)];
     const partitions = selectPartitions(topic, partition === undefined ? undefined : [partition]);
     if (partitions.length > PARTITIONS_READ_MAX)
       throw new ApiError(400, `a stream reads at most ${PARTITIONS_READ_MAX} partitions; set the parameter partition`);
