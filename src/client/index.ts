@@ -56,14 +56,7 @@ export { DedupeSender } from './api/dedupe-sender.ts';
 export { messageId, parseMessageId, sendRecord } from './api/message.ts';
 export type { StoredRecord } from './api/message.ts';
 export type { Queue, QueueMessage } from './api/queue-types.ts';
-export {
-  applyConfigs,
-  createIfMissing,
-  createQueueIfMissing,
-  declareQueue,
-  ignoredLayout,
-  overriddenConfigs,
-} from './queue/declare.ts';
+export { applyConfigs, createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from './queue/declare.ts';
 export type { FlowOptions } from './api/flow-types.ts';
 export { setPaused } from './queue/declare.ts';
 export { policyConfigs } from './queue/policy-configs.ts';

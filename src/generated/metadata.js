@@ -1331,7 +1331,6 @@ export const flotilla = $root.flotilla = (() => {
             TopicCreated.prototype.name = "";
             TopicCreated.prototype.internal = false;
             TopicCreated.prototype.importing = null;
-            TopicCreated.prototype.provisional = false;
             TopicCreated.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1347,8 +1346,6 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.internal);
                 if (message.importing != null && $Object.hasOwnProperty.call(message, "importing"))
                     $root.flotilla.metadata.ImportOwner.encode(message.importing, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
-                if (message.provisional != null && $Object.hasOwnProperty.call(message, "provisional") && message.provisional !== false)
-                    writer.uint32(/* id 5, wireType 0 =*/40).bool(message.provisional);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1414,15 +1411,6 @@ export const flotilla = $root.flotilla = (() => {
                             message.importing = $root.flotilla.metadata.ImportOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.importing);
                             continue;
                         }
-                    case 5: {
-                            if (wireType !== 0)
-                                break;
-                            if (value = reader.bool())
-                                message.provisional = value;
-                            else
-                                delete message.provisional;
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -1441,84 +1429,6 @@ export const flotilla = $root.flotilla = (() => {
             };
 
             return TopicCreated;
-        })();
-
-        metadata.TopicKept = (function() {
-            const TopicKept = function (properties) {
-                if (properties)
-                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
-                            this[keys[i]] = properties[keys[i]];
-            };
-            TopicKept.prototype.topicId = "";
-            TopicKept.encode = function (message, writer, _depth) {
-                if (!writer)
-                    writer = $Writer.create();
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
-                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.topicId);
-                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-                    for (let i = 0; i < message.$unknowns.length; ++i)
-                        writer.raw(message.$unknowns[i]);
-                return writer;
-            };
-            TopicKept.decode = function (reader, length, _end, _depth, _target) {
-                if (!(reader instanceof $Reader))
-                    reader = $Reader.create(reader);
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $Reader.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let end, message, value;
-                if (length === $undefined)
-                    end = reader.len;
-                else {
-                    end = reader.pos + length;
-                    if (end > reader.len)
-                        throw $RangeError("index out of range");
-                    length = reader.len;
-                    reader.len = end;
-                }
-                message = _target || new $root.flotilla.metadata.TopicKept();
-                while (reader.pos < end) {
-                    let start = reader.pos;
-                    let tag = reader.tag();
-                    if (tag === _end) {
-                        _end = $undefined;
-                        break;
-                    }
-                    let wireType = tag & 7;
-                    switch (tag >>>= 3) {
-                    case 1: {
-                            if (wireType !== 2)
-                                break;
-                            if ((value = reader.stringVerify()).length)
-                                message.topicId = value;
-                            else
-                                delete message.topicId;
-                            continue;
-                        }
-                    }
-                    reader.skipType(wireType, _depth, tag);
-                    if (!reader.discardUnknown) {
-                        $util.makeProp(message, "$unknowns", false);
-                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-                    }
-                }
-                if (length !== $undefined) {
-                    if (reader.pos !== end)
-                        throw $RangeError("index out of range");
-                    reader.len = length;
-                }
-                if (_end !== $undefined)
-                    throw $Error("missing end group");
-                return message;
-            };
-
-            return TopicKept;
         })();
 
         metadata.TopicRemoved = (function() {
@@ -8086,14 +7996,13 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.mirror = null;
             MetadataRecord.prototype.importFinished = null;
             MetadataRecord.prototype.overridesSet = null;
-            MetadataRecord.prototype.topicKept = null;
             MetadataRecord.prototype.backupsSet = null;
             MetadataRecord.prototype.schemaChanged = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "topicKept", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "backupsSet", "schemaChanged"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -8151,8 +8060,6 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.ImportFinished.encode(message.importFinished, writer.uint32(/* id 51, wireType 2 =*/410).fork(), _depth + 1).ldelim();
                 if (message.overridesSet != null && $Object.hasOwnProperty.call(message, "overridesSet"))
                     $root.flotilla.metadata.OverridesSet.encode(message.overridesSet, writer.uint32(/* id 52, wireType 2 =*/418).fork(), _depth + 1).ldelim();
-                if (message.topicKept != null && $Object.hasOwnProperty.call(message, "topicKept"))
-                    $root.flotilla.metadata.TopicKept.encode(message.topicKept, writer.uint32(/* id 59, wireType 2 =*/474).fork(), _depth + 1).ldelim();
                 if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
                     $root.flotilla.metadata.Backups.encode(message.backupsSet, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.mirror != null && $Object.hasOwnProperty.call(message, "mirror"))
@@ -8339,12 +8246,6 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.overridesSet = $root.flotilla.metadata.OverridesSet.decode(reader, reader.size(), $undefined, _depth + 1, message.overridesSet);
-                            continue;
-                        }
-                    case 59: {
-                            if (wireType !== 2)
-                                break;
-                            message.topicKept = $root.flotilla.metadata.TopicKept.decode(reader, reader.size(), $undefined, _depth + 1, message.topicKept);
                             continue;
                         }
                     case 70: {
@@ -8828,7 +8729,6 @@ export const flotilla = $root.flotilla = (() => {
             TopicState.prototype.subscriptions = null;
             TopicState.prototype.importing = null;
             TopicState.prototype.overridden = $util.emptyArray;
-            TopicState.prototype.provisional = false;
             TopicState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -8855,8 +8755,6 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.overridden != null && message.overridden.length)
                     for (let i = 0; i < message.overridden.length; ++i)
                         $root.flotilla.metadata.OverriddenConfig.encode(message.overridden[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
-                if (message.provisional != null && $Object.hasOwnProperty.call(message, "provisional") && message.provisional !== false)
-                    writer.uint32(/* id 9, wireType 0 =*/72).bool(message.provisional);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8950,15 +8848,6 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.overridden && message.overridden.length))
                                 message.overridden = [];
                             message.overridden.push($root.flotilla.metadata.OverriddenConfig.decode(reader, reader.size(), $undefined, _depth + 1));
-                            continue;
-                        }
-                    case 9: {
-                            if (wireType !== 0)
-                                break;
-                            if (value = reader.bool())
-                                message.provisional = value;
-                            else
-                                delete message.provisional;
                             continue;
                         }
                     }

@@ -371,7 +371,6 @@ export class ClusterNode implements NodeServices {
         onPinned: (partition) => this.#forwarding.onPinned(partition),
         isHeld: (id) => this.backups.holds.covers(id),
         hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(this.image(), topicId, index),
-        keepTopic: (topicId) => this.#requests.keepTopic(topicId, this.untilApplied.bind(this)),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),
       },
       openLog: (group, directory, settings) => this.#found.open(group, directory, settings),

@@ -1,5 +1,5 @@
 /** Logs the changes of topics that put a queue's order or dead letters at risk. Most protocols have no way to tell their client. */
-import { deadLetterTopicsOf, growthWarning, lastingTopic, queueMode } from '../cluster/metadata/index.ts';
+import { deadLetterTopicsOf, growthWarning, queueMode } from '../cluster/metadata/index.ts';
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 
@@ -10,7 +10,7 @@ export function logQueueWarnings(log: LogSink, image: MetadataImage, changes: re
       before !== undefined && after.partitions.length > before.partitions.length ? growthWarning(image, after) : null;
     if (reason !== null) log.log('warn', 'partitions were added to an ordered queue', { topic: after.name, reason });
     if (before !== undefined || image.routing.queues.has(after.name)) continue;
-    for (const target of deadLetterTopicsOf(image, after).flatMap((name) => lastingTopic(image, name) ?? []))
+    for (const target of deadLetterTopicsOf(image, after).flatMap((name) => image.topicsByName.get(name) ?? []))
       if (queueMode(target) === null)
         log.log('warn', 'dead letters go to a plain topic, where they expire and cannot be redriven', {
           topic: after.name,

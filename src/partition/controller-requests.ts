@@ -60,16 +60,6 @@ export class ControllerRequests {
     });
   }
 
-  /** See `PartitionHooks.keepTopic`. */
-  async keepTopic(
-    topicId: string,
-    untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>,
-  ): Promise<void> {
-    const outcome = await this.#client.ask({ kind: 'keep-topic', topicId }, REQUEST_TIMEOUT, 'repeatable');
-    if (outcome.kind === 'answer')
-      await untilApplied((image) => image.topicsById.get(topicId)?.provisional === undefined, REQUEST_TIMEOUT);
-  }
-
   /**
    * Tells the controller that this node leads a quorum partition. Isolated from the controller it goes on leading: it says
    * so until somebody has heard it, or it leads no more.

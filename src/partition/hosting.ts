@@ -150,10 +150,7 @@ export class Hosting {
     for (const topic of everything ? image.topicsById.values() : changes.flatMap(({ after }) => after ?? [])) {
       const before = previous?.topicsById.get(topic.id);
       const known = previous === null ? Infinity : (before?.partitions.length ?? 0);
-      const hasSameSettings =
-        before?.configs === topic.configs &&
-        before.importing === topic.importing &&
-        before.provisional === topic.provisional;
+      const hasSameSettings = before?.configs === topic.configs && before.importing === topic.importing;
       const settled = !everything && hasSameSettings ? before.partitions : [];
       for (const record of topic.partitions)
         if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known);

@@ -31,8 +31,6 @@ export interface PartitionSettings {
   readonly minInsyncReplicas: number | null;
   /** The only writer, until its import is finished. */
   readonly importing?: ImportOwner;
-  /** No record may be appended, because a queue may still replace the topic. */
-  readonly provisional?: true;
   /** Absent on plain and importing topics. The queue engine moves the log start of the others. */
   readonly queue?: QueueMode;
   /** A plain topic whose AMQP consumers believe the headers that the broker asserts. */
@@ -145,7 +143,6 @@ export function partitionSettings(
       keyRequired: compact,
       ...recompression(image, topic, node),
     },
-    ...(topic.provisional && { provisional: true }),
     ...(importing === undefined ? queue !== null && { queue } : { importing }),
     ...(isStreamTopic(image.routing, topic.name) && { isStream: true }),
     producerExpirationMs: integerOf(present(brokerConfig(image, null, PRODUCER_EXPIRATION), PRODUCER_EXPIRATION)),

@@ -17,7 +17,6 @@ import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import { abortedIn } from './aborted-index.ts';
 import type { BatchOrigin } from './admission.ts';
-import { FirstWrites } from './first-writes.ts';
 import type { ForwardMark } from './forward-marks.ts';
 import type {
   Acknowledgement,
@@ -67,8 +66,6 @@ export interface PartitionHooks {
   readonly onQueuePartition?: (partition: Partition) => void;
   /** A forwarded batch pins the log until `settleForward` is called for it. */
   readonly onPinned?: (partition: Partition) => void;
-  /** Resolves once this node's metadata shows that the topic is no longer provisional, or the request has failed. */
-  readonly keepTopic?: (topicId: string) => Promise<void>;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether another replica may lack committed records. */
@@ -99,7 +96,6 @@ export class Partition {
   readonly #writes: PartitionWrites;
   readonly #import: PartitionImport;
   readonly #watchers = new Set<Watcher>();
-  #firstWrites: FirstWrites | null = null;
   #moves = 0;
   #replica: Replica | null = null;
   #settings: PartitionSettings;
@@ -241,13 +237,6 @@ export class Partition {
     const wasImporting = this.#settings.importing !== undefined;
     this.#settings = settings;
     if (wasImporting && settings.importing === undefined) this.#onImportFinished();
-    if (settings.provisional === undefined) this.#firstWrites?.release();
-  }
-
-  /** For a provisional topic: asks the controller to keep it. Calls back in order, with whether it may be written now. */
-  whenKept(done: (isKept: boolean) => void): void {
-    this.#firstWrites ??= new FirstWrites(() => this.#hooks.keepTopic?.(this.id.topicId));
-    this.#firstWrites.hold(() => done(this.#settings.provisional === undefined));
   }
 
   /** Starts everything that must not run on a partly imported log. */
@@ -280,8 +269,6 @@ export class Partition {
    * with `acknowledged` before what `acks` asks for is true. Batches are appended in the order of the calls.
    */
   produce(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: (outcome: ProduceOutcome) => void): void {
-    if (this.#settings.provisional)
-      return this.whenKept((isKept) => (isKept ? this.produce(bytes, acks, origin, done) : done(this.notServing())));
     if (this.#import.isAbortPending) this.#import.abortOpenTransactions();
     this.#writes.produce(bytes, acks, origin, done);
   }
@@ -504,7 +491,6 @@ export class Partition {
     this.queueHooks?.onClosed();
     this.queueHooks = null;
     this.#producers.close();
-    this.#firstWrites?.release();
     this.#writes.lose();
     this.#wake();
     if (led && this.#settings.importing === undefined) this.#hooks.onLeadership(this);

@@ -46,7 +46,7 @@ export class Authorizer {
   readonly #settings: AuthorizerSettings;
   readonly #acls: AclSource;
   readonly #audit: AuditLog | null;
-  readonly #isPlainTopic: (name: string, action: Action) => boolean;
+  readonly #isPlainTopic: (name: string) => boolean;
   #cached: Indexes | null = null;
 
   /** @param isPlainTopic whether a topic exists and is no queue. ACLs on virtual hosts do not cover it. */
@@ -54,7 +54,7 @@ export class Authorizer {
     settings: AuthorizerSettings,
     acls: AclSource,
     audit: AuditLog | null,
-    isPlainTopic: (name: string, action: Action) => boolean = () => false,
+    isPlainTopic: (name: string) => boolean = () => false,
   ) {
     this.#isPlainTopic = isPlainTopic;
     this.enabled = settings.authorizer;
@@ -136,8 +136,7 @@ export class Authorizer {
     const indexes = this.#indexes();
     if (indexes === null) return 'not-ready';
     const direct = indexes.all.match(caller, operationOf(action), type, name);
-    if (isDeny(direct) || indexes.inVhosts === null || type !== 'topic' || this.#isPlainTopic(name, action))
-      return direct;
+    if (isDeny(direct) || indexes.inVhosts === null || type !== 'topic' || this.#isPlainTopic(name)) return direct;
     const question = vhostQuestion(action, name);
     const granted = question && indexes.inVhosts.match(caller, question.operation, type, question.name);
     if (granted === null || granted === 'no-acls') return direct;

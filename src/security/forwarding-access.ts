@@ -5,7 +5,6 @@
 import {
   defaultDeadLetterTopic,
   invalidTopicName,
-  lastingTopic,
   listOf,
   QUEUE_MODE,
   RESTRICTED_TARGETS,
@@ -129,7 +128,7 @@ export function deniedForwarding(
   const adopts =
     usesDefaultDeadLetterTopic(new Map([...configs, [QUEUE_MODE, mode]])) &&
     !usesDefaultDeadLetterTopic(before ?? new Map());
-  return adopts && lastingTopic(image, fallback) !== undefined && access.denies('write', 'topic', fallback)
+  return adopts && image.topicsByName.has(fallback) && access.denies('write', 'topic', fallback)
     ? `dead letters go to the existing topic ${fallback}, which needs the write permission`
     : deniedTrigger(access, image, change);
 }

@@ -1,5 +1,5 @@
 /** The security services of one node: authentication, the authorizer, quotas and the audit log. They know no protocol. */
-import { isPlainTopic, isReplaceable, SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
+import { isPlainTopic, SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import type { MetadataImage, SecurityImage } from '../cluster/metadata/index.ts';
 import type { CertificateSubject, Clock, CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
 import { AuditLog } from './audit-log.ts';
@@ -70,10 +70,7 @@ export class Security {
       settings,
       () => (this.isReady() ? image().acls : null),
       this.audit,
-      // A declaration needs these three, and the topic that it would replace has nothing to read.
-      (name, action) =>
-        isPlainTopic(options.image(), name) &&
-        !(isReplaceable(options.image(), name) && ['create', 'describe', 'read'].includes(action)),
+      (name) => isPlainTopic(options.image(), name),
     );
     this.users = new Users(
       {

@@ -137,36 +137,3 @@ it('they are refused below feature level 3', () =>
     ])
       expect((await send(line, body)).body.reason).toContain('needs feature level 3');
   }));
-
-it.each([
-  ['/', ''],
-  ['shop', 'q--shop--'],
-])('queues that are created as topics belong to vhost %s', (vhost, prefix) =>
-  routingStory({ nodes: 1 }, async ({ cluster, rig, connect, refused }) => {
-    const [{ ok }, path] = [serveManagement(cluster), encodeURIComponent(vhost)];
-    const create = async (names, given = { 'queue.mode': 'queue' }) => {
-      const configs = Object.entries(given).map(([key, value]) => ({ key, value }));
-      const shape = { partitions: 1, replicationFactor: null, assignments: null, configs, internal: false };
-      const topics = names.map((name) => ({ ...shape, name: prefix + name }));
-      const { answer } = await cluster.wait(
-        rig.node(1).commands().submit({ kind: 'create-topics', topics, validateOnly: false }, 5000),
-      );
-      return answer.map(({ kind, refusal }) => refusal?.message ?? kind);
-    };
-    await ok(`PUT /vhosts/${path}`);
-    await ok(`PUT /vhost-limits/${path}/max-queues`, { value: 3 });
-    const [client, full] = [connect(1, { vhost }), expect.stringContaining(`queue limit in vhost '${vhost}' (3)`)];
-    await client.queue('declared');
-    expect(await create(['a', 'b', 'c'])).toEqual(['done', 'done', full]);
-    expect(await refused(client.session.declareQueue({ name: 'd' }))).toEqual(full);
-    await client.queue('a');
-    expect([await create(['plain'], {}), await create(['a.dlq'])]).toEqual([['done'], [full]]);
-    expect(await create(['a.dlq', 'c.dlq'], { 'queue.mode': 'queue', 'queue.dead.letter': 'bury' })).toEqual([
-      'done',
-      full,
-    ]);
-    if (vhost === '/') return;
-    await ok(`DELETE /vhosts/${path}`);
-    expect([...cluster.image().topicsByName.keys()]).toEqual([`${prefix}plain`]);
-  }),
-);

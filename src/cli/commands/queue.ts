@@ -1,7 +1,7 @@
 /** `flotilla queue create | update | subscribe | list | describe | purge | kick | delete`. */
 import {
   ClientError,
-  createQueueIfMissing,
+  createIfMissing,
   HistoryAdmin,
   ignoredLayout,
   overriddenConfigs,
@@ -112,7 +112,8 @@ export async function createQueue(context: CliContext, name: string, options: Cr
     replicationFactor: options.replicationFactor ?? null,
     configs,
   };
-  const { created, found } = await createQueueIfMissing(kafka, topic);
+  const created = await createIfMissing(kafka, topic);
+  const found = await new QueueAdmin(kafka).describe(name, { counts: false });
   if (!created && (options.ifNotExists !== true || found.mode !== mode))
     throw new CliError(
       EXIT.data,

@@ -4,7 +4,6 @@ import type { NewTopic, ResourceName } from '../admin-client.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { QueueAdmin } from './queue-admin.ts';
-import type { QueueDescription } from './queue-admin.ts';
 import type { QueueSource } from './queue-requests.ts';
 
 type Configs = Readonly<Record<string, string>>;
@@ -16,37 +15,13 @@ const PROPAGATION_MS = 1000;
 export async function createIfMissing(kafka: KafkaClient, topic: NewTopic): Promise<boolean> {
   // Looking first spares the caller the permission to create a topic that exists.
   if ((await kafka.retry(() => kafka.refresh([topic.name]))).topics.has(topic.name)) return false;
-  return createUnless(kafka, topic, ['TOPIC_ALREADY_EXISTS']);
-}
-
-async function createUnless(kafka: KafkaClient, topic: NewTopic, refusals: readonly string[]): Promise<boolean> {
   try {
     await kafka.retry(() => new AdminClient(kafka).createTopic(topic));
     return true;
   } catch (error) {
-    if (error instanceof ClientError && refusals.includes(error.code ?? '')) return false;
+    if (error instanceof ClientError && error.code === 'TOPIC_ALREADY_EXISTS') return false;
     throw error;
   }
-}
-
-/** For a topic with `queue.mode`. The cluster lets it replace a plain topic that a reader has created by asking for it. */
-export async function createQueueIfMissing(
-  kafka: KafkaClient,
-  topic: NewTopic,
-): Promise<{ readonly created: boolean; readonly found: QueueDescription }> {
-  const describe = (): Promise<QueueDescription> => new QueueAdmin(kafka).describe(topic.name, { counts: false });
-  const first = { created: await createIfMissing(kafka, topic), found: await describe() };
-  if (first.found.mode !== 'none') return first;
-  const created =
-    first.created || (await createUnless(kafka, topic, ['TOPIC_ALREADY_EXISTS', 'TOPIC_AUTHORIZATION_FAILED']));
-  // After a refusal, another client may just have replaced it.
-  const deadline = created ? Infinity : kafka.ports.clock.now() + Math.min(PROPAGATION_MS, kafka.requestTimeoutMs / 4);
-  return kafka.retry(async () => {
-    const found = await describe();
-    await kafka.refresh([topic.name]);
-    if (found.mode !== 'none' || kafka.ports.clock.now() >= deadline) return { created, found };
-    throw new ClientError('timeout', `${topic.name} is still a plain topic`);
-  });
 }
 
 /** Resolves to whether it created the topic. */
@@ -55,10 +30,8 @@ export async function declareQueue(
   topic: NewTopic,
   mode: 'queue' | 'subscriptions',
 ): Promise<boolean> {
-  const { created, found } = await createQueueIfMissing(kafka, {
-    ...topic,
-    configs: { ...topic.configs, 'queue.mode': mode },
-  });
+  const created = await createIfMissing(kafka, { ...topic, configs: { ...topic.configs, 'queue.mode': mode } });
+  const found = await new QueueAdmin(kafka).describe(topic.name, { counts: false });
   if (found.mode !== mode) {
     const message = `${topic.name} exists with queue.mode=${found.mode}, not ${mode}; choose another name`;
     throw new ClientError('refused', message, { code: 'TOPIC_ALREADY_EXISTS' });

@@ -293,7 +293,6 @@ const COMMAND = union<JsonCommand>({
         assignments,
         configs: list(object({ key: text, value: text })),
         internal: flag,
-        provisional: optional(flag),
         importing: optional(object({ owner: importOwner, topicId: optional(text), termAbove: optional(whole) })),
       }),
     ),
@@ -302,7 +301,6 @@ const COMMAND = union<JsonCommand>({
   'delete-topics': object({
     topics: list(union<TopicRef>({ name: object({ name: text }), id: object({ id: text }) })),
   }),
-  'keep-topic': object({ topicId: text }),
   'finish-import': object({ owner: importOwner, topicIds: list(text) }),
   'create-partitions': object({
     topics: list(object({ name: text, count: whole, assignments, importOwner: optional(importOwner) })),

@@ -169,14 +169,6 @@ export interface NewTopic {
   readonly configs: readonly { readonly key: string; readonly value: string }[];
   readonly internal: boolean;
   readonly importing?: TopicImport;
-  /** From feature level 4: a queue or stream may replace it until its first write. */
-  readonly provisional?: boolean;
-}
-
-/** Sent before the first write to a provisional topic. */
-export interface KeepTopic {
-  readonly kind: 'keep-topic';
-  readonly topicId: string;
 }
 
 export interface CreateTopics {
@@ -282,7 +274,6 @@ export type AdminCommand =
   | RaiseFeatureLevel
   | CreateTopics
   | FinishImport
-  | KeepTopic
   | DeleteTopics
   | CreatePartitions
   | AlterConfigs
@@ -355,7 +346,6 @@ export interface Answers {
   readonly 'create-topics': readonly ItemResult<CreatedTopic>[];
   /** Per topic: its id and name. */
   readonly 'delete-topics': readonly ItemResult<{ readonly topicId: string; readonly name: string }>[];
-  readonly 'keep-topic': null;
   readonly 'finish-import': ItemResult<readonly string[]>;
   readonly 'create-partitions': readonly ItemResult[];
   readonly 'alter-configs': readonly ItemResult[];

@@ -1,6 +1,6 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
 import type { NodeId } from '../../../raft/index.ts';
-import { isCordoned, queuesOfVhost, remergedConfigs, siblingIn } from '../metadata/index.ts';
+import { isCordoned, remergedConfigs, siblingIn } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
@@ -48,7 +48,7 @@ function impliedRecords(
   if (change.kind === 'delete-queue') return topicRemoval(image, change.topic, partitions !== undefined);
   if (change.kind === 'delete-vhost')
     return [
-      ...[...queuesOfVhost(image, change.vhost)].flatMap((topic) => topicRemoval(image, topic)),
+      ...inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic)),
       ...permissionRemovals(image.security, ({ vhost }) => vhost === change.vhost),
     ];
   if (change.kind !== 'set-policy' && change.kind !== 'delete-policy') return [];
@@ -92,7 +92,6 @@ function queueRecords(
     image,
     { kind: 'create-topics', topics: [topic], validateOnly: false },
     context,
-    true,
   );
   const [result] = answer;
   return result?.kind === 'refused'
@@ -116,7 +115,6 @@ function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId
     partition,
     [node, ...replicas.filter((each) => each !== replaced)],
     replication,
-    record.leadership.leaderTerm - 1,
   );
 }
 

@@ -3,7 +3,6 @@ import { term } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../metadata/index.ts';
-import { decideKeepTopic } from './decide-topic.ts';
 import type { Decision } from './decision.ts';
 
 export function decideSkipIds(image: MetadataImage): Decision<null> {
@@ -11,8 +10,6 @@ export function decideSkipIds(image: MetadataImage): Decision<null> {
   const records = [
     ...producerIdRecords(image, image.nextProducerId + ID_MARGINS.producerId),
     ...topics.flatMap(({ partitions }) => partitions.flatMap(skipTerms)),
-    // The record that let a provisional topic take writes may be lost.
-    ...topics.flatMap(({ id }) => decideKeepTopic(image, { topicId: id }).records),
     ...(image.featureLevel < FeatureLevel.V3 ? [] : [skipSchemaIds(image.schemas), ...topics.flatMap(skipGenerations)]),
   ];
   return { records, answer: null };

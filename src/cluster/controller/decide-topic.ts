@@ -8,13 +8,13 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import {
   brokerConfig,
   collisionKey,
-  countMachines,
   integerOf,
+  countMachines,
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
-  isReplaceable,
   isSameOwner,
+  QUEUE_MODE,
   queueConfigsAboveLevel,
   queueMode,
   queueNumber,
@@ -33,13 +33,11 @@ import type {
   CreatedTopic,
   DeleteTopics,
   ItemResult,
-  KeepTopic,
   NewTopic,
   TopicRef,
 } from './command.ts';
 import { refuseImport } from './decide-import.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { QueueLimits } from './queue-limits.ts';
 import { refusal } from './refusal.ts';
 import { refuseRepeated, repeated } from './repeated.ts';
 import type { Refusal } from './refusal.ts';
@@ -59,9 +57,6 @@ interface Progress {
   readonly totals: TopicTotals;
   readonly topicIds: Set<string>;
   readonly queueNumbers: Set<number>;
-  readonly limits: QueueLimits;
-  /** The topics are declared queues or streams. */
-  readonly isDeclaration: boolean;
   partitionsLeft: number;
 }
 
@@ -69,7 +64,6 @@ export function decideCreateTopics(
   image: MetadataImage,
   command: CreateTopics,
   context: DecisionContext,
-  isDeclaration = false,
 ): Decision<Answers['create-topics']> {
   const totals = context.totals.at(image);
   const progress: Progress = {
@@ -78,8 +72,6 @@ export function decideCreateTopics(
     totals,
     topicIds: new Set(),
     queueNumbers: new Set(),
-    isDeclaration,
-    limits: new QueueLimits(image),
     partitionsLeft: context.defaults.partitionsPerCommandMax,
   };
   const twice = repeated(command.topics.map(({ name }) => collisionKey(name)));
@@ -106,10 +98,7 @@ function createTopic(
       replicationFactor: topicReplicationFactor(existing),
       configs,
     };
-  const wanted = { ...topic, configs: new Map(configs.map(({ key, value }) => [key, value])) };
-  const isQueue = queueMode(wanted) === 'queue';
-  const replaced =
-    (progress.isDeclaration || queueMode(wanted) !== null) && isReplaceable(image, topic.name) ? existing : undefined;
+  const isQueue = configs.some(({ key, value }) => key === QUEUE_MODE && value === 'queue');
   // Other brokers allow queues whose names differ only in '.' and '_'.
   const similar = isQueue ? undefined : progress.totals.names.get(collisionKey(topic.name));
   const replication: Replication = configs.some(({ key, value }) => key === 'replication' && value === 'quorum')
@@ -117,42 +106,30 @@ function createTopic(
     : 'isr';
   const { importing } = topic;
   const refused =
-    refuseName(topic.name, replaced ? undefined : (existing?.name ?? similar)) ??
+    refuseName(topic.name, existing?.name ?? similar) ??
     refuseConfigs(configs) ??
     refuseQueue(image, configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
   const assignments = assign(image, topic, progress, context);
   if ('reason' in assignments) return assignments;
-  // A backup may hold more queues than a limit that was set later.
-  const full = importing ? null : progress.limits.admitTopic(wanted);
-  if (full !== null) return refusal('invalid-request', `cannot create queue ${topic.name}: ${full}`);
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
   const topicId = importing?.topicId ?? (isQueue ? queueId(progress, context.random) : randomId(context.random));
   progress.topicIds.add(topicId);
   progress.queueNumbers.add(queueNumber(topicId));
-  if (replaced) progress.records.push({ kind: 'topic-removed', topicId: replaced.id });
-  // Its readers ignore metadata with a lower term than they have seen.
-  const termAbove =
-    importing?.termAbove ?? replaced?.partitions.reduce((most, { leaderTerm }) => Math.max(most, leaderTerm), 0);
   progress.records.push({
     kind: 'topic-created',
     topicId,
     name: topic.name,
     internal: topic.internal,
     ...(importing && { importing: importing.owner }),
-    ...(topic.provisional === true && image.featureLevel >= FeatureLevel.V4 && { provisional: true }),
   });
   for (const { key, value } of configs)
     progress.records.push({ kind: 'config-set', scope: { kind: 'topic', topicId }, key, value });
   for (const [index, replicas] of assignments.entries())
-    progress.records.push(partitionCreated(image, topicId, index, replicas, replication, termAbove));
+    progress.records.push(partitionCreated(image, topicId, index, replicas, replication, importing?.termAbove));
   return { topicId, partitions: assignments.length, replicationFactor: assignments[0]?.length ?? 0, configs };
-}
-
-export function decideKeepTopic(image: MetadataImage, { topicId }: Pick<KeepTopic, 'topicId'>): Decision<null> {
-  return { records: image.topicsById.get(topicId)?.provisional ? [{ kind: 'topic-kept', topicId }] : [], answer: null };
 }
 
 /** An importer that got no answer asks again. */

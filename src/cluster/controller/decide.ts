@@ -24,13 +24,7 @@ import {
   decideReportQuorumLeader,
 } from './decide-partition.ts';
 import { decideAcceptLoss, decideReportFailedReplicas } from './decide-failed-replica.ts';
-import {
-  decideCreatePartitions,
-  decideCreateTopics,
-  decideDeleteTopics,
-  decideKeepTopic,
-  randomId,
-} from './decide-topic.ts';
+import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics, randomId } from './decide-topic.ts';
 import { decideChangeVoter, decideReportQuorumVoters } from './decide-voters.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { refusal } from './refusal.ts';
@@ -79,7 +73,6 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'accept-loss': decideAcceptLoss,
   'allocate-producer-ids': decideAllocateProducerIds,
   'create-topics': decideCreateTopics,
-  'keep-topic': decideKeepTopic,
   'finish-import': decideFinishImport,
   'delete-topics': decideDeleteTopics,
   'create-partitions': decideCreatePartitions,

@@ -1,7 +1,7 @@
 /** Whether the routing table accepts a change, by RabbitMQ's rules. Nodes use this too, to answer a redeclaration themselves. */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { lastingTopic, queueMode, topicConfig } from '../metadata/index.ts';
+import { queueMode, topicConfig } from '../metadata/index.ts';
 import type { MetadataImage, Topic } from '../metadata/index.ts';
 import * as routing from '../metadata/routing/index.ts';
 import type {
@@ -12,7 +12,6 @@ import type {
   Exchange,
   QueueHome,
 } from '../metadata/routing/index.ts';
-import { QueueLimits } from './queue-limits.ts';
 import type { ChangeRouting, RoutingRefusal } from './routing-command.ts';
 
 export type RoutingVerdict = 'apply' | 'unchanged' | RoutingRefusal;
@@ -111,12 +110,17 @@ function judgeParameter(image: MetadataImage, parameter: routing.Parameter): Rou
   return admit(image, routing.belongsToVhost(parameter) ? parameter.owner : routing.DEFAULT_VHOST, added);
 }
 
+/** A queue that replaces the entry of its name is not one more. */
 function admitQueue(image: MetadataImage, queue: DeclaredQueue): RoutingVerdict {
   const { vhost, name, topic } = queue;
-  const full = new QueueLimits(image).admit(vhost, topic);
-  return full === null
-    ? admit(image, vhost, routing.sizeOf(queue))
-    : refuse('conflict', `cannot declare queue '${name}': ${full}`);
+  const limit = routing.limitOf(image.routing, 'vhost-limit', vhost, 'max-queues');
+  const others =
+    limit === null
+      ? []
+      : [...image.routing.queues.values()].filter((each) => each.vhost === vhost && each.topic !== topic);
+  return limit !== null && others.length >= limit
+    ? refuse('conflict', `cannot declare queue '${name}': queue limit in vhost '${vhost}' (${limit}) is reached`)
+    : admit(image, vhost, routing.sizeOf(queue));
 }
 
 function judgePolicy(image: MetadataImage, scope: routing.PolicyScope, policy: routing.Policy): RoutingVerdict {
@@ -211,7 +215,7 @@ function judgeQueue(image: MetadataImage, queue: DeclaredQueue, ifMissing: boole
   const isSameHome = entry?.home && home ? homeInstance(entry.home) === homeInstance(home) : entry?.home === home;
   const existing = entry?.home && !isSameHome && !isReachable(image, entry.home) ? undefined : entry;
   if (existing === undefined) {
-    const topic = lastingTopic(image, queue.topic);
+    const topic = image.topicsByName.get(queue.topic);
     return topic === undefined ? admitQueue(image, queue) : judgeForeignQueue(image, topic, queue, ifMissing);
   }
   if (!isSameHome) return lockedQueue(vhost, name);

@@ -140,8 +140,6 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return setFeatureLevel(draft, record.level);
     case 'topic-created':
       return createTopic(draft, record);
-    case 'topic-kept':
-      return keepTopic(topicOf(draft, record.topicId));
     case 'import-finished':
       return finishImport(topicOf(draft, record.topicId));
     case 'topic-removed':
@@ -237,11 +235,6 @@ function demoteBroker(draft: Draft, record: Extract<MetadataRecord, { readonly k
   brokersOf(draft).set(record.node, { ...broker, ...(record.demotion && { demotion: record.demotion }) });
 }
 
-function keepTopic(touched: TopicDraft): void {
-  const { provisional: _provisional, ...topic } = touched.topic;
-  touched.topic = topic;
-}
-
 function finishImport(touched: TopicDraft): void {
   const { importing, ...topic } = touched.topic;
   assert(importing !== undefined, () => `topic ${topic.name} is not importing`);
@@ -249,7 +242,7 @@ function finishImport(touched: TopicDraft): void {
 }
 
 function createTopic(draft: Draft, record: Extract<MetadataRecord, { kind: 'topic-created' }>): void {
-  const { topicId, name, internal, importing, provisional } = record;
+  const { topicId, name, internal, importing } = record;
   assert(!draft.base.topicsById.has(topicId), () => `topic id ${topicId} exists`);
   assert(!draft.topics.has(topicId), () => `topic id ${topicId} was just used`);
   const topic: Topic = {
@@ -259,7 +252,6 @@ function createTopic(draft: Draft, record: Extract<MetadataRecord, { kind: 'topi
     configs: new Map(),
     internal,
     ...(importing && { importing }),
-    ...(provisional && { provisional }),
   };
   draft.topics.set(topicId, { topic, partitions: [], configs: topic.configs });
 }

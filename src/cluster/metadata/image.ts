@@ -135,8 +135,6 @@ export interface Topic {
   /** Only what was set for this topic; defaults come from `topic-config.ts`. */
   readonly configs: ReadonlyMap<string, string>;
   readonly internal: boolean;
-  /** It was created automatically, and has never taken a record. */
-  readonly provisional?: true;
   /** Absent if empty. */
   readonly overridden?: Overridden;
   /** Absent until the first subscription is registered. */

@@ -154,5 +154,3 @@ export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
 export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';
 export type { LayeredConfigs } from './config-layers.ts';
 export { deadLetterSources, deadLetterTopicsOf, HeldNames } from './held-names.ts';
-export { queuesOfVhost, vhostOfQueue } from './vhost-queues.ts';
-export { isReplaceable, lastingTopic } from './provisional-topics.ts';

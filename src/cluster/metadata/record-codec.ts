@@ -90,8 +90,6 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { brokerUnregistered: lifeMessage(record) };
     case 'topic-created':
       return { topicCreated: record };
-    case 'topic-kept':
-      return { topicKept: record };
     case 'import-finished':
       return { importFinished: record };
     case 'topic-removed':
@@ -197,17 +195,15 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   }
   if (message.brokerUnregistered) return { kind: 'broker-unregistered', ...readLife(message.brokerUnregistered) };
   if (message.topicCreated) {
-    const { topicId, name, internal, importing, provisional } = message.topicCreated;
+    const { topicId, name, internal, importing } = message.topicCreated;
     return {
       kind: 'topic-created',
       topicId: topicId ?? '',
       name: name ?? '',
       internal: internal ?? false,
       ...readImportOwner(importing),
-      ...(provisional === true && { provisional }),
     };
   }
-  if (message.topicKept) return { kind: 'topic-kept', topicId: message.topicKept.topicId ?? '' };
   if (message.importFinished) return { kind: 'import-finished', topicId: message.importFinished.topicId ?? '' };
   if (message.topicRemoved) return { kind: 'topic-removed', topicId: message.topicRemoved.topicId ?? '' };
   if (message.configSet) {

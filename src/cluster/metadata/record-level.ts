@@ -27,7 +27,6 @@ const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean {
   const { kind } = record;
   if (kind === 'broker-demoted' || kind === 'overrides-set') return level >= FeatureLevel.V4;
-  if (kind === 'topic-kept' || 'provisional' in record) return level >= FeatureLevel.V4;
   if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')
     return level >= FeatureLevel.V3;
   if (kind === 'import-finished' || 'importing' in record) return level >= FeatureLevel.V3;

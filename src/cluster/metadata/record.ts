@@ -89,10 +89,7 @@ export type MetadataRecord =
       readonly name: string;
       readonly internal: boolean;
       readonly importing?: ImportOwner;
-      readonly provisional?: true;
     }
-  /** A provisional topic becomes an ordinary one. */
-  | { readonly kind: 'topic-kept'; readonly topicId: string }
   /** An importing topic becomes writable. */
   | { readonly kind: 'import-finished'; readonly topicId: string }
   /** With its partitions, configs and subscriptions. */

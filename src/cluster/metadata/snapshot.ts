@@ -66,7 +66,6 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       overridden: writeOverridden(topic.overridden),
       subscriptions: writeSubscriptions(topic),
       importing: topic.importing ?? null,
-      provisional: topic.provisional ?? null,
     })),
     clusterConfigs: writeConfigs(image.clusterConfigs),
     brokerConfigs: [...image.brokerConfigs].map(([node, configs]) => ({ node, configs: writeConfigs(configs) })),
@@ -120,7 +119,6 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
       internal: each.internal ?? false,
       ...readSubscriptions(each.subscriptions),
       ...readImportOwner(each.importing),
-      ...(each.provisional === true && { provisional: true as const }),
     };
     return withOverridden(topic, readOverridden(each.overridden));
   });

@@ -8,14 +8,13 @@ import {
   topicReplicationFactor,
 } from '../../cluster/metadata/index.ts';
 import type { HeldNames, MetadataImage, Topic } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 
 const TIMEOUT = millis(5000);
 
 /** With `source`, it is the dead-letter queue that the first dead letter of that would create. */
-function newTopic(name: string, source: Topic | undefined, level: number): NewTopic {
+function newTopic(name: string, source: Topic | undefined): NewTopic {
   const plain = { name, partitions: null, replicationFactor: null, assignments: null, configs: [], internal: false };
-  if (source === undefined) return level < FeatureLevel.V4 ? plain : { ...plain, provisional: true };
+  if (source === undefined) return plain;
   const configs = Object.entries({ ...DEAD_LETTER_CONFIGS, [QUEUE_MODE]: 'queue' }).map(([key, value]) => ({
     key,
     value,
@@ -35,7 +34,7 @@ export function autoCreate(
     if (fresh.length === 0) return;
     for (const name of fresh) underWay.add(name);
     const sources = deadLetterSources(image());
-    const topics = fresh.map((name) => newTopic(name, sources.get(name), image().featureLevel));
+    const topics = fresh.map((name) => newTopic(name, sources.get(name)));
     void commands.submit({ kind: 'create-topics', topics, validateOnly: false }, TIMEOUT).then(() => {
       for (const name of fresh) underWay.delete(name);
     });

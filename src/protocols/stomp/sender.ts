@@ -1,5 +1,4 @@
 /** SEND: finds the target of a frame, creates it if it is missing, and publishes. */
-import { isReplaceable } from '../../cluster/metadata/index.ts';
 import type { RoutedMessage } from '../../queue/routing/index.ts';
 import { exchangeOf, hasWildcard, isRabbitMq, isTemporary, parseDestination, storedReplyTo } from './destination.ts';
 import type { Destination } from './destination.ts';
@@ -78,11 +77,6 @@ export class Sender {
   async #publish({ message, destination, hasGroup }: Outgoing): Promise<Outcome> {
     const { kind, name } = destination;
     const { session, creation, connection } = this.#context;
-    if (kind === 'queue' && isReplaceable(this.#context.node.image(), name) && !this.#knownQueues.has(name)) {
-      const created = await creation.replicated(name);
-      // A sender that may not create queues can still write to the topic.
-      if (created.kind === 'error' && created.code !== 'denied') return created;
-    }
     let result = await session.publish(message);
     if (kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
       this.#knownQueues.delete(name);

@@ -1,5 +1,5 @@
 /** Finds the topics that a subscription forwards to. A missing one is created or waited for in the background. */
-import { DEAD_LETTER_CONFIGS, lastingTopic } from '../../cluster/metadata/index.ts';
+import { DEAD_LETTER_CONFIGS } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { ForwardingContext } from './context.ts';
@@ -28,8 +28,7 @@ export class TargetTopics {
     const known = this.#missing.get(name);
     // Even if the topic exists by now: later messages must not overtake the postponed ones.
     if (known === 'pending') return known;
-    const image = this.#context.image();
-    const topic = create ? lastingTopic(image, name) : image.topicsByName.get(name);
+    const topic = this.#context.image().topicsByName.get(name);
     if (topic !== undefined) return topic.internal ? { refusal: `topic ${name} is internal` } : topic;
     if (known !== undefined && known.until > this.#context.clock.now()) return known;
     this.#missing.set(name, 'pending');

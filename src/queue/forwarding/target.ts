@@ -50,7 +50,6 @@ export class ForwardTarget {
     return new Promise((resolve) => {
       const { leading, producers } = partition;
       if (leading === null || !producers.ready) return resolve(NOT_READY);
-      if (partition.settings.provisional) return partition.whenKept(() => resolve(NOT_READY));
       if (request.targetTerm !== leading.term) return resolve(ok({ kind: 'other-term', term: leading.term }));
       const id = present(readForwardId(request.batch, readBatchHeader(request.batch)), 'the forward id');
       const mark = producers.state.forwards.covering(id);

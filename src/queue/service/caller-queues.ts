@@ -1,6 +1,6 @@
 /** The queue service for one caller: checks each call's arguments and permissions, and sends it to the partitions concerned. */
 import { millis } from '../../../raft/index.ts';
-import { isHalfTopic, lastingTopic, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
+import { isHalfTopic, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, withoutAsserted } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
@@ -51,7 +51,7 @@ export class CallerQueues implements api.Queues {
   async declare(name: string, declaration: api.QueueDeclaration = {}): ReturnType<api.Queues['declare']> {
     const image = this.#parts.image();
     // A queue that the caller may not describe is refused like a missing one.
-    if (lastingTopic(image, name) !== undefined && this.#access?.allows('describe', 'topic', name) !== false)
+    if (image.topicsByName.has(name) && this.#access?.allows('describe', 'topic', name) !== false)
       return mapResult(this.describe(name), (info) => ({ ...info, created: false }));
     const refusal = deniedCreation(this.#access, name);
     if (refusal !== null) return refusal;

@@ -4,7 +4,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { CommandPort, Outcome } from '../../cluster/controller/index.ts';
-import { queueMode, queuesOfVhost } from '../../cluster/metadata/index.ts';
+import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { QueueEngine, QueueLeader } from '../engine/index.ts';
@@ -30,7 +30,8 @@ function topicsDeletedBy(image: MetadataImage, command: Command): readonly (Topi
   const { change, instance = '', partitions } = command;
   if (change?.kind === 'delete-queue' && partitions === undefined) return [image.topicsById.get(instance)];
   if (change?.kind !== 'delete-vhost') return [];
-  return [...queuesOfVhost(image, change.vhost)].map((topic) => image.topicsByName.get(topic));
+  const queues = [...image.routing.queues.values()].filter(({ vhost }) => vhost === change.vhost);
+  return queues.map(({ topic }) => image.topicsByName.get(topic));
 }
 
 async function serveWait(leader: QueueLeader, waitMs: number): Promise<Result<number>> {

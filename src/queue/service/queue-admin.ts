@@ -5,7 +5,7 @@
 import { millis } from '../../../raft/index.ts';
 import { noAnswer } from '../../cluster/controller/index.ts';
 import type { Command, CommandPort } from '../../cluster/controller/index.ts';
-import { lastingTopic, QUEUE_MODE, subscriptionsOf } from '../../cluster/metadata/index.ts';
+import { QUEUE_MODE, subscriptionsOf } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { StartPosition } from './messages.ts';
 import type { QueueDeclaration } from './queue-service.ts';
@@ -53,10 +53,8 @@ export function createQueue(
     configs: Object.entries({ ...configs, [QUEUE_MODE]: 'queue' }).map(([key, value]) => ({ key, value })),
     internal,
   };
-  return changeTopic(
-    context,
-    { kind: 'create-topics', topics: [topic], validateOnly: false },
-    (image) => lastingTopic(image, name) !== undefined,
+  return changeTopic(context, { kind: 'create-topics', topics: [topic], validateOnly: false }, (image) =>
+    image.topicsByName.has(name),
   );
 }
 

@@ -3,7 +3,7 @@
  * the topic can see one earlier. Only the RocketMQ protocols load this module, and they authorize its calls.
  */
 import { DELAY_TOPIC_PREFIX, delayTopicOf } from '../../../cluster/controller/index.ts';
-import { HOLDING_BYTES_MAX, lastingTopic } from '../../../cluster/metadata/index.ts';
+import { HOLDING_BYTES_MAX } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { HEADERS, textHeader } from '../../../message/index.ts';
 import type { NodeOperations } from '../../operations/index.ts';
@@ -35,7 +35,7 @@ export class DelayQueues {
   ): Promise<Result<MessageId>> {
     const queue = DELAY_TOPIC_PREFIX + topic;
     const { internal } = this.#node.queues;
-    if (lastingTopic(this.#node.image(), queue) === undefined) {
+    if (!this.#node.image().topicsByName.has(queue)) {
       const configs = { 'queue.forward.topic': topic, 'max.message.bytes': HOLDING_BYTES_MAX };
       const declaring = this.#declaring.get(queue) ?? internal.declare(queue, { configs, internal: true });
       this.#declaring.set(queue, declaring);

@@ -13,7 +13,6 @@ import {
   HOLDING_BYTES_MAX,
   invalidTopicName,
   isHalfTopic,
-  lastingTopic,
   metadataClock,
   queueMode,
 } from '../../../cluster/metadata/index.ts';
@@ -263,7 +262,7 @@ export class NodeHalfMessages {
   }
 
   async #ensure(name: string): Promise<Result<Topic>> {
-    if (lastingTopic(this.#context.image(), name) === undefined) {
+    if (!this.#context.image().topicsByName.has(name)) {
       const creating = this.#creating.get(name) ?? this.#create(name);
       this.#creating.set(name, creating);
       const created = await creating;

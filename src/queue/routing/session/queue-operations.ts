@@ -1,6 +1,6 @@
 /** Declares, finds, purges and deletes the queues of one owner's virtual host, with the permissions that each needs. */
 import { homeInstance, isReachable, lockedQueue, notFound } from '../../../cluster/controller/index.ts';
-import { lastingTopic, queueMode } from '../../../cluster/metadata/index.ts';
+import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { isStreamTopic, vhostMetadata } from '../../../cluster/metadata/routing/index.ts';
 import type { Arguments, DeclaredQueue } from '../../../cluster/metadata/routing/index.ts';
@@ -146,7 +146,7 @@ function refuseDeclaration(
   const { name, topic } = entry;
   const image = parts.context.image();
   const home = image.routing.queues.get(topic)?.home;
-  const exists = home ? isReachable(image, home) : lastingTopic(image, topic) !== undefined;
+  const exists = home ? isReachable(image, home) : image.topicsByName.has(topic);
   if (exists && ownedQueue(parts, name) !== undefined) return refuseAccess(parts, name, 'describe');
   // A queue that the caller may not describe is refused like a missing one.
   if (exists && parts.access.allows('describe', 'topic', topic))
@@ -216,12 +216,10 @@ async function declareOnce(
 /** As in RabbitMQ, the default type of the virtual host is only for queues that every type can hold. An existing queue keeps its type. */
 function withDefaultType(parts: OwnerParts, name: string, declaration: QueueDeclaration): Arguments {
   const { durable = true, exclusive = false, autoDelete = false, arguments: given = {} } = declaration;
-  const image = parts.context.image();
-  const { defaultQueueType } = vhostMetadata(image.routing, parts.vhost);
+  const { routing, topicsByName } = parts.context.image();
+  const { defaultQueueType } = vhostMetadata(routing, parts.vhost);
   const applies = defaultQueueType !== 'classic' && durable && !exclusive && !autoDelete && declaration.name !== '';
-  return applies && lastingTopic(image, topicOf(parts, name)) === undefined
-    ? { 'x-queue-type': defaultQueueType, ...given }
-    : given;
+  return applies && !topicsByName.has(topicOf(parts, name)) ? { 'x-queue-type': defaultQueueType, ...given } : given;
 }
 
 /** Null if the entry of this queue cannot be deferred. */

@@ -8,7 +8,6 @@ import {
   describeAcl,
   growthWarning,
   invalidAcl,
-  lastingTopic,
   QUEUE_MODE,
   topicReplicationFactor,
 } from '../../../../cluster/metadata/index.ts';
@@ -123,21 +122,10 @@ function configStep(
   };
 }
 
-/** Leaves out a topic that a queue with these configs replaces. */
-function existingTopic(
-  { node }: ApiCall,
-  name: string,
-  configs: TopicItem['configs'],
-): ReturnType<typeof lastingTopic> {
-  return (configs?.[QUEUE_MODE] ?? 'none') === 'none'
-    ? node.image().topicsByName.get(name)
-    : lastingTopic(node.image(), name);
-}
-
 function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs }: TopicItem): Step {
   demand(call, 'describe-configs', 'topic', name);
   const admin = new AdminClient(call.kafka());
-  const topic = existingTopic(call, name, configs);
+  const topic = call.node.image().topicsByName.get(name);
   if (topic === undefined) {
     const wanted = {
       name,
@@ -177,7 +165,7 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
 function layeredTopicStep(call: ApiCall, item: TopicItem): Step {
   const { name, overridden } = item;
   if (overridden === undefined || !call.allows('alter-configs', 'topic', name)) return topicStep(call, item);
-  const hidden = existingTopic(call, name, item.configs)
+  const hidden = call.node.image().topicsByName.has(name)
     ? Object.fromEntries(Object.keys(overridden).map((key) => [key, null]))
     : overridden;
   const { declared, overrides } = splitLayers(withUnits(item.configs), hidden);

@@ -192,7 +192,7 @@ export async function createTopic(
     replicationFactor,
     configs: withUnits(configs),
   });
-  await untilTopic(call, name, (topic) => topic !== undefined && topic.provisional === undefined);
+  await untilTopic(call, name, (topic) => topic !== undefined);
   return created;
 }
 
