@@ -121,7 +121,7 @@ export interface Host {
   /** Serve each method once per host, and name the log in its request. */
   readonly rpc: Rpc;
   /** Runs work that may block the event loop, and keeps sending heartbeats meanwhile. */
-  readonly stalls: { during<T>(work: () => Promise<T>): Promise<T> };
+  readonly stalls: { readonly isRunning: boolean; during<T>(work: () => Promise<T>): Promise<T> };
   /** The open logs, by name. */
   readonly groups: ReadonlyMap<string, Group>;
   /** Not null while the disk has less than one segment free. Logs without a machine then refuse appends, but not `trim`. */

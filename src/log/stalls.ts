@@ -39,6 +39,10 @@ export class Stalls {
     this.#startThread = startThread;
   }
 
+  get isRunning(): boolean {
+    return this.#running > 0;
+  }
+
   async during<T>(work: () => Promise<T>): Promise<T> {
     // A thread that has failed gets another try with each snapshot.
     if (this.problem !== null) [this.problem, this.#started] = [null, undefined];

@@ -70,6 +70,8 @@ export class Reconciler {
   /** The voters that should lead instead of this one. */
   #successors(voters: readonly Voter[]): readonly Voter[] {
     const group = this.#group;
+    // A long snapshot puts every replica behind, and a blocked one still reports its earlier health.
+    if (group.host.stalls.isRunning && group.machineOf(group.settings.id)?.health === 'behind') return [];
     const healthy = group.peers().filter((peer) => includesVoter(voters, peer) && mayGainVote(group, peer.node));
     const preferred = preferredLeaderOf(group);
     return isHealthy(group, group.settings.id) ? healthy.filter(({ node }) => node === preferred) : healthy;

@@ -1,6 +1,7 @@
 /**
  * `npm run task -- log:slow-snapshot [object|save] [RELEASE IDS]`: three real processes with TLS take snapshots that block their event
  * loops. The leader must stay, and be replaced if it stops meanwhile. The nodes in IDS, such as `2,3`, run RELEASE.
+ * VERBOSE=1 prints their logs.
  */
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
@@ -43,7 +44,16 @@ async function runNode(options: LogOptions, kind: string, release: string | null
       restore: (chunks: AsyncIterable<Buffer>) => json(chunks) as Promise<State>,
     }),
   };
-  const log = await (release === null ? openLog : await openLogOf(release))({ ...options, machine });
+  const logger: LogOptions['logger'] = (_level, message, fields) => {
+    if (process.env['VERBOSE'] === '1')
+      console.log(new Date().toISOString(), options.id, message, JSON.stringify(fields));
+  };
+  const log = await (release === null ? openLog : await openLogOf(release))({
+    ...options,
+    machine,
+    logger,
+    snapshotEveryMs: 3_600_000,
+  });
   const delay = monitorEventLoopDelay();
   delay.enable();
   log.onLeadership(() => (changes += 1));
@@ -104,6 +114,7 @@ async function runGroup(kind: string, releaseOf: (id: number) => string | null):
     for (const id of IDS) await ask(id, slow.includes(id) ? 'slow' : 'fast');
     await all('write');
     await all('report');
+    if (slow.length > 0) console.log(`snapshot, slow on nodes ${slow.join(', ')}`);
     if (slow.length > 0) await ask(2, 'snapshot');
     await sleep(100);
   };

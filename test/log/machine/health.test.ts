@@ -179,6 +179,19 @@ describe('a snapshot that blocks the event loop', () => {
   });
 });
 
+it('keeps a leader that falls behind while it writes a snapshot', async () => {
+  const nodes = await ledBy({
+    ...counter,
+    restore: never,
+    async *save() {
+      for (;;) yield await sleep(nodes.ports(1).clock, 2000).then(() => Buffer.alloc(1 << 20));
+    },
+  });
+  await nodes.run(nodes.logs[2].snapshot());
+  await nodes.world.runFor(10_000);
+  expect(nodes.logs[1].status()).toMatchObject({ role: 'leader', machine: { health: 'behind' } });
+});
+
 it('takes a snapshot and reports it when the heartbeat thread cannot start', async () => {
   const nodes = new SimMachines('no thread');
   vi.spyOn(nodes.ports(1), 'startHeartbeatThread').mockRejectedValueOnce(new Error('no threads'));
