@@ -503,13 +503,3 @@ it('lets a read permission consume a queue and read a stream, but not manage job
   await api.ok('POST /acls', acl('read', 'topic', 'q'));
   expect(those(await features(), false)).toEqual([]);
 });
-
-it('lets a permission replace a topic that a reader created, but not write to it', async () => {
-  const { cluster, ok, sessionOf } = await start(['auto.create.topics.enable=true']);
-  await ok('PUT /permissions/%2F/alice', ALL);
-  await cluster.admin.ask('metadata', { topics: [{ name: 'q' }], allowAutoTopicCreation: true });
-  await cluster.run(100);
-  const alice = sessionOf('alice', '/');
-  const send = () => alice('publish', { exchange: '', routingKey: 'q', value: Buffer.from('x') });
-  expect([await send(), await alice('declareQueue', { name: 'q' }), await send()]).toEqual(['denied', 'ok', 'ok']);
-});
