@@ -205,6 +205,21 @@ it('forwards exactly once what was in transit, and keeps it if its target is not
     expect(received).toEqual(['a', 'b', 'c']);
   }));
 
+it('keeps half messages that are restored with their topic, and warns that it deletes the others', () =>
+  tell(ONE, async (stage) => {
+    const rig = new Rig(stage);
+    for (const topic of ['orders', 'payments']) {
+      await rig.topic(topic);
+      await rig.ok(rig.messages().prepare('shop', topic, { value: Buffer.from(topic), headers: [] }));
+    }
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement(ONE);
+    const { warnings } = await backup.restore(target, { topics: ['__half.shop', 'orders'] });
+    await target.cluster.run(12_000);
+    expect((await new Rig(target).stats('__half.shop')).counts).toMatchObject({ ready: 1, delayed: 0, buried: 0 });
+    expect(warnings).toContainEqual(expect.stringMatching(/^__half.shop: half messages are deleted unless/));
+  }));
+
 it('restores all routing, or the part that the chosen queues use', () =>
   routingStory(ONE, async ({ rig, connect, table }) => {
     const client = connect();

@@ -121,6 +121,9 @@ function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circu
   );
   if (inside?.length)
     yield `${someOf(inside)}: messages that were forwarded around or after the backup may arrive twice`;
+  const halves = topics.flatMap(({ name, source }) => (isHalfTopic(source) ? name : []));
+  if (halves.length > 0)
+    yield `${someOf(halves)}: half messages are deleted unless their topic still exists, or is restored before or with them`;
   if (outside?.length && !sameCluster)
     yield `half messages and those of delayed exchanges stay in the backup unless --topics names ${someOf(outside)}`;
 }
