@@ -192,7 +192,8 @@ export class CallerQueues implements api.Queues {
   }
 
   async read(name: string, partition: number, range: api.ReadOptions): Promise<Result<messages.RecordRange>> {
-    const topic = outOfRange(range) ?? this.#deliverable(this.#topic(name, 'read'));
+    const access = this.#access?.toLogOf(this.#parts.image().topicsByName.get(name)) ?? null;
+    const topic = outOfRange(range) ?? denied(access, 'read', name) ?? this.#deliverable(this.#topic(name, 'read'));
     return topic.kind === 'error' ? topic : this.#parts.calls.read({ topicId: topic.value.id, partition }, range);
   }
 
