@@ -158,13 +158,15 @@ export class SubscriptionState {
     return this.#bytes[countsValues ? UNDECIDED_VALUES : UNDECIDED_BYTES] ?? 0;
   }
 
-  /** Of the messages that wait for the marker of their transaction. */
-  transactionalBytes(countsValues: boolean): number {
-    if (!countsValues) return this.bytes(['uncommitted']) - this.undecidedBytes(false);
-    let bytes = 0;
-    for (let run = this.first('uncommitted'); run !== null && run.owner < UNDECIDED_OWNER; run = this.after(run))
-      bytes += (run.last - run.first + 1) * run.valueSize;
-    return bytes;
+  /** The messages that wait for a marker of these producers. */
+  uncommittedOf(producerIds: Iterable<number>, countsValues: boolean): readonly [count: number, bytes: number] {
+    let [count, bytes] = [0, 0];
+    for (const id of producerIds)
+      for (let run = this.first('uncommitted', id); run?.owner === id; run = this.after(run)) {
+        count += run.last - run.first + 1;
+        bytes += (run.last - run.first + 1) * (countsValues ? run.valueSize : run.size);
+      }
+    return [count, bytes];
   }
 
   get urgent(): number {

@@ -87,6 +87,8 @@ export class QueuePartition implements QueueHooks {
   readonly #options: QueuePartitionOptions;
   readonly #partition: Partition;
   readonly #gate: PublishGate;
+  /** The producers of the queue transactions that this node has admitted under a length limit. */
+  readonly #committers = new Set<number>();
   #store: IndexStore | null = null;
   #loaded: Loaded | null = null;
   #leader: PartitionLeader | null = null;
@@ -160,14 +162,12 @@ export class QueuePartition implements QueueHooks {
     if (this.#leader === null) this.#readTail();
     const featureLevel = this.#options.featureLevel();
     const marksAsserted = origin.isVerified !== true && featureLevel >= FeatureLevel.V3;
-    // An open transaction reserves room for its messages. That of a Kafka client may itself exceed the limit.
-    const reserves =
-      featureLevel >= FeatureLevel.V4 && (producer?.transactional !== true || origin.isQueueCommit === true);
+    const committer = origin.isQueueCommit === true && producer?.transactional === true ? producer.producerId : null;
     return (
       refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel, origin.isQueueCommit) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
-      this.#refuseLength(batch, offsets, reserves) ??
+      this.#refuseLength(batch, offsets, committer) ??
       this.#refuseUnserved()
     );
   }
@@ -216,24 +216,31 @@ export class QueuePartition implements QueueHooks {
     return lag > LAG_MAX ? { kind: 'storage', reason: `the queue index is ${lag} records behind the log` } : null;
   }
 
-  #refuseLength(batch: Uint8Array, count: number, reserves: boolean): PartitionRefusal | null {
+  /** The room that open queue transactions take, if there are any. Those of Kafka clients, which may last minutes, take none. */
+  #reserved(committer: number | null, countsValues: boolean): Map<LedSubscription, readonly [number, number]> | null {
+    const committers = this.#committers;
+    for (const id of committers) if (this.#partition.producers.state.get(id)?.openFrom == null) committers.delete(id);
+    if (committer !== null) committers.add(committer);
+    if (committers.size === 0) return null;
+    const reserved = new Map<LedSubscription, readonly [number, number]>();
+    this.#guard(() => {
+      for (const each of this.#leader?.subscriptions() ?? [])
+        reserved.set(each, each.stored.state.uncommittedOf(committers, countsValues));
+    });
+    return reserved;
+  }
+
+  #refuseLength(batch: Uint8Array, count: number, committer: number | null): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
-    const reserved = new Map<LedSubscription, readonly [count: number, bytes: number]>();
-    this.#guard(() => {
-      for (const subscription of reserves ? (this.#leader?.subscriptions() ?? []) : []) {
-        const { state } = subscription.stored;
-        const open = state.count('uncommitted') - state.undecidedCount;
-        if (open > 0) reserved.set(subscription, [open, state.transactionalBytes(countsValues)]);
-      }
-    });
+    const reserved = this.#reserved(committer, countsValues);
     // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
     const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
-        const [open = 0, openBytes = 0] = reserved.get(subscription) ?? [];
+        const [open = 0, openBytes = 0] = reserved?.get(subscription) ?? [];
         // Messages that wait for the verdict on their ids are about to be ready.
         const messages = added + state.undecidedCount + open;
         const bytes = addedBytes + state.undecidedBytes(countsValues) + openBytes;
