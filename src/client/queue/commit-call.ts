@@ -88,7 +88,6 @@ export class CommitCall {
           offset,
           token,
           report,
-          withholdsResult: false,
         };
       }),
     };

@@ -191,13 +191,12 @@ export const queueCommit = {
   request: {
     /** With -1, the node chooses the partition or the timestamp. */
     sends: struct('[]', { topic: 'string', partition: 'int32 = -1', timestamp: 'int64 = -1', ...CONTENT }),
-    /** `consumerId`, `withholdsResult` and `report` are as in QueueSettle. */
+    /** `consumerId` and `report` are as in QueueSettle. */
     acks: struct('[]', {
       ...SOURCE,
       consumerId: 'string',
       ...POSITION,
       token: 'int64',
-      withholdsResult: 'bool',
       report: 'bytes? = null',
     }),
   },

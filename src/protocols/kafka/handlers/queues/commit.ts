@@ -13,7 +13,6 @@ import type { QueueBroker } from './queue-responses.ts';
 type Ack = Decoded<typeof API_TABLE.queueCommit.schema.request>['acks'][number];
 
 const ACK: Settlement = { kind: 'ack' };
-const WITHHOLDING_ACK: Settlement = { kind: 'ack', withholdsResult: true };
 
 export function commitHandler(
   broker: QueueBroker,
@@ -47,7 +46,7 @@ export function commitHandler(
               token: ack.token,
               report: ack.report === null ? undefined : Buffer.from(ack.report),
             },
-            settlement: ack.withholdsResult ? WITHHOLDING_ACK : ACK,
+            settlement: ACK,
           })),
         }));
       if (result.kind === 'ok') return respond({ ...NO_ERROR, messages: result.value });
