@@ -2,7 +2,7 @@
 import { API_TABLE, ZERO_UUID } from '../../src/kafka-wire/index.ts';
 
 const BY_TYPE = { bool: false, uuid: ZERO_UUID, bytes: new Uint8Array(), records: null };
-const BY_NAME = { acks: 1, timeoutMs: 1000, replicaId: -1, validateOnly: true, allowAutoTopicCreation: false };
+const BY_NAME = { timeoutMs: 1000, replicaId: -1, validateOnly: true, allowAutoTopicCreation: false };
 
 function scalar(name, type) {
   if (type !== 'string') return type in BY_TYPE ? BY_TYPE[type] : 0;
@@ -23,5 +23,5 @@ function sample(fields, values) {
 
 /** @param values replace the fields of these names, at any depth */
 export function sampleRequest(api, values = {}) {
-  return sample(API_TABLE[api].schema.request, { ...BY_NAME, ...values });
+  return sample(API_TABLE[api].schema.request, { ...BY_NAME, ...(api === 'produce' && { acks: 1 }), ...values });
 }
