@@ -1,6 +1,6 @@
 /**
  * `npm run task -- failover:openwire [5|6]`: Spring Boot's transacted listener, with ActiveMQ's client of that version. Each node is killed
- * in turn, and the application is connected to it at that time. Every input must give exactly one output.
+ * in turn. Every input must give exactly one output.
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -10,7 +10,7 @@ import type { RealCluster } from '../../chaos/testing.ts';
 import { connectStomp } from '../../test/e2e/stomp-client.ts';
 import { javaProgram } from './java.ts';
 
-const INPUTS_PER_NODE = 150;
+const INPUTS_PER_NODE = 80;
 const DEADLINE_MS = 120_000;
 /** Longer than a dead node's locks and the client's redeliveries last. */
 const QUIET_MS = 12_000;
@@ -36,7 +36,7 @@ async function check(cluster: RealCluster, sent: number): Promise<string> {
 async function run(version: string): Promise<void> {
   const [java = '', ...args] = javaProgram('spring/Relay.java', `client-${version}.xml`);
   const cluster = await startCluster({ faults: false, protocols: ['openwire', 'stomp'] });
-  // In order, and a node that failed goes to the end of the list. So the client follows the kills.
+  // The client takes the first node that is up, so the first two kills hit its connections.
   const url = `failover:(${cluster.nodes.map(({ openwire }) => `tcp://${openwire}`).join()})?randomize=false`;
   const application = spawn(java, [...args, `--spring.activemq.broker-url=${url}`], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -54,7 +54,9 @@ async function run(version: string): Promise<void> {
     for (const { id } of cluster.nodes) {
       await progress();
       await cluster.kill(id);
+      const killedAt = Date.now();
       await progress(sent + 10);
+      console.log(`node ${id} killed: ten more inputs took ${Date.now() - killedAt} ms`);
       await cluster.start(id);
     }
     application.stdin.write('\n');

@@ -1,8 +1,10 @@
+import org.apache.activemq.ActiveMQConnectionFactory;
 import org.springframework.boot.*;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.jms.JmsAutoConfiguration;
 import org.springframework.boot.autoconfigure.jms.activemq.ActiveMQAutoConfiguration;
 import org.springframework.jms.annotation.JmsListener;
+import org.springframework.jms.connection.CachingConnectionFactory;
 import org.springframework.jms.core.JmsTemplate;
 import org.springframework.messaging.handler.annotation.SendTo;
 
@@ -17,7 +19,9 @@ public class Relay {
   }
 
   public static void main(String[] args) throws Exception {
-    JmsTemplate template = SpringApplication.run(Relay.class, args).getBean(JmsTemplate.class);
+    String url = SpringApplication.run(Relay.class, args).getEnvironment().getProperty("spring.activemq.broker-url");
+    // Spring closes its shared connection when a listener fails, which would leave the outcome of a send unknown.
+    JmsTemplate template = new JmsTemplate(new CachingConnectionFactory(new ActiveMQConnectionFactory(url)));
     for (int sent = 1; System.in.available() == 0; sent++) {
       template.convertAndSend("inputs", String.valueOf(sent));
       System.out.println("sent " + sent);
