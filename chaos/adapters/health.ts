@@ -75,7 +75,15 @@ export class Health implements FaultHistory {
     this.#readDecisions();
     if (!canServe) this.#servingSince = world.now();
     if (this.#hasNewLeader() || !canServe || full > 0) this.#disturb(world.now() - LOOK_MS);
+    this.#coverDemotion();
     world.after(LOOK_MS, () => this.#lookOften());
+  }
+
+  /** A demotion outlasts its fault, and the node sends clients away until it ends. One that begins in a calm span excuses nothing. */
+  #coverDemotion(): void {
+    const [last, now] = [this.#disturbed.at(-1), this.#cluster.world.now()];
+    if (last !== undefined && last.until >= now && this.#cluster.nodes().some(({ node }) => node.health.isSidelined))
+      last.until = Math.max(last.until, now + 2 * LOOK_MS);
   }
 
   #readDecisions(): void {
