@@ -129,6 +129,25 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
     expect(transactions.partitions().flatMap(({ image }) => image.transactions())).toHaveLength(1);
   }));
 
+it.each(['x-max-length', 'x-max-length-bytes'])('what an idle consumer will take does not count against %s', (limit) =>
+  story({ nodes: 1 }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
+    const client = connect();
+    const sends = (count) => Array.from({ length: count }, () => send('short', 'x'));
+    await client.queue('short', { [limit]: 2, 'x-overflow': 'reject-publish' });
+    await client.consume('short', { prefetch: 10 });
+    await cluster.run(100);
+    await ok(commit(client, sends(4)));
+    const { decide, result } = await prepare(client, [...sends(4), send('out')]);
+    await ok(client.publish('', 'short', 'x'));
+    expect(await cluster.wait(commit(client, sends(4)))).toMatchObject(failure('full'));
+    decide();
+    await ok(result);
+    await ok(commit(client, sends(3)));
+    expect(await cluster.wait(commit(client, sends(1)))).toMatchObject(failure('full'));
+    expect(await counts('short')).toEqual({ acquired: 10, ready: 2 });
+  }),
+);
+
 it('a prepared ack outlasts its lock, its consumer, a purge, reclaim and a failover', () =>
   story({}, async ({ cluster, connect, ok, rig, input, prepare, counts, leaderOf, partitionOf }) => {
     const leader = leaderOf('in');

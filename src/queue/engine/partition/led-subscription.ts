@@ -404,6 +404,10 @@ export class LedSubscription implements Subscription {
     return this.policy.overflow === 'reject' && this.#machine.exceedsLimit(count, bytes);
   }
 
+  idleCredit(): number {
+    return this.#machine.idleCredit();
+  }
+
   /** Runs the timers and pushes messages. Returns the milliseconds until the next turn is needed. */
   turn(): number {
     this.prepared.turn();

@@ -167,7 +167,7 @@ export class QueuePartition implements QueueHooks {
       refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel, origin.isQueueCommit) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
-      this.#refuseLength(batch, offsets, committer) ??
+      this.#refuseLength(batch, offsets, committer, origin.isQueueCommit === true) ??
       this.#refuseUnserved()
     );
   }
@@ -230,7 +230,12 @@ export class QueuePartition implements QueueHooks {
     return reserved;
   }
 
-  #refuseLength(batch: Uint8Array, count: number, committer: number | null): PartitionRefusal | null {
+  #refuseLength(
+    batch: Uint8Array,
+    count: number,
+    committer: number | null,
+    isCommit: boolean,
+  ): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
@@ -241,9 +246,13 @@ export class QueuePartition implements QueueHooks {
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
         const [open = 0, openBytes = 0] = reserved?.get(subscription) ?? [];
+        // A commit cannot be split to let consumers take a part, so their credit counts as room. One message must fit without it.
+        const rest = isCommit ? added - 1 : 0;
+        const taken = open + rest > 0 ? Math.min(open + rest, subscription.idleCredit()) : 0;
+        const takenBytes = taken && (taken * (openBytes + (rest && (addedBytes * rest) / added))) / (open + rest);
         // Messages that wait for the verdict on their ids are about to be ready.
-        const messages = added + state.undecidedCount + open;
-        const bytes = addedBytes + state.undecidedBytes(countsValues) + openBytes;
+        const messages = added + state.undecidedCount + open - taken;
+        const bytes = addedBytes + state.undecidedBytes(countsValues) + openBytes - Math.ceil(takenBytes);
         const leaving = state.count('forwarding');
         return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))
