@@ -68,6 +68,7 @@ import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
+import { commitFallback } from './commit-fallback.ts';
 import { clockPeers } from './clock-wiring.ts';
 import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
 import { HealthMonitor } from './health/index.ts';
@@ -323,6 +324,7 @@ export class ClusterNode implements NodeServices {
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
       onIgnored: (ignored) => this.ignoredOptions.report(ignored),
+      lacksCoordinator: commitFallback(config, ports.log, () => this.image()),
       sessionMs: config.timing.brokerSession,
       heardAt: () => this.lifecycle.heardAt,
       leasedAt: () => this.lifecycle.leasedAt,

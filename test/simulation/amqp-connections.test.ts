@@ -53,6 +53,7 @@ it('counts unconfirmed messages as decoded, and commits a transaction that excee
     const headers = new Map(Array.from({ length: 100 }, (_, index) => [String(index), { type: 'V', value: null }]));
     const commands = [DECLARE, ['tx.select'], ...times(20, publish(0, { headers })), ['tx.commit']];
     expect((await (await open()).send(commands)).at(-1)).toBe('tx.commit-ok');
+    await (await open()).send(times(20, publish(0, { headers })));
     expect([taken.length, taken[0] > 16_000]).toEqual([20, true]);
   }));
 

@@ -278,3 +278,17 @@ it('below feature level 4 a session sends and then settles, and the queue servic
       expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
     },
   ));
+
+it('a cluster that is too small for a coordinator commits only what may be split', () =>
+  story(
+    { nodes: 1, settings: ['transaction.state.log.replication.factor=3'] },
+    async ({ cluster, connect, ok, input, counts }) => {
+      const client = connect();
+      const transaction = { sends: [send('out')], settlements: [await input(client)] };
+      await ok(client.session.commit({ ...transaction, mayBeSplit: true }));
+      const atomic = client.session.commit({ sends: [send('in'), send('out')], settlements: [] });
+      await cluster.run(30_000);
+      expect(await cluster.wait(atomic)).toMatchObject(failure('unavailable'));
+      expect([await counts('in'), await counts('out')]).toEqual([{}, { ready: 1 }]);
+    },
+  ));

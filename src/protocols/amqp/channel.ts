@@ -210,7 +210,7 @@ export class Channel {
   /** A failure closes the channel, which requeues its deliveries. */
   async #commit(): Promise<Outcome> {
     const transaction = { sends: this.#publishing.uncommitted(), settlements: this.consuming.uncommitted() };
-    const result = await this.session.commit(transaction);
+    const result = await this.session.commit({ ...transaction, mayBeSplit: true });
     if (result.kind === 'error') return new AmqpError('PRECONDITION_FAILED', commitFailure(result));
     this.#publishing.onCommitted(result.value);
     this.consuming.onCommitted();

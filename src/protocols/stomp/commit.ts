@@ -16,7 +16,7 @@ export async function commitFrames(
     ...message,
     mustRoute: destination.kind !== 'topic' && !isRabbitMq(destination),
   }));
-  let result = await session.commit({ sends, settlements });
+  let result = await session.commit({ sends, settlements, mayBeSplit: true });
   const unroutable = result.kind === 'error' ? (result.unroutable ?? []) : [];
   const missing = unroutable.flatMap((index) => outgoing[index]?.destination ?? []);
   if (missing.length > 0 && missing.every(({ kind }) => kind === 'queue')) {
@@ -24,7 +24,7 @@ export async function commitFrames(
       const created = await creation.replicated(name);
       if (created.kind === 'error') return refusal(commitFailure({ ...created, outcome: 'aborted' }));
     }
-    result = await session.commit({ sends, settlements });
+    result = await session.commit({ sends, settlements, mayBeSplit: true });
   }
   if (result.kind === 'error') return refusal(commitFailure(result));
   for (const { destination, hasGroup } of outgoing) {

@@ -263,6 +263,8 @@ type SharedOption =
 export type Settling = Pick<QueueConsumer, 'settle' | 'enlist'>;
 
 export interface RoutedTransaction {
+  /** In a cluster that cannot have a transaction coordinator, it sends and then settles instead of failing. */
+  readonly mayBeSplit?: boolean;
   /** `mustRoute`: the commit fails if the message has no target. */
   readonly sends: readonly (RoutedMessage & { readonly mustRoute?: boolean })[];
   readonly settlements: readonly {

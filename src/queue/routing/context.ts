@@ -26,6 +26,7 @@ export interface RoutingContext {
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
   /** A client has set an option that has no effect. */
   readonly onIgnored: (ignored: IgnoredArgument & { readonly protocol: string; readonly resource: string }) => void;
+  readonly lacksCoordinator: () => boolean;
   readonly sessionMs: number;
   /** When this node sent the last heartbeat that found it unfenced. The controller waits `sessionMs` from then. */
   readonly heardAt: () => number;

@@ -43,8 +43,9 @@ export class SessionCommit {
   }
 
   async run(): Promise<Outcome> {
-    const { settlements } = this.#transaction;
-    if (this.#parts.context.image().featureLevel < FeatureLevel.V4) {
+    const { settlements, mayBeSplit = false } = this.#transaction;
+    const { image, lacksCoordinator } = this.#parts.context;
+    if (image().featureLevel < FeatureLevel.V4 || (mayBeSplit && lacksCoordinator())) {
       if (this.#transaction.sends.length > 0) await this.#room();
       return (await this.#route()) ?? this.#inTurn(({ message }) => this.#session.publish(message), settlements);
     }
