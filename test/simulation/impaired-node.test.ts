@@ -291,3 +291,30 @@ it('a node that does not vote and is cut off disconnects RocketMQ clients that a
     await cluster.run(3000);
     expect(puller.closed).toBe(true);
   }));
+
+it.each(['produce', 'fetch'])('a deposed leader that still names itself closes the connection during a %s', (name) =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]], configs: { replication: 'quorum' } });
+    await cluster.run(1000);
+    const { leader, topicId } = cluster.record('t', 0);
+    const client = cluster.client('app');
+    await cluster.wait(client.refresh(null));
+    await cluster.wait(client.link(leader));
+    await cutOff(stage, leader, 6000);
+    const records = buildBatch({ records: [{ timestamp: client.ports.clock.wallNow(), key: null, value: null }] });
+    const bodies = {
+      produce: {
+        acks: -1,
+        timeoutMs: 1000,
+        topicData: [{ name: 't', topicId, partitionData: [{ index: 0, records }] }],
+      },
+      fetch: {
+        maxWaitMs: 0,
+        minBytes: 0,
+        topics: [{ topic: 't', topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 999 }] }],
+      },
+    };
+    await expect(cluster.wait(client.on(leader, API_TABLE[name].schema, bodies[name]))).rejects.toThrow(/closed/);
+  }),
+);

@@ -30,7 +30,7 @@ import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
-import { isRetriedInPlace } from './retried-in-place.ts';
+import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
 
 export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
@@ -386,7 +386,9 @@ export class KafkaConnection implements Session<Buffer> {
     if (this.#closed) return;
     const { work } = this.#connection;
     if (work.isRefused === false && result.kind === 'response') work.isRefused = isRetriedInPlace(result.body);
-    turn.result = result;
+    const isSentAway =
+      work.isRefused !== null && result.kind === 'response' && isLedElsewhere(turn.handler.api.schema, result.body);
+    turn.result = isSentAway ? { kind: 'close', reason: 'this node is not the leader, and has no controller' } : result;
     if (this.#turns[0] !== turn) return;
     this.#writeReady();
     if (this.#closed) return;

@@ -1,5 +1,6 @@
 /** Errors after which stock clients send the request to the same node again. A node without a controller would give them for ever. */
 import { errorCode } from '../../../kafka-wire/index.ts';
+import type { ApiSchema } from '../../../kafka-wire/index.ts';
 
 const CODES: ReadonlySet<unknown> = new Set([
   errorCode('NOT_ENOUGH_REPLICAS'),
@@ -20,4 +21,22 @@ export function isRetriedInPlace(body: unknown): boolean {
       ? CODES.has(value)
       : Array.isArray(value) && isRetriedInPlace(value),
   );
+}
+
+type Rows = readonly { readonly errorCode: number }[];
+
+interface TopicResponses {
+  readonly responses: readonly { readonly partitionResponses?: Rows; readonly partitions?: Rows }[];
+}
+
+/**
+ * A Produce or Fetch response that refuses every partition as led by another node. The metadata of a deposed leader without a
+ * controller would send the client back, and kafkajs forgets a node only if the connection closes during a request.
+ */
+export function isLedElsewhere({ name }: ApiSchema, body: unknown): boolean {
+  if (name !== 'Produce' && name !== 'Fetch') return false;
+  const rows = (body as TopicResponses).responses.flatMap(
+    (topic) => topic.partitionResponses ?? topic.partitions ?? [],
+  );
+  return rows.length > 0 && rows.every((row) => row.errorCode === errorCode('NOT_LEADER_OR_FOLLOWER'));
 }
