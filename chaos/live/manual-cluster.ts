@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isHttpProtocol, PROTOCOL_NAMES } from '../../src/config/protocols.ts';
+import { PROTOCOL_NAMES, PROTOCOLS } from '../../src/config/protocols.ts';
 import type { ProtocolName } from '../../src/config/protocols.ts';
 import { nodeRandom, reservePorts } from '../../src/platform/runtime/index.ts';
 import { flotillaProgram, LOG_LENGTH_MAX, settingFlags } from './node-program.ts';
@@ -85,6 +85,7 @@ export interface ManualNodeOptions extends Pick<StartNodeOptions, 'settings' | '
 
 const HOST = '127.0.0.1';
 const PORT_NAMES: readonly PortName[] = ['kafka', 'peer', 'admin', ...PROTOCOL_NAMES];
+const ONLY_BY_NAME: readonly PortName[] = PROTOCOL_NAMES.filter((name) => 'onlyByName' in PROTOCOLS[name]);
 const SLOTS_MAX = 32;
 
 /** Reserves a temporary directory, and ports for the node ids from 1 to `slots`. It starts no node. */
@@ -146,7 +147,7 @@ export class ManualCluster {
     if (this.ids.includes(id)) throw new Error(`node ${id} is running`);
     // A release refuses the settings of protocols that it does not know.
     const { protocols } = settings;
-    const known = PORT_NAMES.filter((name) => !isHttpProtocol(name) || String(protocols).includes(name));
+    const known = PORT_NAMES.filter((name) => !ONLY_BY_NAME.includes(name) || String(protocols).includes(name));
     const names = protocols === undefined ? known.slice(0, 3) : known;
     const ports = Object.fromEntries(names.map((name) => [`${name}.port`, this.#port(slot, name)]));
     const own = { 'node.id': id, 'data.dir': this.dataDirOf(id), ...ports };
