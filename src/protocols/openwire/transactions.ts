@@ -28,7 +28,7 @@ export class Transaction {
   readonly #context: SessionContext;
   readonly #sends: Outgoing[] = [];
   readonly #sentIds = new Set<string>();
-  readonly #acks: Pending[] = [];
+  readonly #acks = new Set<Pending>();
   #failure: Refusal | null = null;
   #bytes = 0;
   #memory = 0;
@@ -40,7 +40,7 @@ export class Transaction {
   }
 
   get hasAcks(): boolean {
-    return this.#acks.length > 0;
+    return this.#acks.size > 0;
   }
 
   /** Returns the first failure. */
@@ -63,12 +63,12 @@ export class Transaction {
 
   addAcks(messages: readonly Pending[]): Outcome {
     for (const pending of messages) {
-      if (isInTransaction(pending) && !this.#acks.includes(pending))
+      if (isInTransaction(pending) && !this.#acks.has(pending))
         this.fail(refusal('conflict', 'another transaction has acknowledged one of its messages'));
       if (isInTransaction(pending) || !this.#charge(0)) continue;
       pending.owner.markSeen(pending);
       pending.state = 'enlisted';
-      this.#acks.push(pending);
+      this.#acks.add(pending);
     }
     return this.#failure ?? DONE;
   }
@@ -88,7 +88,7 @@ export class Transaction {
   async #apply(): Promise<Outcome> {
     const { session, queues, connection } = this.#context;
     // The client may have reported one as expired since.
-    const acks = this.#acks.filter(isInTransaction);
+    const acks = [...this.#acks].filter(isInTransaction);
     for (const pending of acks) pending.state = 'committing';
     const sends = this.#sends.map((send) => ({ ...send, mustRoute: send.destination.kind === 'queue' }));
     const settlements = acks.map(({ feed: { consumer }, receipt, endsGroup }) => ({
@@ -115,7 +115,7 @@ export class Transaction {
 
   /** For one more message. False if the transaction has failed. */
   #charge(memory: number): boolean {
-    if (this.#sends.length + this.#acks.length >= LIMITS.messages || this.#bytes > LIMITS.bytes)
+    if (this.#sends.length + this.#acks.size >= LIMITS.messages || this.#bytes > LIMITS.bytes)
       this.fail(
         refusal(
           'full',
