@@ -98,7 +98,7 @@ export default defineConfig({
       { test: { name: 'simulation', include: simulation, exclude: campaigns, ...shared, testTimeout: 240_000 } },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 180_000 } },
       { test: { name: 'e2e', include: processes, exclude: [...browser, ...drills], ...real, testTimeout: 120_000 } },
-      { test: { name: 'drills', include: drills, ...real, testTimeout: 120_000 } },
+      { test: { name: 'drills', include: drills, ...real, maxConcurrency: 2, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'package', include: tarball, exclude: campaigns, ...real, testTimeout: 240_000 } },
       { test: { name: 'campaigns', include: campaigns, ...shared, testTimeout: 240_000 } },

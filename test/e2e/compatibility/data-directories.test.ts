@@ -19,7 +19,7 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     cluster.servesAllProtocols = hasQueues;
     const featureLevel = Number(archive.split('-')[1]);
     cluster.servesManagement = featureLevel >= 3;
-    // Five clusters and their commands share the cores. A node that is fenced for that would close the clients' connections.
+    // Two clusters and their commands share the cores. A node that is fenced for that would close the clients' connections.
     for (const id of NODES) cluster.start(id, CURRENT_BUILD, { 'broker.session.timeout.ms': 6000 });
     if (featureLevel >= 3) await verifyStoppedMachine(cluster, CURRENT_BUILD);
     await cluster.healthy();
