@@ -50,6 +50,7 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
   readonly #revisions = new Map<string, number>();
   readonly #watchers = new Map<number, Watcher>();
   #lease = 0;
+  #probes = 0;
 
   constructor(
     nodes: LogNodes,
@@ -72,7 +73,8 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
     const apply: typeof machine.apply = (...call) =>
       this.#stallMs > 0 && random.below(50) === 0 ? stall().then(() => machine.apply(...call)) : machine.apply(...call);
     const capture = async (state: State): Promise<State> => {
-      if (random.below(4) === 0) await this.nodes.machine(process.node).block(this.#blockMs);
+      // A block is a fault that can outlast a call's timeout, and a probe checks the group without faults.
+      if (random.below(4) === 0 && this.#probes === 0) await this.nodes.machine(process.node).block(this.#blockMs);
       return state;
     };
     return { ...settings, machine: { ...machine, apply, ...(this.#blockMs > 0 && { capture }) } };
@@ -87,7 +89,8 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
   }
 
   override async probe(node: number): Promise<boolean> {
-    if (!(await super.probe(node))) return false;
+    this.#probes += 1;
+    if (!(await super.probe(node).finally(() => (this.#probes -= 1)))) return false;
     await this.#watchers.get(node)?.reaches(this.newest());
     return true;
   }
