@@ -19,6 +19,8 @@ export interface PartitionMoverOptions extends PacedUserOptions {
 
 /** Few partitions, so that moves of the same one overlap and nodes return to it. */
 const PARTITIONS_MOVED = 2;
+/** On average, in a round. The metadata records of many more moves would look to L6 like a node that flaps. */
+const TOPICS_MOVED_MAX = 8;
 
 export class PartitionMover extends PacedUser {
   readonly #options: PartitionMoverOptions;
@@ -35,10 +37,11 @@ export class PartitionMover extends PacedUser {
   protected override async act(): Promise<void> {
     const { random, excluded, throttle } = this.#options;
     const topics = [...(await this.#client.refresh(null)).topics.values()].filter(({ name }) => !excluded.has(name));
+    const oneIn = Math.max(2, Math.ceil(topics.length / TOPICS_MOVED_MAX));
     const requests = topics.flatMap(({ name, partitions }) => {
       const factor = this.#factors.get(name) ?? partitions[0]?.replicas.length ?? 0;
       this.#factors.set(name, factor);
-      if (factor < 3 || random.below(2) === 0) return [];
+      if (factor < 3 || random.below(oneIn) !== 1) return [];
       const partition = random.below(Math.min(PARTITIONS_MOVED, partitions.length));
       return [{ topic: name, partition, target: this.#drawNodes(factor + Number(random.below(4) === 0)) }];
     });
