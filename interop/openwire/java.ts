@@ -4,18 +4,21 @@ import { cache, jarsOfPom, succeed } from '../client.ts';
 
 export const source = (name: string): string => join(process.cwd(), 'interop', 'openwire', name);
 
-export function javaProgram(file: string, pom = 'pom.xml'): string[] {
+const QUICK_START: readonly string[] = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+
+export function javaProgram(file: string, pom = 'pom.xml', flags = QUICK_START): string[] {
   const [folder, name] = [dirname(source(file)), basename(file, '.java')];
   const [jars, classes] = [jarsOfPom(join(folder, pom)), join(cache, `openwire-${name}`)];
-  const flags = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
   succeed(
     `${file} cannot be compiled`,
     'javac',
-    ...flags.map((flag) => `-J${flag}`),
+    ...QUICK_START.map((flag) => `-J${flag}`),
     '-d',
     classes,
     '-cp',
     jars,
+    '-sourcepath',
+    folder,
     source(file),
   );
   return ['java', ...flags, '-cp', `${classes}:${folder}:${jars}`, name];

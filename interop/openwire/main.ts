@@ -9,7 +9,6 @@ await runSuite({
   drivers: {
     features: () => javaProgram('jms/JmsDriver.java'),
     joram: () => javaProgram('joram/JoramDriver.java'),
-    sequences: () => javaProgram('jms/SequenceDriver.java'),
   },
   differences: {
     'features/priority': { outcome: '[p9/1, p4/1, p1/1]', reason: 'ActiveMQ needs prioritizedMessages for this' },

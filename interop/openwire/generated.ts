@@ -1,0 +1,22 @@
+/** `npm run task -- generated:openwire [--seed FIRST] [--sequences N]`: generated JMS sequences on three nodes and on a real ActiveMQ. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { parseArgs } from 'node:util';
+import { startCluster } from '../../chaos/testing.ts';
+import { startActiveMq } from './activemq.ts';
+import { javaProgram } from './java.ts';
+
+const { seed, sequences } = parseArgs({
+  options: { seed: { type: 'string', default: String(Date.now()) }, sequences: { type: 'string', default: '1000' } },
+}).values;
+const [java = '', ...args] = javaProgram('jms/SequenceDriver.java');
+const cluster = await startCluster({ faults: false, protocols: 'openwire' });
+const activemq = await startActiveMq();
+try {
+  const addresses = [...activemq.addresses, ...cluster.nodes.map(({ openwire = '' }) => openwire)];
+  const driver = spawn(java, [...args, seed, sequences, ...addresses], { stdio: 'inherit' });
+  await once(driver, 'exit');
+  process.exitCode = driver.exitCode ?? 1;
+} finally {
+  await Promise.all([activemq.stop(), cluster.stop()]);
+}
