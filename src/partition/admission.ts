@@ -12,6 +12,7 @@ import type { AcceptedBatch, ProduceRules, RefusedBatch } from '../../storage/ba
 import type { Compression } from '../../storage/compression/index.ts';
 import { finish } from '../../storage/index.ts';
 import type { Steps } from '../../storage/index.ts';
+import type { ProposedBatch, ProposeResult } from '../replication/replica/index.ts';
 import type { PartitionRefusal } from './outcome.ts';
 import { sequencedOf } from './producer-entry.ts';
 import type { SequencedBatch } from './producer.ts';
@@ -48,6 +49,8 @@ export type BatchOrigin =
       readonly isVerified?: boolean;
       /** It is part of a queue transaction, not of a Kafka client's. */
       readonly isQueueCommit?: boolean;
+      /** Appends the batch in the partition's place, once it has passed every check and is no duplicate. Null: it did not. */
+      readonly propose?: ((batch: ProposedBatch) => ProposeResult | null) | undefined;
       /** Asked just before the append. True: the batch is not appended. */
       readonly isWithdrawn?: () => boolean;
       /** The result of {@link admitClientBatch}, when the caller has run it within the work budget. */

@@ -241,8 +241,10 @@ export class PartitionWrites {
   #propose({ admitted, acks, origin, done }: Write): void {
     const refusal = this.#partition.queueHooks?.refuse(admitted, origin) ?? null;
     if (refusal !== null) return done(refusal);
-    const proposed = this.#partition.replica.propose([{ bytes: admitted.batch, offsets: admitted.offsets }]);
-    if (proposed.kind === 'refused') return done(this.#partition.notServing());
+    const batch = { bytes: admitted.batch, offsets: admitted.offsets };
+    const proposed =
+      !origin.internal && origin.propose ? origin.propose(batch) : this.#partition.replica.propose([batch]);
+    if (proposed === null || proposed.kind === 'refused') return done(this.#partition.notServing());
     if (proposed.kind === 'unwritable') return done({ kind: 'storage', reason: proposed.reason });
     if (admitted.producer !== null) this.#gate.clear(admitted.producer.producerId);
     this.#partition.traffic.producedRecords += admitted.offsets;

@@ -70,6 +70,69 @@ it('a commit in one partition is one append, and needs no coordinator', () =>
     expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
   }));
 
+it('a send and an ack in one partition are one append, which fails whole', () =>
+  story({ nodes: 1 }, async ({ cluster, connect, ok, input, commit, partitionOf, counts }) => {
+    const client = connect();
+    await client.queue('one', { 'x-max-length': 1, 'x-overflow': 'reject-publish' });
+    const [held, expired] = [await input(client, 'one'), await input(client, 'in', ACK, { lockMs: 50 })];
+    await cluster.run(100);
+    expect(await cluster.wait(commit(client, [send('in')], expired))).toMatchObject(failure('stale'));
+    expect(await cluster.wait(commit(client, [send('one'), send('one')], held))).toMatchObject(failure('full'));
+    expect([await counts('in'), await counts('one')]).toEqual([{ ready: 1 }, { acquired: 1 }]);
+    const appends = vi.spyOn(partitionOf('one').replica, 'propose');
+    await ok(commit(client, [send('one', 'next')], held));
+    expect(appends.mock.calls[0][0]).toHaveLength(2);
+    expect(await counts('one')).toEqual({ ready: 1 });
+    expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
+  }));
+
+/** Only the next `kept` batches reach the log. */
+function tear({ replica }, kept) {
+  const propose = replica.propose.bind(replica);
+  vi.spyOn(replica, 'propose').mockImplementation((batches) => {
+    const written = batches.slice(0, kept);
+    kept -= written.length;
+    if (written.length > 0) propose(written);
+    return { kind: 'unwritable', reason: 'torn' };
+  });
+}
+
+it.each([
+  [1, 'in'],
+  [2, 'next'],
+])('a log that ends after batch %i of such an append holds all of it or nothing', async (kept, left) => {
+  await story({}, async ({ cluster, connect, ok, input, commit, partitionOf, leaderOf, counts }) => {
+    for (const isRepeated of [false, true]) {
+      const leader = leaderOf('in');
+      const other = connect((leader % 3) + 1);
+      const client = isRepeated ? other : connect(leader);
+      const held = await input(client);
+      tear(partitionOf('in'), kept);
+      const result = commit(client, [send('in', 'next')], held);
+      await cluster.run(200);
+      cluster.kill(leader);
+      await (isRepeated ? ok(result) : cluster.run(9000));
+      expect(await counts('in')).toEqual({ ready: 1 });
+      expect(bodies(await other.take('in'))).toEqual([isRepeated ? 'next' : left]);
+      cluster.startDead();
+      await cluster.untilReady();
+      await cluster.run(1000);
+    }
+  });
+  await story({ nodes: 1 }, async ({ cluster, connect, rig, input, commit, partitionOf, counts }) => {
+    const client = connect();
+    const held = await input(client);
+    tear(partitionOf('in'), kept);
+    void commit(client, [send('in', 'next')], held);
+    await cluster.run(200);
+    const backup = await Backup.of(rig.stage);
+    const target = new Rig(await backup.replacement());
+    await backup.restore(target.stage);
+    await target.stage.cluster.run(10_000);
+    expect([await counts('in', target), (await target.values('in')).at(-1)]).toEqual([{ ready: 1 }, left]);
+  });
+});
+
 it('commits to every kind of target with one pooled id, and fails whole', () =>
   story({ nodes: 1 }, async ({ cluster, connect, ok, rig, input, commit, prepare, counts }) => {
     const client = connect();

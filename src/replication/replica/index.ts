@@ -2,7 +2,7 @@
 export type { Notice } from './notice.ts';
 export { buildControl, controlOf, positionOf } from './batch-bytes.ts';
 export { Replica } from './replica.ts';
-export type { ProposedBatch, ReplicaOptions, ReplicaTransport } from './replica.ts';
+export type { ProposedBatch, ProposeResult, ReplicaOptions, ReplicaTransport } from './replica.ts';
 export { Replicas } from './replicas.ts';
 export type { SnapshotSender } from './snapshot-transfer.ts';
 export { readSnapshotChunk, recoverLog, resetLog, scanLog } from './snapshot-log.ts';

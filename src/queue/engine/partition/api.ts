@@ -7,6 +7,7 @@
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { AttemptError } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { SubscriptionFlow } from '../flow/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import type {
@@ -187,6 +188,12 @@ export interface QueueLeader extends SealableLeader {
    * `finished`: none of them is left. Null: try again.
    */
   settleTogether(settlements: GroupSettlements, producer: CommitProducer | null): Promise<Outcome | null>;
+  /** Appends the producer's batch and settles the messages, or does neither. The result has the batch's offsets. Null: try again. */
+  appendAndSettle(
+    batch: ProposedBatch,
+    producer: CommitProducer,
+    settlements: GroupSettlements,
+  ): ProposeResult | 'stale' | null;
   readonly history: PartitionHistory;
   /** Null until a message has had a deduplication id. */
   readonly dedupe: Deduplicator | null;

@@ -126,12 +126,7 @@ export class LedSubscription implements Subscription {
     this.prepared = new PreparedSettlements({
       notes: stored.notes,
       machine: this.#machine,
-      finish: (key, runs) => {
-        this.settleRuns(runs);
-        this.putNote(key, null);
-        void this.commit();
-        if (this.hasManyReports) host.flush();
-      },
+      finish: (key, runs) => this.finishPrepared(key, runs),
     });
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
@@ -240,6 +235,14 @@ export class LedSubscription implements Subscription {
   settleRuns(runs: readonly SettleRun[]): void {
     for (const { receipts, settlement } of runs)
       this.#change((machine) => this.#reportWriter.settle(machine, receipts, settlement));
+  }
+
+  /** Applies the runs and deletes their note, in one record. */
+  finishPrepared(key: string, runs: readonly SettleRun[]): void {
+    this.settleRuns(runs);
+    this.putNote(key, null);
+    void this.commit();
+    if (this.hasManyReports) this.#host.flush();
   }
 
   delete(offsets: readonly number[], states = REVOCABLE): Promise<readonly Outcome[] | null> {

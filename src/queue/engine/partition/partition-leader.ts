@@ -4,10 +4,11 @@
  * Decisions are applied to the state at once. Everything decided in a turn is then appended as one control record, and
  * callers wait for its commit. On a busy partition, decisions that nobody is waiting for join a later record instead.
  */
-import { assert, millis, present } from '../../../../raft/index.ts';
+import { assert, millis, offset as toOffset, present } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
@@ -56,6 +57,8 @@ interface Commit {
   readonly promise: Promise<boolean>;
   readonly resolve: (committed: boolean) => void;
 }
+
+type Part = readonly [LedSubscription, readonly SettleRun[]];
 
 interface Wait {
   readonly check: () => void;
@@ -209,8 +212,12 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return (await this.commit()) ? stored !== undefined : null;
   }
 
-  async settleTogether(settlements: GroupSettlements, producer: CommitProducer | null): Promise<Outcome | null> {
-    const parts: (readonly [LedSubscription, readonly SettleRun[]])[] = [];
+  /** Leaves out what `producer` has prepared already. */
+  #checkLocks(
+    settlements: GroupSettlements,
+    producer: CommitProducer | null,
+  ): readonly Part[] | 'stale' | 'finished' | null {
+    const parts: Part[] = [];
     const outcomes = new Set<Outcome | null>();
     for (const [group, runs] of settlements) {
       const subscription = this.subscription(group);
@@ -221,10 +228,34 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
       }
     }
     if (outcomes.has(null)) return null;
-    if (outcomes.has('stale') || outcomes.has('finished')) {
-      if (!(await this.confirmLeadership())) return null;
-      return outcomes.has('stale') || outcomes.has('ok') ? 'stale' : 'finished';
-    }
+    if (!outcomes.has('stale') && !outcomes.has('finished')) return parts;
+    return outcomes.has('stale') || outcomes.has('ok') ? 'stale' : 'finished';
+  }
+
+  appendAndSettle(
+    batch: ProposedBatch,
+    producer: CommitProducer,
+    settlements: GroupSettlements,
+  ): ProposeResult | 'stale' | null {
+    const parts = this.flush() ? this.#checkLocks(settlements, null) : null;
+    if (parts === null || typeof parts === 'string') return parts && 'stale';
+    const { logEnd } = this.partition;
+    const notes = parts.map(([{ id }, runs]) => ({
+      kind: 'note' as const,
+      id,
+      ...preparedNote(producer, logEnd, runs, 'conditional'),
+    }));
+    if (!this.append(notes, false, undefined, [batch])) return null;
+    for (const [at, [subscription, runs]] of parts.entries())
+      subscription.finishPrepared(present(notes[at], 'its note').key, runs);
+    const base = toOffset(logEnd + 1);
+    return { kind: 'appended', base, end: toOffset(base + batch.offsets), term: this.partition.replica.term };
+  }
+
+  async settleTogether(settlements: GroupSettlements, producer: CommitProducer | null): Promise<Outcome | null> {
+    const parts = this.#checkLocks(settlements, producer);
+    if (parts === null) return null;
+    if (typeof parts === 'string') return (await this.confirmLeadership()) ? parts : null;
     if (parts.some(([{ hasManyReports }]) => hasManyReports) && !this.flush()) return null;
     if (producer === null) for (const [subscription, runs] of parts) subscription.settleRuns(runs);
     else if (parts.length > 0 && !this.#prepare(parts, producer)) return null;
@@ -232,13 +263,13 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   }
 
   /** False if it has to wait. */
-  #prepare(parts: readonly (readonly [LedSubscription, readonly SettleRun[]])[], producer: CommitProducer): boolean {
+  #prepare(parts: readonly Part[], producer: CommitProducer): boolean {
     if (parts.some(([{ prepared }]) => prepared.isFull) || !this.flush()) return false;
     const { logEnd } = this.partition;
     const notes = parts.map(([{ id }, runs]) => ({
       kind: 'note' as const,
       id,
-      ...preparedNote(producer, logEnd, runs),
+      ...preparedNote(producer, logEnd, runs, 'prepared'),
     }));
     if (!this.append(notes, false, producer)) return false;
     for (const [at, { key, value }] of notes.entries()) parts[at]?.[0].prepared.add(key, value);
@@ -379,16 +410,21 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   }
 
   /** Appends one control record at the log end. The caller applies it to the state, except to the index of reports. */
-  append(entries: readonly ControlEntry[], isErasureMark = false, producer?: CommitProducer): boolean {
+  append(
+    entries: readonly ControlEntry[],
+    isErasureMark = false,
+    producer?: CommitProducer,
+    followedBy: readonly ProposedBatch[] = [],
+  ): boolean {
     const bytes = buildQueueControl(entries, this.clock.wallNow(), isErasureMark, producer);
-    const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }]);
+    const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }, ...followedBy]);
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;
     this.state.term = proposed.term;
     this.#appendedAt = this.clock.now();
     for (const { stored } of this.#served.values()) stored.writtenEnd = proposed.end;
     unlessDamaged(() => {
-      for (const entry of entries) this.state.subscriptions.get(entry.id)?.reports.apply(entry, proposed.end - 1);
+      for (const entry of entries) this.state.subscriptions.get(entry.id)?.reports.apply(entry, proposed.base);
     }, this.onDamage);
     return !this.#closed;
   }

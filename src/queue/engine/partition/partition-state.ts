@@ -17,7 +17,7 @@ import { PARTITION_ID, readQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
-import { decidePrepared } from './prepared-settlements.ts';
+import { decideConditional, decidePrepared } from './prepared-settlements.ts';
 import { ReportIndex } from './report-index.ts';
 import { noteRun } from './schedule-notes.ts';
 
@@ -206,6 +206,7 @@ export class PartitionState {
       if (ids !== 'none' && lagging === null)
         this.startDedupe(baseOffset).addBatch(baseOffset, baseOffset + header.lastOffsetDelta + 1);
       for (const subscription of targets) publish(subscription, batch, ids);
+      for (const { notes } of targets) decideConditional(notes, header);
       if (lagging === null && this.notes.size > 0) noteRun(this.notes, batch);
     } else if (isTransactionMarker(bytes, header)) {
       const committed = readControlBatch(bytes)?.[0]?.type === 'commit';

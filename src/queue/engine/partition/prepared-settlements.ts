@@ -3,14 +3,16 @@
  *
  * They are a note of the subscription, so checkpoints, reclaim and backups keep them. Every replica writes a marker's outcome into
  * the note. The leader then settles the messages as usual, and deletes the note in the same record.
+ * A commit in one partition has no marker: its batch of sends follows the note directly, and commits it.
  */
+import type { BatchHeader } from '../../../../storage/batch/index.ts';
 import { importedProducerId } from '../../../partition/index.ts';
 import { Decoder, Encoder } from '../index-store/index.ts';
 import type { CommitProducer, Receipt, Settlement, SettleRun, SubscriptionMachine } from '../machine/index.ts';
 
 const PREFIX = 'transaction/';
-/** The first byte of the note. The runs follow. */
-const STATUS = { prepared: 0, committed: 1, aborted: 2 } as const;
+/** The first byte of the note. The runs follow. A leader finds a note `conditional` only if its sends were lost, and aborts it. */
+const STATUS = { prepared: 0, committed: 1, aborted: 2, conditional: 3 } as const;
 
 /** Further transactions wait while a subscription's notes have this size, because reclaim repeats them all in one record. */
 const NOTE_BYTES_MAX = 8 << 20;
@@ -23,9 +25,10 @@ export function preparedNote(
   producer: CommitProducer,
   position: number,
   runs: readonly SettleRun[],
+  status: 'prepared' | 'conditional',
 ): { readonly key: string; readonly value: Uint8Array } {
   const encoder = new Encoder();
-  encoder.byte(STATUS.prepared);
+  encoder.byte(STATUS[status]);
   encoder.number(runs.length);
   let previous: Receipt = { offset: 0, token: 0 };
   for (const { settlement, receipts } of runs) {
@@ -68,6 +71,17 @@ export function decidePrepared(
     // A restore changes the ids in batch headers, but not those in notes.
     if (importedProducerId(id) === importedProducerId(producerId) && preparedAt < position)
       notes.set(key, value.with(0, committed ? STATUS.committed : STATUS.aborted));
+  }
+}
+
+/** Applies a batch of messages. After a torn append, any other batch may follow the note. */
+export function decideConditional(notes: Map<string, Uint8Array>, header: BatchHeader): void {
+  if (notes.size === 0 || header.producerId < 0) return;
+  for (const [key, value] of notes) {
+    if (value[0] !== STATUS.conditional || !key.startsWith(PREFIX)) continue;
+    const [, id = 0, epoch, position] = key.split('/').map(Number);
+    const isOwn = importedProducerId(id) === importedProducerId(header.producerId) && epoch === header.producerEpoch;
+    if (isOwn && position === header.baseOffset - 1) notes.set(key, value.with(0, STATUS.committed));
   }
 }
 

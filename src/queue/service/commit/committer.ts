@@ -112,8 +112,7 @@ export class Committer {
   async commit(plan: CommitPlan): Promise<Committed> {
     const [part, other] = plan.parts;
     if (part === undefined) return COMMITTED;
-    if (other === undefined && part.batches.length + Math.sign(part.settlements.size) === 1)
-      return this.#commitAlone(part);
+    if (other === undefined && part.batches.length <= 1) return this.#commitAlone(part);
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
       const result = await this.#commitCoordinated(plan);
       if (result !== null) return result;
@@ -173,6 +172,8 @@ export class Committer {
   async #append(part: PlannedPart, producer: CommitProducer, attempt: Attempt): Promise<QueueError | null> {
     const { transaction } = attempt;
     const onRepeat = (): void => void (attempt.isRepeated = true);
+    const isWhole = transaction === null && part.settlements.size > 0;
+    const settles = isWhole ? { settlements: [...part.settlements], producer } : null;
     let sequence = 0;
     for (const planned of part.batches) {
       const { records, bytes } = planned;
@@ -180,10 +181,11 @@ export class Committer {
       const result = await this.#options.publisher.copies.run(bytes, false, async () => {
         if (attempt.hasFailed) return INTERRUPTED;
         const batch = buildBatch({ records, producer: sequenced, transactional: transaction !== null });
-        return this.#calls.append(targetOf(part), { transaction, batch }, REQUEST_TIMEOUT_MS, onRepeat);
+        return this.#calls.append(targetOf(part), { transaction, batch, settles }, REQUEST_TIMEOUT_MS, onRepeat);
       });
       if (result.kind === 'error') return result;
       if (result.value === 'fenced') return INTERRUPTED;
+      if (result.value === 'stale') return LOCK_LOST;
       planned.base = result.value;
       sequence += records.length;
     }

@@ -1,5 +1,6 @@
 /** What a partition's leader does for a commit: append a batch, and settle or prepare messages. Both calls tolerate repeats. */
 import type { Partition, ProduceOutcome } from '../../../partition/index.ts';
+import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { CommitProducer, GroupSettlements, Outcome, QueueEngine } from '../../engine/index.ts';
 import { defineOnLeader } from '../leader-calls.ts';
 import { errorOfRefusal, PRODUCE_VERSION } from '../leader-publish.ts';
@@ -11,9 +12,16 @@ import type { TransactionPort } from './types.ts';
 /** Null in a request that is the whole commit. */
 export type TransactionRef = { readonly transactionalId: string; readonly producer: CommitProducer } | null;
 
+interface AppendRequest {
+  readonly transaction: TransactionRef;
+  readonly batch: Uint8Array;
+  /** The rest of a commit in one partition, and the producer of the batch. */
+  readonly settles: { readonly settlements: GroupSettlements; readonly producer: CommitProducer } | null;
+}
+
 /** `fenced`: the coordinator has aborted the transaction. */
 export interface CommitCalls {
-  readonly append: LeaderCall<{ readonly transaction: TransactionRef; readonly batch: Uint8Array }, number | 'fenced'>;
+  readonly append: LeaderCall<AppendRequest, number | 'fenced' | 'stale'>;
   readonly settle: LeaderCall<
     { readonly transaction: TransactionRef; readonly settlements: GroupSettlements },
     Outcome | 'fenced'
@@ -31,6 +39,26 @@ function refuseLate({ producers }: Partition, { id, epoch }: CommitProducer): Re
   return (producers.state.get(id)?.producerEpoch ?? epoch) > epoch ? FENCED : null;
 }
 
+/** A repeated batch is recognized before the locks are checked, so it succeeds although its messages are settled. */
+function produce(
+  partition: Partition,
+  queues: QueueEngine,
+  { batch, settles }: AppendRequest,
+): Promise<ProduceOutcome | 'stale'> {
+  return new Promise((resolve) => {
+    let isStale = false;
+    const propose = (admitted: ProposedBatch): ProposeResult | null => {
+      const result =
+        settles && queues.leader(partition)?.appendAndSettle(admitted, settles.producer, settles.settlements);
+      isStale = result === 'stale';
+      return typeof result === 'object' ? result : null;
+    };
+    const origin = settles === null ? ORIGIN : { ...ORIGIN, propose };
+    // The partition keeps and stamps its buffer, and this one may be sent again.
+    partition.produce(Buffer.from(batch), 'all', origin, (outcome) => resolve(isStale ? 'stale' : outcome));
+  });
+}
+
 export function defineCommitCalls(
   leaders: LeaderCalls,
   queues: () => QueueEngine,
@@ -45,12 +73,13 @@ export function defineCommitCalls(
   };
   const append: CommitCalls['append'] = leaders.define(
     'commit-append',
-    async (partition, { transaction, batch }): Promise<Result<number | 'fenced'>> => {
-      const refusal = await verify(partition, transaction);
+    async (partition, request): Promise<Result<number | 'fenced' | 'stale'>> => {
+      const refusal = await verify(partition, request.transaction);
       if (refusal !== null) return refusal;
-      // The partition keeps and stamps its buffer, and a local caller may send this one again.
-      const bytes = Buffer.from(batch);
-      const outcome = await new Promise<ProduceOutcome>((done) => partition.produce(bytes, 'all', ORIGIN, done));
+      const outcome = await produce(partition, queues(), request);
+      // A deposed leader does not know its successor's locks.
+      if (outcome === 'stale')
+        return (await queues().leader(partition)?.confirmLeadership()) === true ? ok(outcome) : BUSY;
       if (outcome.kind === 'acknowledged') return ok(outcome.base);
       return outcome.kind === 'producer-fenced' ? FENCED : errorOfRefusal(outcome);
     },
