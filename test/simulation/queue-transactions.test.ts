@@ -192,21 +192,30 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
     expect(transactions.partitions().flatMap(({ image }) => image.transactions())).toHaveLength(1);
   }));
 
-it.each(['x-max-length', 'x-max-length-bytes'])('what an idle consumer will take does not count against %s', (limit) =>
+it.each(['x-max-length', 'x-max-length-bytes'])('commits exceed %s only while a consumer keeps up', (limit) =>
   story({ nodes: 1 }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
     const client = connect();
     const sends = (count) => Array.from({ length: count }, () => send('short', 'x'));
     await client.queue('short', { [limit]: 2, 'x-overflow': 'reject-publish' });
-    await client.consume('short', { prefetch: 10 });
     await cluster.run(100);
-    await ok(commit(client, sends(4)));
-    const { decide, result } = await prepare(client, [...sends(4), send('out')]);
+    expect(await cluster.wait(commit(client, sends(3)))).toMatchObject(failure('full'));
+    let acks = true;
+    const onDeliveries = (deliveries) => {
+      if (acks) for (const each of deliveries) void consumer.settle(each, ACK);
+    };
+    const { consumer } = await client.consume('short', { prefetch: 10, onDeliveries });
+    await cluster.run(100);
+    const { decide, result } = await prepare(client, [...sends(40), send('out')]);
     await ok(client.publish('', 'short', 'x'));
-    expect(await cluster.wait(commit(client, sends(4)))).toMatchObject(failure('full'));
     decide();
     await ok(result);
-    await ok(commit(client, sends(3)));
-    expect(await cluster.wait(commit(client, sends(1)))).toMatchObject(failure('full'));
+    for (const count of [100, 100, 1]) await ok(commit(client, sends(count)));
+    await cluster.run(1000);
+    acks = false;
+    await ok(commit(client, sends(11)));
+    await cluster.run(100);
+    expect(await cluster.wait(commit(client, sends(2)))).toMatchObject(failure('full'));
+    await ok(commit(client, sends(1)));
     expect(await counts('short')).toEqual({ acquired: 10, ready: 2 });
   }),
 );

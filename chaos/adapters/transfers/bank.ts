@@ -93,7 +93,7 @@ export class Bank {
   /** A lone acknowledgement, or one with a send to its own queue, may touch only one partition. */
   #drawTargets(user: User): readonly TrackedQueue[] {
     const { source, debits, credits, events } = this.#accounts;
-    if (this.#context.isBusy() && user.oneIn(5)) return user.pick([], [source], [source, debits]);
+    if (this.#context.isBusy() && user.oneIn(3)) return user.pick([], [source], [source], [source], [source, debits]);
     return user.pick([debits, credits], [debits, credits, events], [credits, events, credits, debits]);
   }
 

@@ -428,13 +428,8 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#surplus.exceedsLimit(count, bytes);
   }
 
-  /** How many new messages would be pushed at once. A selector may match none. */
-  idleCredit(): number {
-    if (this.state.count('ready') > 0) return 0;
-    let credit = 0;
-    for (const consumer of this.#consumers.credited)
-      if (consumer.options.selector === undefined) credit += Math.min(consumer.credit, this.#roomFor(consumer));
-    return Math.max(0, Math.min(credit, this.#room(), this.permits?.available ?? Infinity));
+  get hasWaitingConsumer(): boolean {
+    return this.#consumers.waiting.size > 0;
   }
 
   /** Expires locks and makes due messages ready. It expires messages unless `dispatch` may find a consumer for them. */

@@ -407,8 +407,8 @@ export class LedSubscription implements Subscription {
     return this.policy.overflow === 'reject' && this.#machine.exceedsLimit(count, bytes);
   }
 
-  idleCredit(): number {
-    return this.#machine.idleCredit();
+  get hasWaitingConsumer(): boolean {
+    return this.#machine.hasWaitingConsumer;
   }
 
   /** Runs the timers and pushes messages. Returns the milliseconds until the next turn is needed. */

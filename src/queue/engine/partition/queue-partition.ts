@@ -245,14 +245,13 @@ export class QueuePartition implements QueueHooks {
     const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
-        const [open = 0, openBytes = 0] = reserved?.get(subscription) ?? [];
-        // A commit cannot be split to let consumers take a part, so their credit counts as room. One message must fit without it.
-        const rest = isCommit ? added - 1 : 0;
-        const taken = open + rest > 0 ? Math.min(open + rest, subscription.idleCredit()) : 0;
-        const takenBytes = taken && (taken * (openBytes + (rest && (addedBytes * rest) / added))) / (open + rest);
+        // A commit cannot be split to let a waiting consumer take a part, so it then needs room for one message and reserves none.
+        const { hasWaitingConsumer } = subscription;
+        const [open = 0, openBytes = 0] = hasWaitingConsumer ? [] : (reserved?.get(subscription) ?? []);
+        const counted = isCommit && hasWaitingConsumer ? 1 : added;
         // Messages that wait for the verdict on their ids are about to be ready.
-        const messages = added + state.undecidedCount + open - taken;
-        const bytes = addedBytes + state.undecidedBytes(countsValues) + openBytes - Math.ceil(takenBytes);
+        const messages = counted + state.undecidedCount + open;
+        const bytes = addedBytes * (counted / added) + state.undecidedBytes(countsValues) + openBytes;
         const leaving = state.count('forwarding');
         return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))

@@ -1,10 +1,12 @@
 /** What a partition's leader does for a commit: append a batch, and settle or prepare messages. Both calls tolerate repeats. */
 import type { Partition, ProduceOutcome } from '../../../partition/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { CommitProducer, GroupSettlements, Outcome, QueueEngine } from '../../engine/index.ts';
 import { defineOnLeader } from '../leader-calls.ts';
 import { errorOfRefusal, PRODUCE_VERSION } from '../leader-publish.ts';
-import type { LeaderCall, LeaderCalls } from '../queue-service.ts';
+import type { LeaderCall } from '../queue-service.ts';
+import type { Router } from '../relay/router.ts';
 import { ok, queueError } from '../result.ts';
 import type { Result } from '../result.ts';
 import type { TransactionPort } from './types.ts';
@@ -29,6 +31,10 @@ export interface CommitCalls {
 }
 
 const ORIGIN = { internal: false, version: PRODUCE_VERSION, isVerified: true, isQueueCommit: true } as const;
+/** A commit waits this long for consumers to make room, unless the log stands still for `STALL_MS`. */
+const ROOM_WAIT_MS = 5000;
+const STALL_MS = 500;
+const ROOM_POLL_MS = 20;
 const FENCED = ok('fenced' as const);
 const LOADING = queueError('unavailable', 'the producer state is being loaded');
 const BUSY = queueError('unavailable', 'the leader changed, or an undecided transaction holds the message');
@@ -60,7 +66,7 @@ function produce(
 }
 
 export function defineCommitCalls(
-  leaders: LeaderCalls,
+  leaders: Router,
   queues: () => QueueEngine,
   port: () => TransactionPort,
 ): CommitCalls {
@@ -71,12 +77,27 @@ export function defineCommitCalls(
     if (isOpen.kind === 'error') return isOpen;
     return isOpen.value ? null : FENCED;
   };
+  /** An earlier commit may have filled the queue at once, although its consumers keep up. */
+  const produceWhenRoom = async (partition: Partition, request: AppendRequest): Promise<ProduceOutcome | 'stale'> => {
+    const { clock } = leaders.context;
+    const deadline = clock.now() + ROOM_WAIT_MS;
+    for (let logEnd = -1, stalledAt = 0; ;) {
+      const outcome = await produce(partition, queues(), request);
+      if (outcome === 'stale' || outcome.kind !== 'queue-full') return outcome;
+      const subscriptions = queues().leader(partition)?.subscriptions() ?? [];
+      if (subscriptions.every((each) => each.holders().length === 0)) return outcome;
+      if (partition.logEnd > logEnd) [logEnd, stalledAt] = [partition.logEnd, clock.now() + STALL_MS];
+      if (clock.now() >= Math.min(stalledAt, deadline)) return outcome;
+      await sleep(clock, ROOM_POLL_MS);
+      if (partition.leading === null) return { kind: 'not-leader', leader: null };
+    }
+  };
   const append: CommitCalls['append'] = leaders.define(
     'commit-append',
     async (partition, request): Promise<Result<number | 'fenced' | 'stale'>> => {
       const refusal = await verify(partition, request.transaction);
       if (refusal !== null) return refusal;
-      const outcome = await produce(partition, queues(), request);
+      const outcome = await produceWhenRoom(partition, request);
       // A deposed leader does not know its successor's locks.
       if (outcome === 'stale')
         return (await queues().leader(partition)?.confirmLeadership()) === true ? ok(outcome) : BUSY;
