@@ -1,6 +1,7 @@
 /** `client.atomically` in the virtual cluster: alone, in workers, and when a commit fails. */
 import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { ATTEMPT } from '../../src/client/api/attempt.ts';
 import { deduplicate } from '../../src/client/api/deduplicate.ts';
 import { BrokerLink } from '../../src/client/broker-link.ts';
 import { ClientError, openClient } from '../../src/client/index.ts';
@@ -108,6 +109,16 @@ it('repeats an unanswered commit only if it has an ack, and never applies it twi
   expect(await texts(output)).toEqual(['a', 'b', 'c']);
 });
 
+it('names a full or deleted target while the job is still locked', async () => {
+  const { cluster, input, output, run, move, failure } = await start();
+  await run(output.sendBulk([1, 2, 3, 4, 5].map((value) => ({ value }))));
+  const [job] = await run(input.send('a').then(() => input.receive({ lock: '10s' })));
+  expect((await failure(move(job))).message).toContain('out: the queue is full');
+  await run(cluster.admin.deleteTopic('out'));
+  expect(await failure(move(job))).toMatchObject({ outcome: 'aborted', code: 'UNKNOWN_TOPIC_OR_PARTITION' });
+  expect(await run(job.ack())).toBe(true);
+});
+
 it('refuses bad calls whole, and leaves the job to its caller', async () => {
   const { cluster, client, input, output, run, move, texts, take, failure } = await start();
   const other = cluster.connect();
@@ -117,6 +128,7 @@ it('refuses bad calls whole, and leaves the job to its caller', async () => {
     'send has no option "dealy"': (tx) => tx.send(output, 1, { dealy: 1 }),
     'queue must be a queue or fanout of this client': (tx) => tx.send(foreign, 1),
     'job must be a job that this client has received': (tx) => tx.ack({ id: job.id }),
+    'a job of a worker thread': (tx) => tx.ack(Object.create({ [ATTEMPT]: {} })),
     'is in a transaction already': (tx) => tx.ack(job),
     'at most 10000 messages': (tx) => Array.from({ length: 10_000 }, () => tx.produce('t', null)),
     'and 33554432 bytes': (tx) => tx.produce('t', Buffer.alloc(32 << 20)),

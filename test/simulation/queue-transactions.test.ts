@@ -304,6 +304,23 @@ it('commits while a node is down, repeats what the coordinator aborted, and repo
     ]).toContainEqual([await counts('in'), await counts('out')]);
   }));
 
+it.each(['controller', 'follower'])(
+  'the first commit creates the coordinator’s topic although a %s has just hung',
+  (role) =>
+    story(
+      { settings: ['transaction.state.log.num.partitions=50'] },
+      async ({ cluster, connect, ok, input, commit, counts }) => {
+        const hung = role === 'controller' ? cluster.controller() : (cluster.controller() % 3) + 1;
+        const client = connect((hung % 3) + 1);
+        const held = await input(client, 'in', ACK, { lockMs: 10_000 });
+        cluster.machine(hung).pause();
+        await ok(commit(client, [send('out')], held));
+        cluster.kill(hung);
+        expect([await counts('in'), await counts('out')]).toEqual([{}, { ready: 1 }]);
+      },
+    ),
+);
+
 it('a new leader replaces a marker that its log has lost', () =>
   story({ nodes: 1 }, async ({ cluster, connect, ok, input, commit, counts }) => {
     const client = connect();

@@ -4,6 +4,7 @@ import { encodeReport } from '../../message/index.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { checkOptions, invalid } from './arguments.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
+import { ATTEMPT } from './attempt.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Enlistment } from './held-message.ts';
 import { topicRecord } from './message.ts';
@@ -14,7 +15,9 @@ import type { ProduceOptions } from './topic-types.ts';
 
 /** Well below the default `socket.request.max.bytes`, at which a node would close the connection. */
 const BYTES_MAX = 32 << 20;
-const OWN_JOB = 'a job that this client has received, outside a worker thread';
+const OWN_JOB = 'a job that this client has received';
+const IN_THREAD =
+  'tx.ack cannot take a job of a worker thread or of another client: pass work() a function, not a module';
 
 function sizeOf({ key, value, headers = [] }: OutgoingRecord): number {
   const headerBytes = headers.reduce((sum, each) => sum + Buffer.byteLength(each.key) + (each.value?.length ?? 0), 0);
@@ -55,6 +58,7 @@ export class AtomicDraft implements AtomicTransaction {
     this.#add(() => {
       const { acks } = this.#content;
       checkOptions('ack', options, ['result']);
+      if (!(job instanceof HeldMessage) && ATTEMPT in Object(job)) throw new TypeError(IN_THREAD);
       if (!(job instanceof HeldMessage) || !job.belongsTo(this.#context)) throw invalid('job', OWN_JOB, job);
       if (acks.length === QUEUE_LIMITS.messages)
         throw new RangeError(`a transaction has at most ${QUEUE_LIMITS.messages} acks`);

@@ -16,6 +16,8 @@ import type { ConsumerSession } from './settler.ts';
 
 const API = API_TABLE.queueCommit.schema;
 const UNKNOWN_OUTCOME = errorCode('REQUEST_TIMED_OUT');
+/** A node may not know a new queue yet. Waiting longer for a deleted one would use up the locks of the jobs. */
+const MISSING_MS = 3000;
 const NEEDS_UPGRADE = 'atomically needs feature level 4: upgrade the nodes and run `flotilla cluster upgrade`';
 
 export interface CommitAck {
@@ -45,6 +47,7 @@ export class CommitCall {
   #node: number | null = null;
   #isInFlight = false;
   #hasEnded = false;
+  #missingSince: number | null = null;
   /** Of the first request that may have been applied. */
   #doubt: ClientError | null = null;
 
@@ -58,7 +61,9 @@ export class CommitCall {
   async run(): Promise<CommitResponse> {
     const kafka = this.#kafka;
     try {
-      return await kafka.within(kafka.retry(() => this.#attempt()));
+      const result = await kafka.within(kafka.retry(() => this.#attempt()));
+      if (result instanceof ClientError) throw result;
+      return result;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       throw new CommitError(this.#isInFlight || this.#doubt !== null ? 'unknown' : 'aborted', this.#doubt ?? error);
@@ -67,7 +72,8 @@ export class CommitCall {
     }
   }
 
-  async #attempt(): Promise<CommitResponse> {
+  /** An error that it returns is not retried. */
+  async #attempt(): Promise<CommitResponse | ClientError> {
     const [kafka, { sends, acks, topics }] = [this.#kafka, this.#request];
     const node = await this.#nextNode();
     const link = await kafka.link(node);
@@ -100,7 +106,10 @@ export class CommitCall {
     if (response.errorCode === 0) return { node, messages: response.messages };
     const error = refusal(response.errorCode, 'commit', response.errorMessage);
     if (response.errorCode === UNKNOWN_OUTCOME) this.#failInDoubt(error);
-    if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' && topics.size > 0) await kafka.refresh([...topics]);
+    if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error;
+    const now = kafka.ports.clock.now();
+    if (now - (this.#missingSince ??= now) >= MISSING_MS) return error;
+    if (topics.size > 0) await kafka.refresh([...topics]);
     throw error;
   }
 

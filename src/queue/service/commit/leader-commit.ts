@@ -102,6 +102,8 @@ export function defineCommitCalls(
       if (outcome === 'stale')
         return (await queues().leader(partition)?.confirmLeadership()) === true ? ok(outcome) : BUSY;
       if (outcome.kind === 'acknowledged') return ok(outcome.base);
+      if (outcome.kind === 'queue-full')
+        return errorOfRefusal({ ...outcome, reason: `${partition.id.topic}: ${outcome.reason}` });
       return outcome.kind === 'producer-fenced' ? FENCED : errorOfRefusal(outcome);
     },
   );
