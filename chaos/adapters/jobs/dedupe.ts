@@ -193,6 +193,10 @@ export const dedupeJobs: Scenario = {
       { 'queue.dedupe.window.ms': WINDOW_MS, 'queue.lock.ms': 2000, ...own },
       partitions,
     );
+    // `segment.ms` closes a segment only in the cleaner's round, and ids are at risk only when one is reclaimed.
+    await context.stage.admin.alterConfigs({ kind: 'broker', node: null }, [
+      { key: 'log.cleaner.backoff.ms', value: '500' },
+    ]);
     const run = new Run(context, mode);
     context.spawn('worker', (user) => run.work(user, 'early'));
     context.spawn('late-worker', async (user) => {
