@@ -57,7 +57,7 @@ export function drawAdapters(random: Random, isUpgraded = false, onlyJobs = fals
       ];
   return {
     // They take the place of another scenario, to keep the seed cheap.
-    scenarios: pick('runs transfers', true, false) ? drawn.with(0, 'transfers') : drawn,
+    scenarios: pick('runs transfers', true, !onlyJobs, true, false) ? drawn.with(0, 'transfers') : drawn,
     lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
     bytes: pick('bytes', 0, 300, 900),
     calmMs: pick('calm', 500, 1000, 2000),

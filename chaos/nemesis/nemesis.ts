@@ -72,9 +72,11 @@ export class Nemesis<
       if (!this.#isOver) this.#context.restart(node, duration(random, 50, 4000));
     };
     const since = cluster.world.now();
+    // A short storm has only two or three faults, and commits stop at the first.
+    const opening = shape.faults.find((name) => name === 'fail-in-commit');
     // Without faults a storm is for the users alone, who are busy then.
     for (const { from, until } of shape.faults.length > 0 ? shape.storms : [])
-      this.#after(FIRST_MS + from, () => this.#next(since + FIRST_MS + until));
+      this.#after(FIRST_MS + from, () => this.#next(since + FIRST_MS + until, opening));
     this.#superviseLater(since);
   }
 
@@ -102,10 +104,10 @@ export class Nemesis<
     });
   }
 
-  #next(until: number): void {
+  #next(until: number, wanted?: Name): void {
     const { cluster, shape, random } = this.#parts;
     if (this.#isOver || cluster.world.now() >= until) return;
-    const name = shape.faults[random.below(shape.faults.length)];
+    const name = wanted ?? shape.faults[random.below(shape.faults.length)];
     if (name !== undefined) this.#parts.faults[name]({ ...this.#context, act: this.#actOf(name) });
     this.#after(-shape.pace * Math.log(1 - random.fraction()), () => this.#next(until));
   }

@@ -50,19 +50,34 @@ function loseQueueIndex({ cluster, random, act, restart }: FaultContext): void {
   restart(node, duration(random, 20, 1000));
 }
 
-/** A node fails while a transaction's sends wait for their marker. It may run the commit, coordinate it or lead a partition of it. */
+const hasPreparedAcks = ({ subscription }: LedQueue): boolean =>
+  [...subscription.notes.keys()].some((key) => key.startsWith('transaction/'));
+
+const hasPreparedSends = ({ subscription }: LedQueue): boolean => subscription.stats().counts.uncommitted > 0;
+
+/** A commit in one partition shows as a plain batch with a raised epoch. */
+function hasUnreplicatedCommit({ subscription: { partition } }: LedQueue): boolean {
+  if (partition.highWatermark === partition.logEnd) return false;
+  return partition.producers.state
+    .describe()
+    .some(
+      ({ producerEpoch, openFrom, batches }) =>
+        producerEpoch > 0 && openFrom === null && batches.some(({ end }) => end > partition.highWatermark),
+    );
+}
+
+/** A node fails during a commit: the leader of one of its partitions, or any node, which may run the commit or coordinate it. */
 function failInCommit(context: FaultContext): void {
   const { cluster, random, act, later } = context;
-  const isCommitting = (): boolean =>
-    ledQueues(cluster).some(({ subscription }) => subscription.stats().counts.uncommitted > 0);
+  const phase =
+    pick(random, [hasPreparedAcks, hasPreparedAcks, hasPreparedSends, hasUnreplicatedCommit]) ?? hasPreparedAcks;
   const fail = (): void => {
-    const node = pick(random, running(cluster));
+    const node = random.below(3) === 0 ? pick(random, running(cluster)) : ledQueues(cluster).find(phase)?.leader;
     const harm = pick(random, [kill, kill, losePower, isolate, null]);
-    if (node === null) return;
-    if (harm === null) act({ kind: 'stop', node });
-    else harm(context, node);
+    if (node === null || node === undefined) return;
+    later(duration(random, 0, 2), () => (harm === null ? act({ kind: 'stop', node }) : harm(context, node)));
   };
-  once(context, isCommitting, 1000, () => later(duration(random, 0, 5), fail));
+  once(context, () => ledQueues(cluster).some(phase), 1000, fail);
 }
 
 export const QUEUE_FAULTS = {

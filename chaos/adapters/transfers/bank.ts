@@ -13,8 +13,8 @@ export interface Accounts {
   readonly credits: TrackedQueue;
   /** A plain topic. */
   readonly events: TrackedQueue;
-  /** Full or deleted queues. Some transfers also send to all of these, and may fail for it. */
-  readonly hazards: readonly TrackedQueue[];
+  /** Sets of full or deleted queues. Some transfers also send to one set, and may fail for it. */
+  readonly hazards: readonly [readonly TrackedQueue[], ...(readonly TrackedQueue[])[]];
 }
 
 export interface Output extends Outgoing {
@@ -64,7 +64,7 @@ export class Bank {
     const context = this.#context;
     const { transfers, now } = context.ledger;
     const owed = this.#drawTargets(user).map((queue) => this.#withId(user, this.#output(user, queue, true), inputs));
-    const hazards = context.isBusy() && user.oneIn(5) ? this.#accounts.hazards : [];
+    const hazards = context.isBusy() && user.oneIn(5) ? user.pick(...this.#accounts.hazards) : [];
     const outputs = [...owed, ...hazards.map((queue) => this.#output(user, queue, false))];
     const transfer: TransferHistory = {
       name: `transfer ${transfers.length + 1} of ${user.name}`,

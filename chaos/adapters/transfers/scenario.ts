@@ -63,6 +63,16 @@ function deletedQueue(context: ScenarioContext): TrackedQueue {
   return queue;
 }
 
+/** Makes the movers' commits overlap, until the first faults. A whole run at this rate would be expensive. */
+async function feedBursts(context: ScenarioContext, user: User, source: TrackedQueue): Promise<void> {
+  const amqp = new AmqpUser(context, user);
+  const channel = await amqp.channel();
+  for (let left = 5; left > 0 && channel.isOpen; left -= 1) {
+    await user.pause(400);
+    if (channel.isOpen) await burst(amqp, channel, 8, () => toQueue(source));
+  }
+}
+
 function purgeOnce(context: ScenarioContext, queue: TrackedQueue): void {
   context.task('purger', async (user) => {
     await user.pause(1000);
@@ -94,12 +104,12 @@ export const transfers: Scenario = {
       openAccount(context, 'credits', 1 + random.below(2)),
       createTopic(context, events.name),
     ]);
-    const trouble = (['full', 'deleted', 'purged'] as const)[random.below(3)];
+    const trouble = (['none', 'deleted', 'purged'] as const)[random.below(3)];
     if (trouble === 'purged') purgeOnce(context, random.below(2) === 0 ? source : credits);
-    const hazards =
-      trouble === 'full' ? await fullQueues(context) : trouble === 'deleted' ? [deletedQueue(context)] : [];
+    const hazards = [await fullQueues(context), ...(trouble === 'deleted' ? [[deletedQueue(context)]] : [])] as const;
     const bank = new Bank(context, { source, debits, credits, events, hazards });
     startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
+    context.task('burster', (user) => feedBursts(context, user, source));
     for (const [protocol, move] of Object.entries(MOVERS)) context.spawn(protocol, (user) => move(context, user, bank));
     startConsumer(context, 'debits', debits);
     startConsumer(context, 'credits', credits);
