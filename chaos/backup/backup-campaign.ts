@@ -23,6 +23,7 @@ import { Stage, violated } from '../workload/index.ts';
 import { BackupOperator, expectedFailure } from './backup-operator.ts';
 import type { TakenBackup } from './check-backup.ts';
 import { checkQueues, checkSchedules, hasUnsettledCopy } from './check-queues.ts';
+import { checkSalvage } from './check-salvage.ts';
 import { checkTopics } from './check-topics.ts';
 import { checkTransfers } from './check-transfers.ts';
 import { CommittedHistory } from './committed-history.ts';
@@ -98,6 +99,17 @@ export async function backupCampaign({
     } catch (error) {
       const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
       failure = failureOf(error, world.now(), `${what}\ntarget${describeCluster(target.cluster)}`);
+    }
+    for (const node of target.cluster.numbers()) target.cluster.kill(node);
+  }
+  if (failure === null && shape.backups.salvages) {
+    const { segmentBytes } = shape.workload;
+    const target = new Stage({ seed, nodes: 1, segmentBytes, beside: { world, name: 'salvage' } });
+    try {
+      await checkSalvage({ source, target, operator, reach }, operator.toSalvage());
+    } catch (error) {
+      const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
+      failure = failureOf(error, world.now(), `${what}\nsalvage${describeCluster(target.cluster)}`);
     }
   }
   const { acked, tolerated, faults, misfits, healedAt } = result;

@@ -4,7 +4,15 @@
  *   B5  a backup fails only for a cause, succeeds in a healthy cluster, and stays whole until it is pruned
  */
 import type { Random } from '../../raft/index.ts';
-import { BackupError, blobsOf, createBackup, pruneBackups, Repository, verifyBackups } from '../../src/backup/index.ts';
+import {
+  BackupError,
+  blobsOf,
+  createBackup,
+  isPartial,
+  pruneBackups,
+  Repository,
+  verifyBackups,
+} from '../../src/backup/index.ts';
 import { beginBackup, ClientError, KafkaClient, parseAddress } from '../../src/client/index.ts';
 import type { BackupSession } from '../../src/client/index.ts';
 import { sleep } from '../../src/platform/ports/index.ts';
@@ -20,14 +28,23 @@ import type { BackupShape } from './shape.ts';
 
 const HOLD_MS = 3000;
 const CLIENT = { clientId: 'backup', requestTimeoutMs: 3000, connectTimeoutMs: 1000, callTimeoutMs: 6000 };
+/** A backup waits a quarter of this for leaders before it leaves partitions out, and the faults are short. */
+const PARTIAL_CALL_MS = 1600;
 /** Attempts after the faults. Leaders still move back to their preferred nodes then. */
 const FINAL_ATTEMPTS = 3;
+
+export interface SavedBackup extends TakenBackup {
+  readonly store: MemoryStore;
+}
 
 export class BackupOperator implements Worker {
   readonly name = 'backup';
   readonly pending = 0;
   readonly committed: CommittedHistory;
+  /** The complete backups. */
   readonly taken: TakenBackup[] = [];
+  /** The last partial backup, with the repository as it was then. */
+  #partial: SavedBackup | null = null;
   readonly #stage: Stage;
   readonly #shape: BackupShape;
   readonly #reach: Reach;
@@ -46,7 +63,9 @@ export class BackupOperator implements Worker {
     this.#ports = stage.cluster.clientPorts(this.name);
     this.#random = stage.random(this.name);
     this.#store = new MemoryStore(this.#ports.clock);
-    const loops = [this.#repeat(shape.backups.restMs, () => this.#backUp(shape.backups.interrupts))];
+    const loops = [
+      this.#repeat(shape.backups.restMs, () => this.#backUp(shape.backups.interrupts, shape.backups.salvages)),
+    ];
     if (shape.backups.prunes) loops.push(this.#repeat(1000, () => this.#prune()));
     this.#loops = Promise.all(loops).catch((error: unknown) => stage.cluster.world.fail(error));
   }
@@ -73,6 +92,15 @@ export class BackupOperator implements Worker {
     return Repository.open({ store, crypto: this.#ports.crypto, encryption: null });
   }
 
+  /** A partial backup, or else the last one, in a store that may be damaged. */
+  toSalvage(): SavedBackup {
+    return this.#partial ?? this.#saved(this.taken.at(-1) ?? violated('B5', 'no backup has finished'));
+  }
+
+  #saved(backup: TakenBackup): SavedBackup {
+    return { ...backup, store: new MemoryStore(this.#ports.clock, undefined, new Map(this.#store.objects)) };
+  }
+
   async #repeat(restMs: number, action: () => Promise<unknown>): Promise<void> {
     while (!this.#stopped) {
       await sleep(this.#ports.clock, 1 + this.#random.below(2 * restMs));
@@ -85,10 +113,14 @@ export class BackupOperator implements Worker {
   }
 
   /** Resolves to why it failed, or to null. */
-  async #backUp(mayEndEarly: boolean): Promise<string | null> {
+  async #backUp(mayEndEarly: boolean, allowPartial = false): Promise<string | null> {
     const { clock, crypto } = this.#ports;
     const bootstrap = this.#stage.cluster.bootstrap().flatMap((address) => parseAddress(address) ?? []);
-    const client = new KafkaClient(this.#ports, { ...CLIENT, bootstrap });
+    const client = new KafkaClient(this.#ports, {
+      ...CLIENT,
+      bootstrap,
+      ...(allowPartial && { callTimeoutMs: PARTIAL_CALL_MS }),
+    });
     const ending = mayEndEarly ? (['interrupt', 'kill'] as const)[this.#random.below(5)] : undefined;
     let callsLeft = ending === undefined ? Infinity : 3 + this.#random.below(30);
     let onKilled = (): void => undefined;
@@ -100,7 +132,11 @@ export class BackupOperator implements Worker {
     const promised = promisedBy(this.#stage, this.committed, this.#shape.workload.main.partitions);
     const { chunkBytes } = this.#shape.backups;
     const options = { store, crypto, clock, encryption: null, chunkBytes, checkpointMs: 20 };
-    const run = createBackup({ ...options, begin: () => this.#begin(client), isInterrupted: () => callsLeft < 0 });
+    const run = createBackup({
+      ...options,
+      begin: () => this.#begin(client, allowPartial),
+      isInterrupted: () => callsLeft < 0,
+    });
     const [result] = await Promise.allSettled([Promise.race([run, killed])]);
     client.close();
     const wasCutShort = this.#wasCutShort;
@@ -115,12 +151,15 @@ export class BackupOperator implements Worker {
     );
     if (blobsOf(manifest).some(({ digest }) => earlier.has(digest))) this.#reach('incremental');
     const context = { stage: this.#stage, committed: this.committed, repository: await this.repository() };
-    this.taken.push(await checkBackup(context, manifest, promised));
+    const backup = await checkBackup(context, manifest, promised);
+    if (!isPartial(manifest)) this.taken.push(backup);
+    else if (allowPartial) this.#partial = this.#saved(backup);
+    else violated('B2', 'a backup is partial without permission');
     return null;
   }
 
-  async #begin(client: KafkaClient): Promise<BackupSession> {
-    const session = await beginBackup(client, { holdMs: HOLD_MS });
+  async #begin(client: KafkaClient, allowPartial: boolean): Promise<BackupSession> {
+    const session = await beginBackup(client, { holdMs: HOLD_MS, allowPartial });
     await client.sleep(this.#shape.backups.delayMs);
     const read = session.read.bind(session);
     session.read = async (partition, from, bytesMax) => {

@@ -80,7 +80,8 @@ export async function checkBackup(
 function checkComplete({ image, manifest }: TakenBackup): void {
   for (const { id, name, partitions } of image.topicsById.values()) {
     const count = manifest.partitions.filter(({ topicId }) => topicId === id).length;
-    if (count !== (manifest.deletedTopics.includes(name) ? 0 : partitions.length))
+    const omitted = manifest.omitted?.filter(({ topic }) => topic === name).length ?? 0;
+    if (count !== (manifest.deletedTopics.includes(name) ? 0 : partitions.length - omitted))
       violated('B2', `the backup has ${count} of the ${partitions.length} partitions of ${name}`);
   }
 }

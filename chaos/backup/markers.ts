@@ -2,6 +2,9 @@
 export const BACKUP_MARKERS = {
   incremental: 'a backup reused chunks of an earlier one',
   resumed: 'a backup followed one that was interrupted or killed',
+  partial: 'a backup left out unavailable partitions, and was salvaged',
+  salvaged: 'a salvage passed over damaged chunks',
+  withheld: 'a salvage withheld a transaction',
   pruned: 'a prune removed chunks',
   'read-after-failover': 'a partition was read after its leader had changed',
   'hold-ended': 'records were removed after a hold had expired or been lifted',

@@ -21,6 +21,8 @@ export interface BackupPlan {
   /** What happens during the restore, and how long after its start. */
   readonly mishap: 'none' | 'interrupt' | 'kill' | 'power-loss';
   readonly mishapMs: number;
+  /** Backups during the faults may be partial, and one backup is damaged and salvaged at the end. */
+  readonly salvages: boolean;
 }
 
 export interface BackupShape extends Omit<CampaignShape, 'profile'> {
@@ -35,7 +37,7 @@ function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
 }
 
 function drawPlan(random: Random): BackupPlan {
-  return {
+  const plan: BackupPlan = {
     chunkBytes: oneOf(random, 2048, 16_384, 1 << 20),
     storeMs: oneOf(random, 0, 2, 10),
     restMs: oneOf(random, 100, 100, 1500),
@@ -46,7 +48,10 @@ function drawPlan(random: Random): BackupPlan {
     targetNodes: oneOf(random, 1, 1, 2, 3, 4),
     mishap: oneOf(random, 'none', 'interrupt', 'kill', 'power-loss'),
     mishapMs: random.below(200),
+    salvages: random.below(3) === 0,
   };
+  // Damage cuts through a transaction only if a chunk holds few batches.
+  return plan.salvages ? { ...plan, chunkBytes: oneOf(random, 512, 2048) } : plan;
 }
 
 /** Busy clients, and often those whose state spans partitions or whose records go away. */
@@ -102,7 +107,13 @@ export function asCampaign({ backups: _, ...shape }: BackupShape): CampaignShape
 }
 
 export function smallerBackupShapes(shape: BackupShape): readonly ((shape: BackupShape) => Partial<BackupShape>)[] {
-  const least: Partial<BackupPlan> = { interrupts: false, prunes: false, mishap: 'none', targetNodes: 1 };
+  const least: Partial<BackupPlan> = {
+    interrupts: false,
+    prunes: false,
+    mishap: 'none',
+    targetNodes: 1,
+    salvages: false,
+  };
   const simpler = Object.entries(least).filter(([key, value]) => shape.backups[key as keyof BackupPlan] !== value);
   return [
     ...simpler.map(([key, value]) => (now: BackupShape) => ({ backups: { ...now.backups, [key]: value } })),

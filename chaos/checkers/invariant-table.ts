@@ -110,6 +110,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   B3: 'a restored transaction is wholly in or out, with its offsets, and no commit points beyond its log',
   B4: 'a restored queue continues from its state, and forwarding and schedules resume exactly once',
   B5: 'a backup or restore fails only for a cause, and a listed backup is whole',
+  B6: 'a salvage loses only what is damaged or omitted, and reports exactly that',
   I1: "a mirrored partition holds the source's records, unchanged and at their own offsets",
   I2: 'a read_committed consumer of a mirror gets only what the source committed, and no transaction stays open',
   I3: 'a mirrored topic accepts no write before its promotion',
