@@ -65,6 +65,8 @@ export function schemaCommands(program: Command, on: On): void {
     .option('--from-password-file <file>', 'file with the password')
     .option('--from-ca <file>', 'PEM file with the CAs to trust (default: those of Node.js)')
     .option('--exclude <subject>', 'leave out this subject (repeatable)', gather)
+    .option('--include <subject>', 'also copy the settings of this subject without versions (repeatable)', gather)
+    .option('--modes', 'copy the modes of subjects and contexts')
     .option('--merge', "keep this registry's versions and configs; renumber versions that collide")
     .option('--no-config', 'do not copy configs, such as compatibility levels');
   on(copy, async (context, _args, options) => (await load()).importSchemas(context, options as never));

@@ -5048,6 +5048,12 @@ export namespace flotilla {
             /** SubjectSettings overrideRuleSet. */
             overrideRuleSet: string;
 
+            /** SubjectSettings alias. */
+            alias: string;
+
+            /** SubjectSettings compatibilityGroup. */
+            compatibilityGroup: string;
+
             /**
              * Encodes the specified SubjectSettings message. Does not implicitly {@link flotilla.metadata.SubjectSettings.verify|verify} messages.
              * @param message SubjectSettings message or plain object to encode
@@ -5095,6 +5101,12 @@ export namespace flotilla {
 
                 /** SubjectSettings overrideRuleSet */
                 overrideRuleSet?: (string|null);
+
+                /** SubjectSettings alias */
+                alias?: (string|null);
+
+                /** SubjectSettings compatibilityGroup */
+                compatibilityGroup?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -7419,6 +7419,8 @@ export const flotilla = $root.flotilla = (() => {
             SubjectSettings.prototype.overrideMetadata = "";
             SubjectSettings.prototype.defaultRuleSet = "";
             SubjectSettings.prototype.overrideRuleSet = "";
+            SubjectSettings.prototype.alias = "";
+            SubjectSettings.prototype.compatibilityGroup = "";
             SubjectSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7442,6 +7444,10 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 7, wireType 2 =*/58).string(message.defaultRuleSet);
                 if (message.overrideRuleSet != null && $Object.hasOwnProperty.call(message, "overrideRuleSet") && message.overrideRuleSet !== "")
                     writer.uint32(/* id 8, wireType 2 =*/66).string(message.overrideRuleSet);
+                if (message.alias != null && $Object.hasOwnProperty.call(message, "alias") && message.alias !== "")
+                    writer.uint32(/* id 9, wireType 2 =*/74).string(message.alias);
+                if (message.compatibilityGroup != null && $Object.hasOwnProperty.call(message, "compatibilityGroup") && message.compatibilityGroup !== "")
+                    writer.uint32(/* id 10, wireType 2 =*/82).string(message.compatibilityGroup);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7544,6 +7550,24 @@ export const flotilla = $root.flotilla = (() => {
                                 message.overrideRuleSet = value;
                             else
                                 delete message.overrideRuleSet;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.alias = value;
+                            else
+                                delete message.alias;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.compatibilityGroup = value;
+                            else
+                                delete message.compatibilityGroup;
                             continue;
                         }
                     }

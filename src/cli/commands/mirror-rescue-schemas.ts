@@ -24,7 +24,7 @@ async function save(dump: RegistryDump, path: string): Promise<void> {
 export async function rescueSchemas(context: CliContext, source: KafkaClient, path: string): Promise<boolean> {
   const note = (text: string): void => context.note(printable(`flotilla: ${text}`));
   const read = (client: KafkaClient, config: boolean): Promise<RegistryDump | Error> =>
-    dumpRegistry(overKafka(client), { config }).catch((error: unknown) => {
+    dumpRegistry(overKafka(client), { config, onWarning: note }).catch((error: unknown) => {
       if (error instanceof ClientError || error instanceof RegistryError) return error;
       throw error;
     });

@@ -9,7 +9,7 @@ import {
   RegistryError,
   subjectPath,
 } from '../../schema/client/index.ts';
-import type { SchemaBody, VersionEntity } from '../../schema/client/index.ts';
+import type { ImportOptions, SchemaBody, VersionEntity } from '../../schema/client/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -189,16 +189,17 @@ export async function configureSchemas(
   });
 }
 
-export async function importSchemas(
-  context: CliContext,
-  options: SourceOptions & { readonly config: boolean; readonly exclude?: readonly string[]; readonly merge?: boolean },
-): Promise<void> {
+export async function importSchemas(context: CliContext, options: SourceOptions & ImportOptions): Promise<void> {
+  if (!options.config && (options.modes === true || options.include !== undefined))
+    throw new CliError(EXIT.usage, '--no-config cannot be combined with --modes or --include');
   const value = await importRegistry(
     await sourceRegistry(options, context.timeoutMs),
     overKafka(context.access.kafka),
     {
       config: options.config,
       exclude: options.exclude,
+      include: options.include,
+      modes: options.modes,
       merge: options.merge,
       onWarning: (text) => context.note(printable(`flotilla: ${text}`)),
       onProgress: (done, total, what) => context.progress?.(`${done} of ${total} ${what}`),

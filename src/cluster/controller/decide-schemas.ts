@@ -119,7 +119,7 @@ export function schemaLevelRefusal(
     refused('unprocessable', `${what} need feature level 4: run \`flotilla cluster upgrade\``);
   if (contextOf(operation.subject) !== '') return needsLevel4('schema contexts');
   if (operation.kind === 'configure' && contractBytes(operation.settings) > 0)
-    return needsLevel4('rule sets and metadata in a config');
+    return needsLevel4('aliases, compatibility groups, and rule sets or metadata in a config');
   if (operation.kind !== 'register') return null;
   if (operation.schema.ruleSet !== undefined) return needsLevel4('rule sets');
   const dangles =

@@ -1,6 +1,6 @@
 /** Reads all that a registry holds. As JSON, a dump is the file that a rescue writes and an import reads. */
 import { isJsonObject, isListOf, isName, isWhole } from '../../../storage/index.ts';
-import { contextOf } from '../../cluster/metadata/schemas/index.ts';
+import { contextOf, isContext } from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaReference } from '../../cluster/metadata/schemas/index.ts';
 import { RegistryError } from './messages.ts';
 import type { RegistryTransport, VersionEntity } from './messages.ts';
@@ -12,11 +12,18 @@ interface SubjectConfig {
   readonly config: object;
 }
 
+interface SubjectMode {
+  /** A subject or a context. */
+  readonly subject: string;
+  readonly mode: string;
+}
+
 export interface RegistryDump {
   readonly format: 1;
   readonly maxId: number;
   readonly versions: readonly VersionEntity[];
   readonly configs: readonly SubjectConfig[];
+  readonly modes?: readonly SubjectMode[];
 }
 
 export interface DumpOptions {
@@ -24,8 +31,16 @@ export interface DumpOptions {
   readonly config: boolean;
   /** Subjects whose configs are not read. An import leaves them out, but reserves their ids. */
   readonly exclude?: readonly string[] | undefined;
+  /** Subjects and contexts that have only settings. Confluent's API does not list them. */
+  readonly include?: readonly string[] | undefined;
+  /** Called for each entry that will not work here as it did at the source, and each refusal after the first. */
+  readonly onWarning?: ((text: string) => void) | undefined;
   readonly onProgress?: ((done: number, total: number, what: string) => void) | undefined;
 }
+
+const PAGE_VERSIONS = 200;
+
+type Listed = VersionEntity & { readonly aliases?: unknown };
 
 export const versionName = ({ subject, version }: Pick<VersionEntity, 'subject' | 'version'>): string =>
   `version ${version} of subject ${JSON.stringify(subject)}`;
@@ -45,10 +60,19 @@ function isConfig(value: unknown): value is SubjectConfig {
   );
 }
 
+const isMode = (value: unknown): value is SubjectMode =>
+  isJsonObject(value) && isName(value['subject']) && isName(value['mode']);
+
 export function isRegistryDump(value: unknown): value is RegistryDump {
   if (!isJsonObject(value)) return false;
-  const { format, maxId, versions, configs } = value;
-  return format === 1 && isWhole(maxId) && isListOf(versions, isVersion) && isListOf(configs, isConfig);
+  const { format, maxId, versions, configs, modes = [] } = value;
+  return (
+    format === 1 &&
+    isWhole(maxId) &&
+    isListOf(versions, isVersion) &&
+    isListOf(configs, isConfig) &&
+    isListOf(modes, isMode)
+  );
 }
 
 /** Null for status 404. */
@@ -64,15 +88,39 @@ function listOf<Item>(value: unknown, type: 'string' | 'number'): readonly Item[
   throw new RegistryError(422, `it is no schema registry: expected a list of ${type}s`);
 }
 
+/** Ends at a page with nothing new, because a registry may lower the limit or ignore the offset. */
+async function listSchemas(from: RegistryTransport, prefix: string, query: string): Promise<readonly Listed[]> {
+  const found = new Map<string, Listed>();
+  for (let offset = -1; offset < found.size;) {
+    offset = found.size;
+    const target = `/schemas?subjectPrefix=${encodeURIComponent(prefix)}&${query}&offset=${offset}&limit=${PAGE_VERSIONS}`;
+    const page = (await getIfFound(from, target)) ?? [];
+    if (!isListOf(page, isVersion)) throw new RegistryError(422, `GET ${target} returned no list of versions`);
+    for (const each of page) found.set(versionName(each), each);
+  }
+  return [...found.values()];
+}
+
+/** The routes of a subject with an alias serve another subject, but records still have the ids of its own versions. */
+async function readHiddenVersions(from: RegistryTransport, subject: string): Promise<readonly VersionEntity[]> {
+  const all = (await listSchemas(from, subject, 'deleted=true')).filter((each) => each.subject === subject);
+  const live = new Set((await listSchemas(from, subject, 'deleted=false')).map(versionName));
+  if (all.length === 0)
+    throw new RegistryError(422, `it lists the subject ${JSON.stringify(subject)}, but none of its versions`);
+  return all.map((each) => ({ ...each, deleted: !live.has(versionName(each)) }));
+}
+
 async function readVersions(from: RegistryTransport, subject: string): Promise<readonly VersionEntity[]> {
   const path = `${subjectPath('subjects', subject)}/versions`;
-  const all = listOf<number>(await callRegistry(from, 'GET', `${path}?deleted=true`), 'number');
+  const all = listOf<number>((await getIfFound(from, `${path}?deleted=true`)) ?? [], 'number');
+  if (all.length === 0) return readHiddenVersions(from, subject);
   const live = new Set(listOf<number>((await getIfFound(from, path)) ?? [], 'number'));
   const versions: VersionEntity[] = [];
   for (const version of all) {
     const entity = await callRegistry<VersionEntity | null>(from, 'GET', `${path}/${version}?deleted=true`);
     if (entity === null || !(entity.id > 0))
       throw new RegistryError(422, `${versionName({ subject, version })} has no id above 0`);
+    if (isName(entity.subject) && entity.subject !== subject) return readHiddenVersions(from, subject);
     versions.push({ ...entity, subject, version, deleted: !live.has(version) });
   }
   return versions;
@@ -90,33 +138,81 @@ async function readMaxId(from: RegistryTransport, versions: readonly VersionEnti
   return maxId;
 }
 
-async function readConfigs(from: RegistryTransport, subjects: readonly string[]): Promise<readonly SubjectConfig[]> {
-  const contexts = new Set(subjects.map(contextOf).filter((context) => context !== ''));
+/** Not every registry has these routes, or lets a reader use them. */
+function orWarning<Item>(
+  what: string,
+  read: Promise<readonly Item[]>,
+  { onWarning }: DumpOptions,
+): Promise<readonly Item[]> {
+  return read.then(undefined, (error: unknown) => {
+    if (!(error instanceof RegistryError)) throw error;
+    onWarning?.(`cannot read the source's ${what}: ${error.message}`);
+    return [];
+  });
+}
+
+/** The contexts, and then the subjects, that may have settings. */
+async function findScopes(
+  from: RegistryTransport,
+  subjects: readonly string[],
+  options: DumpOptions,
+): Promise<readonly string[]> {
+  const list = async (target: string): Promise<readonly string[]> =>
+    listOf((await getIfFound(from, target)) ?? [], 'string');
+  const contexts = await orWarning('contexts', list('/contexts'), options);
+  const configured = await orWarning('subjects without versions', list('/subjects?configured=true'), options);
+  const latest = await orWarning(
+    'aliases',
+    listSchemas(from, ':*:', 'aliases=true&latestOnly=true&deleted=true'),
+    options,
+  );
+  const names = [
+    ...contexts.filter((name) => name !== '.' && name !== '.__GLOBAL').map((name) => `:${name}:`),
+    ...subjects,
+    ...configured,
+    ...latest.flatMap(({ aliases }) => (isListOf(aliases, isName) ? aliases : [])),
+    ...(options.include ?? []),
+  ].filter((name) => !(options.exclude?.includes(name) && subjects.includes(name)));
+  return [...new Set([...names.map(contextOf), ...names])].filter((name) => name !== '');
+}
+
+async function readConfigs(from: RegistryTransport, scopes: readonly string[]): Promise<readonly SubjectConfig[]> {
   const configs: SubjectConfig[] = [];
-  for (const subject of [null, ...contexts, ...subjects]) {
+  for (const subject of [null, ...scopes]) {
     // Registries differ in what a context inherits, so the values in effect are copied.
-    const query = subject !== null && contexts.has(subject) ? '?defaultToGlobal=true' : '';
+    const query = isContext(subject ?? '') ? '?defaultToGlobal=true' : '';
     const config = await getIfFound<object>(from, subjectPath('config', subject) + query);
     if (config !== null) configs.push({ subject, config });
   }
   return configs;
 }
 
-export async function dumpRegistry(
-  from: RegistryTransport,
-  { config, exclude = [], onProgress }: DumpOptions,
-): Promise<RegistryDump> {
+async function readModes(from: RegistryTransport, scopes: readonly string[]): Promise<readonly SubjectMode[]> {
+  const read = async (scope: string | null): Promise<unknown> =>
+    (await getIfFound<{ readonly mode?: unknown }>(from, subjectPath('mode', scope)))?.mode;
+  const [global, modes] = [await read(null), [] as SubjectMode[]];
+  if (global === 'READONLY_OVERRIDE') throw new RegistryError(422, 'its global mode READONLY_OVERRIDE hides them');
+  for (const subject of scopes) {
+    const mode = await read(subject);
+    // A context without a mode may report the global one.
+    if (isName(mode) && !(isContext(subject) && mode === global)) modes.push({ subject, mode });
+  }
+  return modes;
+}
+
+export async function dumpRegistry(from: RegistryTransport, options: DumpOptions): Promise<RegistryDump> {
   const subjects = listOf<string>(await callRegistry(from, 'GET', '/subjects?deleted=true'), 'string');
   const versions: VersionEntity[] = [];
   for (const [at, subject] of subjects.entries()) {
     versions.push(...(await readVersions(from, subject)));
-    onProgress?.(at + 1, subjects.length, 'subjects read');
+    options.onProgress?.(at + 1, subjects.length, 'subjects read');
   }
-  const configs = config
-    ? await readConfigs(
-        from,
-        subjects.filter((subject) => !exclude.includes(subject)),
-      )
-    : [];
-  return { format: 1, maxId: await readMaxId(from, versions), versions, configs };
+  const dump = { format: 1, maxId: await readMaxId(from, versions), versions, configs: [] } as const;
+  if (!options.config) return dump;
+  const scopes = await findScopes(from, subjects, options);
+  return {
+    ...dump,
+    configs: await readConfigs(from, scopes),
+    modes: await orWarning('modes', readModes(from, scopes), options),
+  };
 }

@@ -1,5 +1,5 @@
 /** Copies another registry into this one, with the original ids, GUIDs and versions. Repeating it copies what has changed since. */
-import { contextOf, qualified, schemaKey } from '../../cluster/metadata/schemas/index.ts';
+import { contextOf, isContext, qualified, REGISTRY_MODES, schemaKey } from '../../cluster/metadata/schemas/index.ts';
 import { dumpRegistry, versionName } from './dump.ts';
 import type { DumpOptions, RegistryDump } from './dump.ts';
 import { mergedInto } from './merge.ts';
@@ -10,8 +10,8 @@ import { callRegistry, subjectPath } from './registry-client.ts';
 export interface ImportOptions extends DumpOptions {
   /** Keep what the target has, and renumber the versions whose numbers it has taken. */
   readonly merge?: boolean | undefined;
-  /** Called for each entry that will not work here as it did at the source, and each refusal after the first. */
-  readonly onWarning?: ((text: string) => void) | undefined;
+  /** Copy the modes of subjects and contexts. It is no default, because a source is often made read-only just for the move. */
+  readonly modes?: boolean | undefined;
 }
 
 export interface ImportReport {
@@ -25,7 +25,7 @@ export interface ImportReport {
 const INVALID_SCHEMA = 42_201;
 const UNSUPPORTED = 422;
 const INVALID_RULES = 42_210;
-const SENT_CONFIG = /^(compatibility|compatibilityLevel|normalize|(default|override)(Metadata|RuleSet))$/;
+const SENT_CONFIG = /^(compatibility(Level|Group)?|normalize|(default|override)(Metadata|RuleSet))$/;
 
 /**
  * The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure.
@@ -40,17 +40,33 @@ export async function importRegistry(
   if (mode.startsWith('READONLY')) throw new RegistryError(42_205, 'the registry is in read-only mode');
   const read = await explained('cannot read the source', readSource(from, options));
   const source =
-    options.merge === true ? mergedInto(await dumpRegistry(to, { config: false }), read, options.onWarning) : read;
+    options.merge === true
+      ? mergedInto(await dumpRegistry(to, { config: options.config }), read, options.onWarning)
+      : read;
   warnOfKeys(source, options);
   const versions = referencesFirst(source.versions);
+  const modes = modesToCopy(source, options);
+  const used = new Set([null, ...versions.flatMap(({ subject }) => [subject, contextOf(subject)])]);
   const refusals: RegistryError[] = [];
   const keepRefusal = (error: unknown): void => {
     if (!(error instanceof RegistryError) || ![INVALID_SCHEMA, INVALID_RULES, UNSUPPORTED].includes(error.code))
       throw error;
     if (refusals.push(error) > 1) options.onWarning?.(error.message);
   };
+  // Settings without versions concern no record, so they do not fail the import.
+  const warn = (error: unknown): void => {
+    if (!(error instanceof RegistryError) || error.status >= 500) throw error;
+    options.onWarning?.(error.message);
+  };
+  const setMode = (subject: string, value: string): Promise<unknown> =>
+    explained(
+      `cannot set the mode of ${subject}`,
+      callRegistry(to, 'PUT', `${subjectPath('mode', subject)}?force=true`, { mode: value }),
+    );
   await callRegistry(to, 'PUT', '/mode?force=true', { mode: 'IMPORT', maxId: source.maxId });
   try {
+    // An earlier import may have made them read-only.
+    for (const { subject } of modes) await setMode(subject, 'IMPORT');
     for (const [at, entity] of versions.entries()) {
       await explained(`cannot import ${versionName(entity)}`, importVersion(to, entity, options)).catch(keepRefusal);
       options.onProgress?.(at + 1, versions.length, 'versions written');
@@ -59,9 +75,10 @@ export async function importRegistry(
       await explained(
         `cannot import the config of ${subject ?? 'the registry'}`,
         importConfig(to, subject, config, options),
-      ).catch(keepRefusal);
+      ).catch(used.has(subject) ? keepRefusal : warn);
   } finally {
     await callRegistry(to, 'PUT', '/mode', { mode });
+    for (const each of modes) await setMode(each.subject, each.mode);
   }
   const [first] = refusals;
   if (first !== undefined)
@@ -69,6 +86,18 @@ export async function importRegistry(
   const subjects = new Set(versions.map(({ subject }) => subject)).size;
   const schemas = new Set(versions.map(({ subject, id }) => schemaKey(subject, id))).size;
   return { subjects, versions: versions.length, schemas, mode };
+}
+
+function modesToCopy({ modes = [] }: RegistryDump, options: ImportOptions): NonNullable<RegistryDump['modes']> {
+  return modes.filter(({ subject, mode }) => {
+    const isKnown = REGISTRY_MODES.some((each) => each === mode);
+    if (isKnown && options.modes === true) return true;
+    if (mode !== 'READWRITE')
+      options.onWarning?.(
+        `the mode ${mode} of ${subject} was left out: ${isKnown ? '--modes copies it' : 'it is not supported'}`,
+      );
+    return false;
+  });
 }
 
 function warnOfKeys({ versions, configs }: RegistryDump, { onWarning }: ImportOptions): void {
@@ -108,10 +137,11 @@ async function importConfig(
   { onWarning }: ImportOptions,
 ): Promise<void> {
   const fields = Object.entries(config).filter(([, value]) => value !== null);
-  const sent = fields.filter(([key]) => SENT_CONFIG.test(key));
+  const isSent = (key: string): boolean => (key === 'alias' ? !isContext(subject ?? '') : SENT_CONFIG.test(key));
+  const sent = fields.filter(([key]) => isSent(key));
   if (sent.length > 0) await callRegistry(to, 'PUT', subjectPath('config', subject), Object.fromEntries(sent));
   for (const [key, value] of fields)
-    if (!SENT_CONFIG.test(key) && value !== false)
+    if (!isSent(key) && value !== false)
       onWarning?.(`the config ${key} of ${subject ?? 'the registry'} is not supported and was left out`);
 }
 
@@ -122,16 +152,21 @@ function explained<Result>(context: string, work: Promise<Result>): Promise<Resu
 }
 
 async function readSource(from: RegistryTransport | RegistryDump, options: ImportOptions): Promise<RegistryDump> {
-  const { config, exclude = [] } = options;
+  const { config, exclude = [], include = [] } = options;
   const dump = typeof from === 'function' ? await dumpRegistry(from, options) : from;
-  const unknown = exclude.find((name) => !dump.versions.some(({ subject }) => subject === name));
+  const { versions, configs, modes = [] } = dump;
+  const held = new Set([...versions, ...configs, ...modes].map(({ subject }) => subject));
+  const [unknown, absent] = [exclude, include].map((names) => names.find((name) => !held.has(name)));
+  if (absent !== undefined)
+    throw new RegistryError(40_401, `it has no settings of ${JSON.stringify(absent)} to include`);
   if (unknown !== undefined) throw new RegistryError(40_401, `it has no subject ${JSON.stringify(unknown)} to exclude`);
   const isIncluded = ({ subject }: { readonly subject: string | null }): boolean =>
     subject === null || !exclude.includes(subject);
   return {
     ...dump,
-    versions: dump.versions.filter(isIncluded),
-    configs: config ? dump.configs.filter(isIncluded) : [],
+    versions: versions.filter(isIncluded),
+    configs: config ? configs.filter(isIncluded) : [],
+    modes: config ? modes.filter(isIncluded) : [],
   };
 }
 

@@ -14,3 +14,4 @@ export type {
   VersionEntity,
 } from './messages.ts';
 export { callRegistry, overKafka, subjectPath } from './registry-client.ts';
+export type { ImportOptions } from './import.ts';

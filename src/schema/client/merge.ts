@@ -37,6 +37,8 @@ export function mergedInto(
       return { ...reference, version: (placed.get(versionName({ ...reference, subject })) ?? reference).version };
     }),
   }));
-  const known = new Set([null, ...target.versions.flatMap(({ subject }) => [subject, contextOf(subject)])]);
-  return { ...source, versions, configs: source.configs.filter(({ subject }) => !known.has(subject)) };
+  const held = [...target.versions, ...target.configs, ...(target.modes ?? [])];
+  const known = new Set(held.flatMap(({ subject }) => [subject, contextOf(subject ?? '')]));
+  const isNew = ({ subject }: { readonly subject: string | null }): boolean => subject !== null && !known.has(subject);
+  return { ...source, versions, configs: source.configs.filter(isNew), modes: source.modes?.filter(isNew) ?? [] };
 }

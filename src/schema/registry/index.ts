@@ -1,5 +1,5 @@
 /** The schema registry's API: finds the route, authorizes and reports errors. A node loads this bundle on first use. */
-import { GLOBAL, qualified } from '../../cluster/metadata/schemas/index.ts';
+import { GLOBAL, qualified, resolveAlias } from '../../cluster/metadata/schemas/index.ts';
 import type { JobWorker, Ports } from '../../platform/ports/index.ts';
 import { queryOf, RouteTable, segmentsOf } from '../../platform/routes/index.ts';
 import { RequestAccess } from '../../security/index.ts';
@@ -8,7 +8,7 @@ import { RegistryError } from '../client/index.ts';
 import type { RegistryRequest, RegistryResponse, SchemaService } from '../client/index.ts';
 import { authorize } from './access.ts';
 import { failure, unsupported } from './errors.ts';
-import { parseBody, readContext, readScope, readSubject } from './input.ts';
+import { parseBody, readContext, readOptionalNumber, readScope, readSubject } from './input.ts';
 import { SchemaParser } from './parser.ts';
 import { REGISTRATION_ROUTES } from './registration-routes.ts';
 import { route } from './route.ts';
@@ -47,17 +47,27 @@ export function createRegistry(node: RegistryNode): SchemaService {
     const name = `schema registry ${found.method} ${found.path}`;
     const access = new RequestAccess(authorizer, caller, name).withoutVhostGrants();
     const read = SETTINGS_ROUTES.includes(found) ? readScope : readSubject;
-    const subject = found.path.includes('/:subject') ? read(qualified(context, param('subject'))) : context;
-    if (found.requires === 'administrator') authorize(access, 'alter', GLOBAL);
-    else if (found.requires !== 'filtered') authorize(access, found.requires, subject);
+    const named = found.path.includes('/:subject') ? read(qualified(context, param('subject'))) : context;
+    const check = (scope: string): void => {
+      if (found.requires === 'administrator') authorize(access, 'alter', GLOBAL);
+      else if (found.requires !== 'filtered') authorize(access, found.requires, scope);
+    };
+    check(named);
+    const body = parseBody(request.body);
+    const state = found.path.includes('/subjects/:subject') ? await services.store.current() : null;
+    // An import also writes the versions that an alias hides.
+    const isImport = found.requires === 'write' && readOptionalNumber(body, 'id') !== null;
+    const subject = state === null || isImport ? named : resolveAlias(state, named);
+    if (subject !== named) check(subject);
     const result = await found.handle({
       ...services,
       access,
       subject,
       query,
-      body: parseBody(request.body),
+      body,
       param,
-      audit: () => audit.change(caller, name, { path: request.target }),
+      state: async () => state ?? (await services.store.current()),
+      audit: () => audit.change(caller, name, { path: request.target, ...(subject !== named && { subject }) }),
     });
     return { status: 200, body: typeof result === 'string' ? result : JSON.stringify(result) };
   };

@@ -79,6 +79,14 @@ export function readSubject(name: unknown): string {
   return subject;
 }
 
+export function readPropertyName(name: unknown): string {
+  if (isName(name)) return name;
+  throw failure(
+    'unprocessable',
+    `invalid metadata property ${quoted(name)}: expected 1 to ${NAME_LENGTH_MAX} characters`,
+  );
+}
+
 /** From `NAME`, `.NAME` or `:.NAME:`. */
 export function readContext(name: string): string {
   const context = readScope(`:.${name.replace(/^:?\.?|:$/g, '')}:`);

@@ -4,6 +4,7 @@ import {
   effectiveSettings,
   findVersion,
   GLOBAL,
+  inSameGroup,
   qualified,
   schemaKey,
   schemaOf,
@@ -107,7 +108,7 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
   const { guid, ...placement } = readPlacement(call.body);
   if (placement.id !== null) authorize(call.access, 'alter', GLOBAL);
   const deadline = parser.ports.clock.now() + CHECK_MS_MAX;
-  for (let state = await store.current(); ; state = store.local) {
+  for (let state = await call.state(); ; state = store.local) {
     const { mode, compatibility } = effectiveSettings(state, subject);
     const isImport = placement.id !== null || mode === 'IMPORT';
     const written = await candidateOf(call, state, isImport);
@@ -118,7 +119,8 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
     if (same !== undefined && (placement.version ?? same.version) === same.version)
       return versionEntity(call, state, { subject, ...same });
     if (!isImport || !(candidate.isParsed || readFlag(call.query, 'verbatim'))) refuseFlaw(candidate);
-    const compared = isImport || mode !== 'READWRITE' ? [] : versionsToCompare(state, subject);
+    const compared =
+      isImport || mode !== 'READWRITE' ? [] : versionsToCompare(state, subject, candidate.content.metadata);
     const reasons = await parser.incompatibilities(state, subject, candidate.source, compatibility, compared);
     if (reasons.length > 0) {
       const details = reasons.slice(0, MESSAGES_MAX).join('; ');
@@ -144,7 +146,7 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
 }
 
 async function lookUp(request: RegistryCall): Promise<VersionEntity> {
-  const [state, withDeleted] = [await request.store.current(), readFlag(request.query, 'deleted')];
+  const [state, withDeleted] = [await request.state(), readFlag(request.query, 'deleted')];
   const call = inAnyContext(request, state);
   requireVersions(state, call.subject, withDeleted);
   const { candidate, same } = await match(call, state, await candidateOf(call, state, true), withDeleted);
@@ -156,12 +158,16 @@ async function lookUp(request: RegistryCall): Promise<VersionEntity> {
 /** @param version null: the versions that a registration would be compared with */
 async function testCompatibility(call: RegistryCall, version: number | 'latest' | null): Promise<object> {
   const { subject, parser } = call;
-  const state = await call.store.current();
+  const state = await call.state();
   const candidate = await candidateOf(call, state, false);
   if (findSame(call, state, candidate, false) === undefined) refuseFlaw(candidate);
   const chosen = (wanted: number | 'latest'): readonly SubjectVersion[] =>
     wanted === 'latest' ? versionsOf(state, subject, false).slice(-1) : [requireVersion(state, subject, wanted, false)];
-  const versions = version === null ? versionsToCompare(state, subject) : chosen(version);
+  const { metadata } = readSchemaInput(withContract(state, subject, call.body) ?? call.body);
+  const versions =
+    version === null
+      ? versionsToCompare(state, subject, metadata)
+      : inSameGroup(state, subject, metadata, chosen(version));
   const reasons = await parser.incompatibilities(
     state,
     subject,

@@ -17,6 +17,8 @@ export interface RegistryCall {
   readonly query: URLSearchParams;
   readonly body: JsonObject;
   param(name: string): string;
+  /** `store.current()`, unless resolving an alias has asked for it already. */
+  state(): Promise<SchemaState>;
   /** Writes the audit line of a change. */
   audit(): void;
 }

@@ -3,6 +3,7 @@ import {
   contextOf,
   contextsOf,
   qualified,
+  resolveAlias,
   SCHEMA_TYPES,
   schemasByHash,
   usesOf,
@@ -28,7 +29,7 @@ function namedSchemas(call: RegistryCall, state: SchemaState, key: Key): readonl
   if (key === 'guid')
     return schemasByHash(state, name.toLowerCase()).toSorted((a, b) => Number('context' in a) - Number('context' in b));
   if (!/^\d+$/.test(name)) return [];
-  const subject = qualified(call.subject, withoutDefaultContext(call.query.get('subject') ?? ''));
+  const subject = resolveAlias(state, qualified(call.subject, withoutDefaultContext(call.query.get('subject') ?? '')));
   // A deserializer names its subject, but need not know the context in which that has the id.
   const hasId = (context: string): boolean =>
     versionsOf(state, context + subject, true).some(({ id }) => id === Number(name));
@@ -90,7 +91,7 @@ async function listIds(call: RegistryCall): Promise<readonly object[]> {
 async function listSchemas(call: RegistryCall): Promise<readonly VersionEntity[]> {
   const state = await call.store.current();
   const [withDeleted, latestOnly] = [readFlag(call.query, 'deleted'), readFlag(call.query, 'latestOnly')];
-  const uses = visibleSubjects(call, state).flatMap((subject) =>
+  const uses = visibleSubjects(call, state.subjects.keys()).flatMap((subject) =>
     versionsOf(state, subject, withDeleted)
       .slice(latestOnly ? -1 : 0)
       .map((each) => ({ subject, ...each })),

@@ -1,19 +1,33 @@
 /** The routes for compatibility levels and modes, of a subject or of the whole registry. */
 import {
   COMPATIBILITY_LEVELS,
+  contextOf,
   CONTRACT_SETTINGS,
   effectiveSettings,
   isContext,
+  NAME_SETTINGS,
+  qualified,
   REGISTRY_MODES,
+  TEXT_SETTINGS,
 } from '../../cluster/metadata/schemas/index.ts';
 import type { EffectiveSettings, SubjectSettings } from '../../cluster/metadata/schemas/index.ts';
+import { authorize } from './access.ts';
 import { failure, unsupported } from './errors.ts';
-import { isUnset, quoted, readFlag, readMetadata, readOptionalNumber, readRuleSet } from './input.ts';
+import {
+  isUnset,
+  quoted,
+  readFlag,
+  readMetadata,
+  readOptionalNumber,
+  readPropertyName,
+  readRuleSet,
+  readSubject,
+} from './input.ts';
 import { route } from './route.ts';
 import type { RegistryCall, RegistryRoute } from './route.ts';
 
 /** Some clients send back what GET returned, with `compatibilityLevel`. */
-const CONFIG_FIELDS = ['compatibility', 'compatibilityLevel', 'normalize', ...CONTRACT_SETTINGS];
+const CONFIG_FIELDS = ['compatibility', 'compatibilityLevel', 'normalize', ...TEXT_SETTINGS];
 
 function choice<Value extends string>(
   values: readonly Value[],
@@ -42,9 +56,12 @@ async function settingsOf(
 }
 
 function contractEntity(settings: Readonly<Record<string, string | null>>): object {
-  return Object.fromEntries(
-    CONTRACT_SETTINGS.flatMap((key) => (settings[key] ? [[key, JSON.parse(settings[key]) as unknown]] : [])),
-  );
+  return Object.fromEntries([
+    ...CONTRACT_SETTINGS.flatMap((key) =>
+      settings[key] ? [[key, JSON.parse(settings[key]) as unknown] as const] : [],
+    ),
+    ...NAME_SETTINGS.flatMap((key) => (settings[key] ? [[key, settings[key]] as const] : [])),
+  ]);
 }
 
 /** An empty object removes the setting. */
@@ -55,11 +72,29 @@ function readContract(body: RegistryCall['body']): Readonly<Record<string, strin
   );
 }
 
+/** An alias redirects other users' registrations and deletions, so it needs the permission on its target too. */
+function readAlias({ access, subject, body }: RegistryCall): string {
+  if (isContext(subject)) throw failure('unprocessable', 'only a subject can have an alias');
+  const alias = readSubject(body['alias']);
+  authorize(access, 'alter-configs', readSubject(qualified(contextOf(subject), alias)));
+  return alias;
+}
+
+/** An empty text removes the setting. */
+function readNames(call: RegistryCall): Readonly<Record<string, string | null>> {
+  const { body } = call;
+  return {
+    ...Object.fromEntries(NAME_SETTINGS.filter((key) => body[key] === '').map((key) => [key, null])),
+    ...(!isUnset(body['alias']) && { alias: readAlias(call) }),
+    ...(!isUnset(body['compatibilityGroup']) && { compatibilityGroup: readPropertyName(body['compatibilityGroup']) }),
+  };
+}
+
 async function getConfig(call: RegistryCall): Promise<object> {
   const { compatibility, normalize, ...rest } = await settingsOf(call, [
     'compatibility',
     'normalize',
-    ...CONTRACT_SETTINGS,
+    ...TEXT_SETTINGS,
   ]);
   return { compatibilityLevel: compatibility, ...(normalize && { normalize }), ...contractEntity(rest) };
 }
@@ -71,7 +106,7 @@ async function putConfig(call: RegistryCall): Promise<object> {
   const [level, normalize] = [body['compatibility'] ?? body['compatibilityLevel'] ?? null, body['normalize'] ?? null];
   if (normalize !== null && typeof normalize !== 'boolean')
     throw failure('unprocessable', 'normalize must be true or false');
-  const contract = readContract(body);
+  const contract = { ...readContract(body), ...readNames(call) };
   const settings = {
     ...((level !== null || (normalize === null && Object.keys(contract).length === 0)) && {
       compatibility: choice(COMPATIBILITY_LEVELS, level, 'invalid-level'),
@@ -92,7 +127,7 @@ async function deleteConfig(call: RegistryCall): Promise<object> {
     settings: {
       compatibility: null,
       normalize: null,
-      ...Object.fromEntries(CONTRACT_SETTINGS.map((key) => [key, null])),
+      ...Object.fromEntries(TEXT_SETTINGS.map((key) => [key, null])),
     },
     force: false,
   });

@@ -1,13 +1,14 @@
 /** The routes that list, read and delete subjects and their versions. */
 import {
   contextOf,
+  isContext,
   qualified,
   referrersOf,
   schemaOf,
   usesOf,
   versionsOf,
 } from '../../cluster/metadata/schemas/index.ts';
-import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
+import type { SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
 import type { VersionEntity } from '../client/index.ts';
 import { mayDescribe } from './access.ts';
 import { versionEntity } from './entities.ts';
@@ -21,7 +22,7 @@ const ANY_CONTEXT = ':*:';
 /** The subjects with the request's `subjectPrefix` that the caller may describe, sorted. */
 export function visibleSubjects(
   { query, access, subject: context }: RegistryCall,
-  state: SchemaState,
+  names: Iterable<string>,
 ): readonly string[] {
   const given = query.get('subjectPrefix') ?? ANY_CONTEXT;
   const isWildcard = given.startsWith(ANY_CONTEXT);
@@ -29,7 +30,7 @@ export function visibleSubjects(
   const matches = (subject: string): boolean =>
     (isWildcard || contextOf(subject) === contextOf(prefix)) &&
     subject.startsWith(qualified(contextOf(subject), prefix));
-  return [...state.subjects.keys()].filter((subject) => matches(subject) && mayDescribe(access, subject)).toSorted();
+  return [...names].filter((subject) => matches(subject) && mayDescribe(access, subject)).toSorted();
 }
 
 /** As lists show it: `.NAME`, or `.` for the default one. */
@@ -42,18 +43,23 @@ async function listContexts({ store, access, query }: RegistryCall): Promise<rea
 }
 
 async function listSubjects(call: RegistryCall): Promise<readonly string[]> {
-  const state = await call.store.current();
+  const state = await call.state();
   const [deleted, deletedOnly] = [readFlag(call.query, 'deleted'), readFlag(call.query, 'deletedOnly')];
   const isLive = (subject: string): boolean => versionsOf(state, subject, false).length > 0;
-  const subjects = visibleSubjects(call, state).filter((subject) =>
-    deletedOnly ? !isLive(subject) : deleted || isLive(subject),
+  // Flotilla's addition, with which an import finds the settings of subjects without versions.
+  const configured = new Set(
+    readFlag(call.query, 'configured') ? [...state.settings.keys()].filter((each) => !isContext(each)) : [],
+  );
+  const subjects = visibleSubjects(call, new Set([...state.subjects.keys(), ...configured])).filter((subject) =>
+    deletedOnly ? !isLive(subject) : deleted || configured.has(subject) || isLive(subject),
   );
   return pageOf(subjects, call.query);
 }
 
-async function listVersions({ store, subject, query }: RegistryCall): Promise<readonly number[]> {
+async function listVersions(call: RegistryCall): Promise<readonly number[]> {
+  const { subject, query } = call;
   const deletedOnly = readFlag(query, 'deletedOnly');
-  const versions = requireVersions(await store.current(), subject, deletedOnly || readFlag(query, 'deleted'));
+  const versions = requireVersions(await call.state(), subject, deletedOnly || readFlag(query, 'deleted'));
   return pageOf(
     versions.filter(({ deleted }) => deleted || !deletedOnly),
     query,
@@ -61,7 +67,7 @@ async function listVersions({ store, subject, query }: RegistryCall): Promise<re
 }
 
 async function getVersion(call: RegistryCall): Promise<VersionEntity> {
-  const [wanted, state] = [readVersion(call.param('version')), await call.store.current()];
+  const [wanted, state] = [readVersion(call.param('version')), await call.state()];
   const { subject, query } = inAnyContext(call, state);
   return versionEntity(call, state, { subject, ...requireVersion(state, subject, wanted, readFlag(query, 'deleted')) });
 }
@@ -69,7 +75,7 @@ async function getVersion(call: RegistryCall): Promise<VersionEntity> {
 /** The latest version whose metadata has all the properties given as `key` and `value`. */
 async function getByMetadata(call: RegistryCall): Promise<VersionEntity> {
   const { subject, query } = call;
-  const [keys, values, state] = [query.getAll('key'), query.getAll('value'), await call.store.current()];
+  const [keys, values, state] = [query.getAll('key'), query.getAll('value'), await call.state()];
   if (keys.length !== values.length) throw failure('bad-request', 'give one value for each key');
   const matches = ({ id }: SubjectVersion): boolean => {
     const { properties = {} } = JSON.parse(schemaOf(state, subject, id).metadata || '{}') as {
@@ -84,7 +90,7 @@ async function getByMetadata(call: RegistryCall): Promise<VersionEntity> {
 
 async function listReferrers(call: RegistryCall): Promise<readonly number[]> {
   const { subject, query, access } = call;
-  const [wanted, state] = [readVersion(call.param('version')), await call.store.current()];
+  const [wanted, state] = [readVersion(call.param('version')), await call.state()];
   const { version } = requireVersion(state, subject, wanted, wanted !== 'latest');
   const visible = referrersOf(state, subject, new Set([version])).filter((schema) =>
     usesOf(state, schema).some((use) => !use.deleted && mayDescribe(access, use.subject)),
@@ -98,8 +104,7 @@ async function listReferrers(call: RegistryCall): Promise<readonly number[]> {
 async function deleteVersions(call: RegistryCall, wanted: number | 'latest' | null): Promise<readonly number[]> {
   const { store, subject } = call;
   const permanent = readFlag(call.query, 'permanent');
-  const version =
-    wanted === 'latest' ? requireVersion(await store.current(), subject, wanted, permanent).version : wanted;
+  const version = wanted === 'latest' ? requireVersion(await call.state(), subject, wanted, permanent).version : wanted;
   call.audit();
   return (await store.change({ kind: 'delete', subject, version, permanent })).map((each) => each.version);
 }

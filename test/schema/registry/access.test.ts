@@ -88,3 +88,11 @@ it('lets a producer register for its topic, and audits that', async () => {
   await admin.ok('PUT /mode/own-value', { mode: 'IMPORT' });
   expect(await alice.code('POST /subjects/own-value/versions', { ...record('Own'), id: 99 })).toBe(40_301);
 });
+
+it('needs the permission on both subjects to set or use an alias', async () => {
+  await cluster.setAcls([acl('all', 'topic', 'mine')]);
+  expect(await alice.code('PUT /config/mine-value', { alias: 'secret-value' })).toBe(40_301);
+  await admin.ok('PUT /config/mine-value', { alias: 'secret-value' });
+  for (const line of linesOf('mine-value').filter((each) => each.includes('/subjects/mine-value')))
+    expect(await alice.code(line, bodyOf(line)), line).toBe(40_301);
+});

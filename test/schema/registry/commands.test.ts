@@ -118,7 +118,7 @@ it('imports a schema that does not parse here and a config that is unknown, and 
     '/subjects': ['s'],
     '/subjects/s/versions': [1],
     '/subjects/s/versions/1': { id: 7, ...held },
-    '/config/s': { compatibilityLevel: 'FULL', compatibilityGroup: 'major' },
+    '/config/s': { compatibilityLevel: 'FULL', validateFields: true },
   };
   const from = async (request) => {
     const page = pages[request.target.split('?')[0]];
@@ -132,7 +132,7 @@ it('imports a schema that does not parse here and a config that is unknown, and 
         onWarning: (text) => warnings.push(text),
       }),
     );
-    expect(warnings).toEqual([expect.stringContaining('other.json'), expect.stringContaining('compatibilityGroup')]);
+    expect(warnings).toEqual([expect.stringContaining('other.json'), expect.stringContaining('validateFields')]);
   }
   expect(await target.ok('GET /schemas/ids/7')).toMatchObject(held);
   expect(await target.ok('GET /config/s')).toEqual({ compatibilityLevel: 'FULL' });

@@ -4,9 +4,9 @@ import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts
 import { schemaEntries } from '../../../src/backup/restore/definitions.ts';
 import { sendMetadata } from '../../../src/backup/restore/requests.ts';
 import { importRegistry, overKafka, schemaLookup } from '../../../src/schema/client/index.ts';
-import type { RegistryTransport } from '../../../src/schema/client/index.ts';
-import { RecordDecoder, recordEncoder } from '../../../src/schema/records/index.ts';
-import { record, referring, startRegistry } from './rig.ts';
+import type { ImportOptions, RegistryTransport } from '../../../src/schema/client/index.ts';
+import { loadFormats, RecordDecoder, recordEncoder } from '../../../src/schema/records/index.ts';
+import { record, referring, serveRegistry, startRegistry } from './rig.ts';
 
 type Registry = Awaited<ReturnType<typeof startRegistry>>;
 
@@ -28,6 +28,9 @@ const CONFIG = {
 const PAGES = new Map<string, unknown>([
   ['/subjects', Object.keys(HELD)],
   ['/config/:.eu:', CONFIG],
+  ['/schemas', [{ subject: 'base', version: 1, ...HELD.base, aliases: ['nickname'] }]],
+  ['/config/nickname', { alias: 'base' }],
+  ['/config/unlisted', { compatibilityLevel: 'NONE' }],
   ...Object.entries(HELD).flatMap(([subject, entity]): [string, unknown][] => [
     [`/subjects/${subject}/versions`, [1]],
     [`/subjects/${subject}/versions/1`, entity],
@@ -42,10 +45,14 @@ const source: RegistryTransport = async ({ target }) => {
 let clients = 0;
 const clientOf = ({ cluster }: Registry) => cluster.client(`client${(clients += 1)}`);
 
-async function importInto(target: Registry): Promise<readonly string[]> {
+async function importInto(
+  target: Registry,
+  options: Partial<ImportOptions> = {},
+  from = source,
+): Promise<readonly string[]> {
   const warnings: string[] = [];
   const onWarning = (text: string): void => void warnings.push(text);
-  await target.cluster.wait(importRegistry(source, overKafka(clientOf(target)), { config: true, onWarning }));
+  await target.cluster.wait(importRegistry(from, overKafka(clientOf(target)), { config: true, onWarning, ...options }));
   return warnings;
 }
 
@@ -53,6 +60,7 @@ let registry: Registry;
 let warned: readonly string[];
 
 beforeAll(async () => {
+  await loadFormats();
   registry = await startRegistry();
   warned = await importInto(registry);
 });
@@ -62,6 +70,13 @@ it('serves every version as the source did, and warns of what needs attention', 
     expect(await registry.ok(`GET /subjects/${subject}/versions/1`)).toMatchObject(entity);
   expect(warned).toEqual([expect.stringMatching(/"secret".*keys/), expect.stringMatching(/"dangling".*'gone'/)]);
   expect(await importInto(registry)).toEqual(warned);
+});
+
+it("finds aliases in Confluent's list of schemas, and other settings without versions by name", async () => {
+  expect(await registry.ok('GET /subjects/nickname/versions/1')).toMatchObject({ subject: 'base', id: 1 });
+  await expect(importInto(registry, { include: ['typo'] })).rejects.toThrow('no settings of "typo"');
+  await importInto(registry, { include: ['unlisted'] });
+  expect(await registry.ok('GET /config/unlisted')).toEqual({ compatibilityLevel: 'NONE' });
 });
 
 it('gives each context its own ids, subjects and config', async () => {
@@ -135,4 +150,52 @@ it('imports only the rest below feature level 4, and restores nothing', async ()
   const restoring = sendMetadata(clientOf(old), schemaEntries(registry.cluster.image()));
   await expect(old.cluster.wait(restoring)).rejects.toThrow('feature level 4');
   expect(await old.ok('GET /subjects')).toEqual(['base']);
+  for (const key of ['alias', 'compatibilityGroup'])
+    expect(await old.code('PUT /config/s', { [key]: 'base' })).toBe(422);
+});
+
+it('copies and honours aliases, compatibility groups, modes and settings without versions', async () => {
+  const origin = await startRegistry();
+  const major = (value: string, ...fields: string[]) => ({
+    ...record('R', ...fields),
+    metadata: { properties: { major: value } },
+  });
+  await origin.ok('PUT /config/new', { compatibilityGroup: 'major' });
+  for (const subject of ['old', 'frozen', 'astray']) await origin.register(subject, record(subject));
+  for (const body of [major('1', 'a'), major('2', 'b')]) await origin.register('new', body);
+  const configs = {
+    old: { alias: 'new' },
+    astray: { alias: 'gone' },
+    planned: { compatibility: 'FULL' },
+    ':.empty:': { compatibility: 'NONE' },
+  };
+  for (const [scope, config] of Object.entries(configs)) await origin.ok(`PUT /config/${scope}`, config);
+  const frozen = [':.empty:', 'frozen', 'reserved'];
+  for (const scope of frozen) await origin.ok(`PUT /mode/${scope}`, { mode: 'READONLY' });
+
+  const cluster = origin.cluster.neighbor('copy', { nodes: 1 });
+  await cluster.startAll();
+  const [copy, from] = [{ cluster, ...serveRegistry(cluster) }, overKafka(clientOf(origin))];
+  expect(await importInto(copy, {}, from)).toEqual(
+    frozen.map((scope) => expect.stringContaining(`READONLY of ${scope} `)),
+  );
+  for (const _ of ['first', 'again']) expect(await importInto(copy, { modes: true }, from)).toEqual([]);
+  for (const path of [
+    'schemas',
+    'mode',
+    ...Object.keys(configs).map((each) => `config/${each}`),
+    ...frozen.map((each) => `mode/${each}`),
+  ])
+    expect(await copy.ok(`GET /${path}`)).toEqual(await origin.ok(`GET /${path}`));
+
+  expect(await copy.register('old', major('1', 'a', 'c?'))).toMatchObject({ subject: 'new', version: 3 });
+  for (const body of [major('2', 'a'), record('R', 'b')]) {
+    expect(await copy.ok('POST /compatibility/subjects/old/versions', body)).toEqual({ is_compatible: false });
+    expect(await copy.code('POST /subjects/old/versions', body)).toBe(40_901);
+  }
+  await copy.ok('PUT /config/old', { alias: '' });
+  expect(await copy.ok('GET /subjects/old/versions')).toEqual([1]);
+  await copy.ok('PUT /config/planned', { compatibility: 'NONE' });
+  await importInto(copy, { merge: true, exclude: ['frozen'] }, from);
+  expect(await copy.ok('GET /config/planned')).toEqual({ compatibilityLevel: 'NONE' });
 });

@@ -5,10 +5,10 @@ import {
   applySchemaChange,
   changesOf,
   COMPATIBILITY_LEVELS,
-  CONTRACT_SETTINGS,
   emptySchemas,
   REGISTRY_MODES,
   SCHEMA_TYPES,
+  TEXT_SETTINGS,
 } from './state.ts';
 import type { SchemaChange, SchemaState, StoredSchema, SubjectSettings } from './state.ts';
 
@@ -89,7 +89,7 @@ function readSettings(message: flotilla.metadata.SubjectSettings.$Properties): S
     ...(compatibility ? { compatibility: oneOf(COMPATIBILITY_LEVELS, compatibility) } : {}),
     ...(normalize ? { normalize: normalize === 'true' } : {}),
     ...(mode ? { mode: oneOf(REGISTRY_MODES, mode) } : {}),
-    ...Object.fromEntries(CONTRACT_SETTINGS.flatMap((key) => (message[key] ? [[key, message[key]]] : []))),
+    ...Object.fromEntries(TEXT_SETTINGS.flatMap((key) => (message[key] ? [[key, message[key]]] : []))),
   };
 }
 

@@ -8,7 +8,9 @@ export {
   effectiveSettings,
   findReferenced,
   findVersion,
+  inSameGroup,
   referrersOf,
+  resolveAlias,
   schemaOf,
   schemasByHash,
   usesOf,
@@ -25,10 +27,12 @@ export {
   emptySchemas,
   GLOBAL,
   isLevel4Change,
+  NAME_SETTINGS,
   REGISTRY_BYTES_MAX,
   REGISTRY_MODES,
   SCHEMA_TYPES,
   schemaBytes,
+  TEXT_SETTINGS,
 } from './state.ts';
 export type {
   CompatibilityLevel,

@@ -1,7 +1,7 @@
 /** Questions about the registry's state that both the controller and the API ask. */
 import { present } from '../../../../raft/index.ts';
 import { contextOf, qualified, schemaKey } from './contexts.ts';
-import { CONTRACT_SETTINGS, contractBytes, GLOBAL } from './state.ts';
+import { contractBytes, GLOBAL, TEXT_SETTINGS } from './state.ts';
 import type { SchemaReference, SchemaState, StoredSchema, SubjectSettings, SubjectVersion } from './state.ts';
 
 export interface SchemaUse extends SubjectVersion {
@@ -88,11 +88,33 @@ export function referrersOf(
   );
 }
 
+/** An alias of an alias is not followed, so there are no cycles. */
+export function resolveAlias({ settings }: SchemaState, subject: string): string {
+  return qualified(contextOf(subject), settings.get(subject)?.alias ?? subject);
+}
+
+/** Those of `versions` that agree with `metadata` in the property that `compatibilityGroup` names. Lacking it is a value too. */
+export function inSameGroup(
+  state: SchemaState,
+  subject: string,
+  metadata: string,
+  versions: readonly SubjectVersion[],
+): readonly SubjectVersion[] {
+  const { compatibilityGroup } = effectiveSettings(state, subject);
+  if (compatibilityGroup === undefined) return versions;
+  const groupOf = (text: string): string | undefined => {
+    const { properties = {} } = JSON.parse(text || '{}') as { properties?: Record<string, string> };
+    return properties[compatibilityGroup];
+  };
+  const group = groupOf(metadata);
+  return versions.filter(({ id }) => groupOf(schemaOf(state, subject, id).metadata) === group);
+}
+
 /** The versions that a new one must be compatible with, newest first. */
-export function versionsToCompare(state: SchemaState, subject: string): readonly SubjectVersion[] {
+export function versionsToCompare(state: SchemaState, subject: string, metadata: string): readonly SubjectVersion[] {
   const { compatibility } = effectiveSettings(state, subject);
   if (compatibility === 'NONE') return [];
-  const live = versionsOf(state, subject, false);
+  const live = inSameGroup(state, subject, metadata, versionsOf(state, subject, false));
   return compatibility.endsWith('_TRANSITIVE') ? live.toReversed() : live.slice(-1);
 }
 
@@ -107,10 +129,14 @@ export function contractSource(state: SchemaState, subject: string): StoredSchem
 export function verdictBasis(state: SchemaState, subject: string, references: readonly SchemaReference[]): string {
   const settings = effectiveSettings(state, subject);
   const { compatibility, normalize, mode } = settings;
-  const contract = [...CONTRACT_SETTINGS.map((key) => settings[key]), contractSource(state, subject)?.id];
+  const contract = [...TEXT_SETTINGS.map((key) => settings[key]), contractSource(state, subject)?.id];
+  const compared =
+    settings.compatibilityGroup === undefined
+      ? versionsToCompare(state, subject, '')
+      : versionsOf(state, subject, false);
   return JSON.stringify([
     { compatibility, normalize, mode },
-    versionsToCompare(state, subject).map(({ id }) => id),
+    compared.map(({ id }) => id),
     references.map((reference) => findReferenced(state, subject, reference) ?? null),
     // Without a contract, it is the text that a controller of feature level 3 expects.
     ...(contract.some((each) => each !== undefined) ? contract : []),

@@ -21,8 +21,12 @@ export const COMPATIBILITY_LEVELS = [
 export const REGISTRY_MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const;
 /** JSON that is merged into each new version, below or above what that brings itself. */
 export const CONTRACT_SETTINGS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'] as const;
+/** `alias` names the subject that this one stands for, and `compatibilityGroup` a property of the metadata. */
+export const NAME_SETTINGS = ['alias', 'compatibilityGroup'] as const;
+/** These need feature level 4. */
+export const TEXT_SETTINGS = [...CONTRACT_SETTINGS, ...NAME_SETTINGS] as const;
 
-export type ContractSettings = { readonly [Key in (typeof CONTRACT_SETTINGS)[number]]?: string };
+export type ContractSettings = { readonly [Key in (typeof TEXT_SETTINGS)[number]]?: string };
 export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number];
 export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
@@ -189,7 +193,7 @@ function withSettings(state: SchemaState, subject: string, given: SubjectSetting
 }
 
 export function contractBytes(settings: { readonly [Key in keyof ContractSettings]?: string | null }): number {
-  return CONTRACT_SETTINGS.reduce((sum, key) => sum + Buffer.byteLength(settings[key] ?? ''), 0);
+  return TEXT_SETTINGS.reduce((sum, key) => sum + Buffer.byteLength(settings[key] ?? ''), 0);
 }
 
 /** Older nodes would drop a context or a rule set. */
