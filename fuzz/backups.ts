@@ -96,7 +96,7 @@ async function read(parts: Parts): Promise<string> {
   const repository = await Repository.salvage({ store, crypto, encryption: null }, () => undefined);
   await verifyBackups(repository);
   const manifest = await readManifest({ repository, salvage: true }, ID);
-  await readImage({ repository, salvage: true }, manifest, manifest.deletedTopics);
+  await readImage({ repository, salvage: true }, manifest);
   const source = new LogSource(repository);
   for (const log of manifest.partitions) {
     await source.scan(log, () => undefined);

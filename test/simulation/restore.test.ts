@@ -217,7 +217,52 @@ it('keeps half messages that are restored with their topic, and warns that it de
     const { warnings } = await backup.restore(target, { topics: ['__half.shop', 'orders'] });
     await target.cluster.run(12_000);
     expect((await new Rig(target).stats('__half.shop')).counts).toMatchObject({ ready: 1, delayed: 0, buried: 0 });
-    expect(warnings).toContainEqual(expect.stringMatching(/^__half.shop: half messages are deleted unless/));
+    expect(warnings).toContainEqual(
+      expect.stringMatching(/^__half.shop: 1 message for payments will not be delivered/),
+    );
+  }));
+
+it('counts the half and delayed messages that --topics or --exclude separates from their topics', () =>
+  routingStory(ONE, async ({ rig: { stage }, connect }) => {
+    const [rig, client] = [new Rig(stage), connect()];
+    const prepare = (topic: string) =>
+      rig.ok(rig.messages().prepare('shop', topic, { value: Buffer.from(topic), headers: [] }));
+    await client.exchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'direct' } });
+    for (const queue of ['a', 'b', 'idle'])
+      await client.bind('later', await client.queue(queue, {}, { durable: true }), queue);
+    for (const queue of ['a', 'a', 'b']) {
+      await prepare(queue);
+      for (const delayMs of [1, 3_600_000]) await rig.ok(client.publish('later', queue, 'x', { delayMs }));
+    }
+    for (const decision of ['commit', 'rollback'])
+      await rig.ok(rig.messages().decide('shop', await prepare('a'), decision));
+    await stage.cluster.run(1000);
+    const without = (name: string) => Backup.of(stage, clientOf(stage), { isExcluded: (topic) => topic === name });
+    const [whole, noTopic, noHolder] = [await Backup.of(stage), await without('b'), await without('__half.shop')];
+    const holders = ['__delayed', '__half.shop'];
+    const inBoth = (topic: string, messages: number, missing: string) =>
+      holders.map((holder) => ({ holder, topic, messages, missing }));
+    expect((await whole.restore(stage, { topics: ['a'], renameTo: 'copy' })).stranded).toEqual(
+      inBoth('a', 2, 'holder'),
+    );
+
+    const target = await whole.replacement(ONE);
+    const preview = (backup: Backup, topics?: string[]) => backup.restore(target, { topics, dryRun: true });
+    expect((await preview(whole, ['a'])).stranded).toEqual(inBoth('a', 2, 'holder'));
+    expect((await preview(whole, ['a', ...holders])).stranded).toEqual(inBoth('b', 1, 'topic'));
+    for (const topics of [['idle'], ['a', 'b', ...holders]])
+      expect((await preview(whole, topics)).stranded).toEqual([]);
+    const uncounted = expect.stringMatching(/^__half.shop .* cannot all be counted/);
+    expect((await preview(noHolder)).warnings).toContainEqual(uncounted);
+    const [chunk] = whole.manifest.partitions.find(({ topic }) => topic === '__half.shop').chunks;
+    whole.store.objects.delete(blobKey(chunk.digest));
+    expect((await preview(whole, ['a'])).warnings).toContainEqual(uncounted);
+
+    const { stranded, warnings } = await preview(noTopic);
+    expect(stranded).toEqual(inBoth('b', 1, 'topic'));
+    expect(await noTopic.restore(target)).toMatchObject({ stranded, warnings });
+    await target.cluster.run(12_000);
+    expect((await new Rig(target).stats('__half.shop')).counts).toMatchObject({ ready: 2, delayed: 0, buried: 0 });
   }));
 
 it('restores all routing, or the part that the chosen queues use', () =>

@@ -34,12 +34,7 @@ export function readManifest(opening: Opening, id: string): Promise<Manifest> {
   return orSpare(opening, id, 'manifest', opening.repository.manifest(id));
 }
 
-/** @param without topics to remove from it */
-export async function readImage(
-  opening: Opening,
-  manifest: Manifest,
-  without: readonly string[],
-): Promise<MetadataImage> {
+export async function readImage(opening: Opening, manifest: Manifest): Promise<MetadataImage> {
   const decoded = decodeImage(
     await orSpare(opening, manifest.id, 'metadata', opening.repository.read(manifest.metadata)),
   );
@@ -49,8 +44,11 @@ export async function readImage(
       `cannot read the metadata of backup ${manifest.id}: ${decoded.reason}`,
       'use a newer Flotilla',
     );
-  const { image } = decoded;
-  const removals = [...new Set(without)].flatMap((name) => image.topicsByName.get(name)?.id ?? []);
+  return withoutTopics(decoded.image, manifest.deletedTopics);
+}
+
+export function withoutTopics(image: MetadataImage, names: readonly string[]): MetadataImage {
+  const removals = [...new Set(names)].flatMap((name) => image.topicsByName.get(name)?.id ?? []);
   const records = removals.map((topicId) => ({ kind: 'topic-removed', topicId }) as const);
   return applyRecords(image, records, image.end, image.term);
 }

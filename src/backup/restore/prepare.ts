@@ -15,10 +15,12 @@ import { forEachLimited } from '../workers.ts';
 import { readCoordinators } from './coordinator-logs.ts';
 import type { CoordinatorState } from './coordinator-logs.ts';
 import * as definitions from './definitions.ts';
+import { findStranded } from './held-messages.ts';
+import type { StrandedMessages } from './held-messages.ts';
 import { LogSource } from './log-source.ts';
 import { findLosses, lossWarnings } from './losses.ts';
 import type { Loss } from './losses.ts';
-import { readImage } from './open-backup.ts';
+import { readImage, withoutTopics } from './open-backup.ts';
 import type { Opening } from './open-backup.ts';
 import { isCoordinatorTopic, planRestore, someOf } from './plan.ts';
 import type { RestorePlan, RestoreSelection, Target } from './plan.ts';
@@ -42,6 +44,7 @@ export interface Prepared {
   readonly source: LogSource;
   readonly coordinators: CoordinatorState;
   readonly losses: readonly Loss[];
+  readonly stranded: readonly StrandedMessages[];
 }
 
 /** Clients of the lost cluster may still use ids that it gave out after the backup. It also marks a cluster as restored into. */
@@ -60,7 +63,8 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     options.only === undefined
       ? options.manifest
       : { ...options.manifest, partitions: [], omitted: [], excludedTopics: [] };
-  const image = await readImage(options, manifest, [...manifest.deletedTopics, ...(manifest.excludedTopics ?? [])]);
+  const whole = await readImage(options, manifest);
+  const image = withoutTopics(whole, manifest.excludedTopics ?? []);
   const target = await describeTarget(client, image);
   const plan = planRestore({
     manifest,
@@ -92,8 +96,11 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     ...lossWarnings(plan, losses),
     ...skipped.map((text) => `not restored: ${text}`),
   ];
+  const checkpoint = (): void => checkInterrupt(options);
+  const held = { image: whole, manifest, plan, target, source: new LogSource(repository), crypto, checkpoint };
+  const stranded = await findStranded(held, (text) => warnings.push(text));
   for (const text of warnings) onWarning?.(text);
-  return { plan, target, source, coordinators, losses };
+  return { plan, target, source, coordinators, losses, stranded };
 }
 
 function* backupWarnings(manifest: Manifest, { unreadable }: CoordinatorState): Generator<string> {

@@ -1,7 +1,15 @@
 /** Replays a queue's log across its gaps, to find what may be delivered again and to replace lost state that would strand messages. */
+import type { LogRecord } from '../../../storage/batch/index.ts';
 import { queueMode, subscriptionsOf } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { buildQueueControl, generationOf, PartitionState, QUEUE_GROUP, SEAL_NOTE } from '../../queue/engine/index.ts';
+import {
+  buildQueueControl,
+  generationOf,
+  Location,
+  PartitionState,
+  QUEUE_GROUP,
+  SEAL_NOTE,
+} from '../../queue/engine/index.ts';
 import type { ControlEntry, StoredSubscription } from '../../queue/engine/index.ts';
 import { reroutingNotes } from '../../queue/forwarding/index.ts';
 import { batchesIn } from '../batch-runs.ts';
@@ -21,12 +29,7 @@ export interface SalvagedQueue {
   readonly repair: Buffer | null;
 }
 
-export async function salvageQueue(
-  source: LogSource,
-  topic: Topic,
-  log: PartitionBackup,
-  timeMs: number,
-): Promise<SalvagedQueue> {
+async function replayed(source: LogSource, topic: Topic, log: PartitionBackup): Promise<PartitionState> {
   const state = new PartitionState({
     readPage: () => null,
     pageCells: undefined,
@@ -34,9 +37,39 @@ export async function salvageQueue(
     logStart: () => log.start,
     deduplicates: !topic.internal,
   });
-  const isQueue = queueMode(topic) === 'queue';
-  if (isQueue) state.subscribe(0, QUEUE_GROUP, 0);
+  if (queueMode(topic) === 'queue') state.subscribe(0, QUEUE_GROUP, 0);
   await replay(state, source, log);
+  return state;
+}
+
+export async function* unfinishedRecords(
+  source: LogSource,
+  queue: Topic,
+  log: PartitionBackup,
+): AsyncGenerator<LogRecord> {
+  const byLocation = new Map<number, OffsetRange[]>();
+  for (const { state } of (await replayed(source, queue, log)).subscriptions.values())
+    for (const { location, first, last } of state.runs()) {
+      const ranges = byLocation.get(location) ?? [];
+      byLocation.set(location, ranges);
+      ranges.push({ first, last });
+    }
+  if (byLocation.size === 0) return;
+  for await (const { batches } of source.read(log))
+    for (const { bytes, header } of batchesIn(batches, log.topic)) {
+      const location = new Location(bytes, false, () => undefined);
+      for (const { first, last } of byLocation.get(header.baseOffset) ?? [])
+        for (let offset = first; offset <= last; offset += 1) yield location.message(offset).record;
+    }
+}
+
+export async function salvageQueue(
+  source: LogSource,
+  topic: Topic,
+  log: PartitionBackup,
+  timeMs: number,
+): Promise<SalvagedQueue> {
+  const [state, isQueue] = [await replayed(source, topic, log), queueMode(topic) === 'queue'];
   const intact = new Set(state.subscriptions.keys());
   const entries = [
     ...[...state.subscriptions.values()].flatMap(noteRepairs),

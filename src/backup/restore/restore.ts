@@ -14,6 +14,7 @@ import type { Manifest } from '../manifest.ts';
 import { forEachLimited } from '../workers.ts';
 import { copyLogs } from './copy.ts';
 import * as definitions from './definitions.ts';
+import type { StrandedMessages } from './held-messages.ts';
 import type { Loss } from './losses.ts';
 import type { PlannedTopic } from './plan.ts';
 import { checkInterrupt, prepare, PRODUCER_ID_MARGIN } from './prepare.ts';
@@ -40,6 +41,8 @@ export interface RestoreReport {
   readonly warnings: readonly string[];
   /** Empty unless it is a salvage. */
   readonly losses: readonly Loss[];
+  /** Half and delayed messages that are not restored together with their destination. */
+  readonly stranded: readonly StrandedMessages[];
 }
 
 const GROUPS_AT_ONCE = 16;
@@ -53,7 +56,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRep
     warnings.add(text);
   };
   const prepared = await prepare({ ...options, onWarning });
-  const { plan, coordinators, losses } = prepared;
+  const { plan, coordinators, losses, stranded } = prepared;
   const writtenBytes = options.dryRun
     ? 0
     : await write(options, prepared, (text) => onWarning(`not restored: ${text}`));
@@ -65,6 +68,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRep
     writtenBytes,
     warnings: [...warnings],
     losses,
+    stranded,
   };
 }
 

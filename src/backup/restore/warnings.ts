@@ -113,19 +113,9 @@ function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circu
       yield `${topic.name} is not restored: its messages for ${someOf(targets.filter((name) => restored.has(name)))} stay in the backup`;
   }
   if (image.schemas.byId.size > 0 && !sameCluster) yield 'the schemas are restored only with the whole backup';
-  const holders = [...image.topicsByName.values()].filter(
-    (topic) => isHalfTopic(topic) || topic.name === DELAYED_TOPIC,
-  );
-  const [inside, outside] = [true, false].map((is) =>
-    holders.flatMap(({ name }) => (restored.has(name) === is ? name : [])),
-  );
-  if (inside?.length)
-    yield `${someOf(inside)}: messages that were forwarded around or after the backup may arrive twice`;
-  const halves = topics.flatMap(({ name, source }) => (isHalfTopic(source) ? name : []));
-  if (halves.length > 0)
-    yield `${someOf(halves)}: half messages are deleted unless their topic still exists, or is restored before or with them`;
-  if (outside?.length && !sameCluster)
-    yield `half messages and those of delayed exchanges stay in the backup unless --topics names ${someOf(outside)}`;
+  const holders = topics.flatMap(({ name, source }) => (isHalfTopic(source) || name === DELAYED_TOPIC ? name : []));
+  if (holders.length > 0)
+    yield `${someOf(holders)}: messages that were forwarded around or after the backup may arrive twice`;
 }
 
 /** The topics to which a queue's configs or its dead-letter exchange send messages. */

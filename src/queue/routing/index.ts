@@ -4,6 +4,8 @@ export { intervalMs } from '../../cluster/metadata/routing/index.ts';
 export type * from './api.ts';
 export { readEnvelope } from './envelope.ts';
 export type { Death } from './envelope.ts';
+export { holderState, routeHeld } from './exchanges/rerouting.ts';
+export { Routes } from './exchanges/routes.ts';
 export { DIRECT_REPLY, exchangeResource, topicOfQueue } from './names.ts';
 export { NodeRouting } from './node-routing.ts';
 export { memoryOf } from './temporary/temporary-totals.ts';

@@ -18,6 +18,7 @@ export type { Copier, FinishedMessage, HistoryFilter, PartitionHistory, ReplayRa
 export { LAST_RUN_NOTE, lastRunOf, RELAYED_NOTE, SCHEDULE_NOTE } from './schedule-notes.ts';
 export { buildQueueControl } from './control-record.ts';
 export type { ControlEntry } from './control-record.ts';
+export { Location } from './message-reader.ts';
 export { PartitionState } from './partition-state.ts';
 export type { StoredSubscription } from './partition-state.ts';
 export { SEAL_NOTE } from './seal.ts';

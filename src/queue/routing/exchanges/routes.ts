@@ -54,6 +54,10 @@ export interface RouteQuery {
   readonly delayed: boolean;
 }
 
+interface RoutesContext extends Pick<RoutingContext, 'image'> {
+  readonly ports: { readonly crypto: Pick<RoutingContext['ports']['crypto'], 'hash'> };
+}
+
 const CACHED_MAX = 10_000;
 const PRIORITY_MAX = 255;
 
@@ -66,7 +70,7 @@ export function envelopeHeaders(exchange: string, routingKey: string): RecordHea
 export const replyKey = (vhost: string, address: string): string => `${vhost}\0${address}`;
 
 export class Routes {
-  readonly #context: Pick<RoutingContext, 'image' | 'ports'>;
+  readonly #context: RoutesContext;
   #image: MetadataImage;
   readonly #matchers = new Map<string, ExchangeMatcher>();
   /** By virtual host, exchange and key. */
@@ -76,7 +80,7 @@ export class Routes {
   readonly #reachable = new Map<string, readonly string[]>();
   #cached = 0;
 
-  constructor(context: Pick<RoutingContext, 'image' | 'ports'>) {
+  constructor(context: RoutesContext) {
     this.#context = context;
     this.#image = context.image();
   }
