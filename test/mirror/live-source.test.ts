@@ -65,6 +65,32 @@ it('skips nothing below feature level 4, which cannot store the count', async ()
   expect(await (await overtaken(4, ['feature.level.initial=3'])).failure('t')).toMatch('deleted offsets 2 to 3');
 });
 
+const [INT, LONG] = ['2147483647', '9223372036854775807'];
+/** Each topic config of Kafka 4's LogConfig, with its choices or the ends of its range. The range check of a double lets NaN pass. */
+const KAFKA_VALUES: readonly (readonly [string, readonly string[]])[] = [
+  ['segment.bytes', ['1048576', INT]],
+  ['segment.index.bytes', ['4', INT]],
+  ['internal.segment.bytes', ['-2147483648', INT]],
+  ['max.message.bytes index.interval.bytes', ['0', INT]],
+  ['min.insync.replicas', ['1', INT]],
+  ['segment.ms flush.messages max.compaction.lag.ms', ['1', LONG]],
+  ['segment.jitter.ms flush.ms delete.retention.ms min.compaction.lag.ms file.delete.delay.ms', ['0', LONG]],
+  ['message.timestamp.before.max.ms message.timestamp.after.max.ms', ['0', LONG]],
+  ['retention.bytes', ['-9223372036854775808', LONG]],
+  ['retention.ms remote.copy.lag.ms remote.copy.lag.bytes', ['-1', LONG]],
+  ['local.retention.ms local.retention.bytes', ['-2', LONG]],
+  ['min.cleanable.dirty.ratio', ['-0.0', '0.0', '4.9E-324', '1.0', 'NaN']],
+  ['cleanup.policy', ['', 'compact', 'delete', 'compact,delete', 'delete,compact,delete']],
+  ['compression.type', ['uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer']],
+  ['compression.gzip.level', ['-1', '1', '9']],
+  ['compression.lz4.level', ['1', '17']],
+  ['compression.zstd.level', ['-131072', '22']],
+  ['message.timestamp.type', ['CreateTime', 'LogAppendTime']],
+  ['leader.replication.throttled.replicas follower.replication.throttled.replicas', ['', '*', '0:1,1:2']],
+  ['preallocate unclean.leader.election.enable', ['true', 'false']],
+  ['remote.storage.enable remote.log.copy.disable remote.log.delete.on.disable', ['true', 'false']],
+];
+
 it('takes config values as Kafka prints them', async () => {
   const rig = await MirrorRig.start();
   await rig.create();
@@ -89,6 +115,9 @@ it('takes config values as Kafka prints them', async () => {
     ['max.message.bytes', '2147483647', '104857600'],
   ])
     expect(copied({ [key]: printed })).toEqual({ [key]: stored });
+  for (const [keys, values] of KAFKA_VALUES)
+    for (const key of keys.split(' '))
+      for (const value of values) expect(copied({ [key]: value }), `${key}=${value}`).toBeTypeOf('object');
   expect(copied({ 'message.timestamp.difference.max.ms': '5', 'message.timestamp.after.max.ms': '7' })).toEqual({
     'message.timestamp.before.max.ms': '5',
     'message.timestamp.after.max.ms': '7',

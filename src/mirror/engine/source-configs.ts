@@ -106,6 +106,8 @@ function withTimestampBounds(configs: readonly SourceConfig[]): readonly SourceC
 
 /** Kafka allows wider ranges, such as any negative `retention.bytes`, or a `max.message.bytes` of 2 GiB. */
 function nearestAllowed({ type }: ConfigDefinition, text: string): string {
+  // It passes Kafka's range check, and no dirty ratio exceeds it.
+  if (type.kind === 'number' && text === 'NaN') return String(type.max);
   if (type.kind !== 'integer' || !/^-?\d+$/.test(text)) return text;
   if (Number(text) < type.min) return String(type.min);
   return Math.min(Number(text), Number.MAX_SAFE_INTEGER) > type.max ? String(type.max) : text;
