@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { connect } from '../../../src/client/connect.ts';
 import { runCommand } from '../command.ts';
+import '../kafkajs-timer.ts';
 import {
   client,
   directory,

@@ -12,6 +12,7 @@ import { repositoryPorts } from '../../../src/cli/backup/open-repository.ts';
 import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
 import { runCommand, startCommand } from '../command.ts';
 import { until } from '../deadline.ts';
+import '../kafkajs-timer.ts';
 import { readAll } from '../stock-client.ts';
 import { withCluster } from '../with-cluster.ts';
 
