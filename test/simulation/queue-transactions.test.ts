@@ -65,8 +65,9 @@ it('a commit in one partition is one append, and needs no coordinator', () =>
     expect(appends.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
     expect(await cluster.wait(commit(client, [], third, first))).toMatchObject(failure('stale'));
     expect(await counts('in')).toEqual({ acquired: 1 });
-    await ok(commit(client, [send('out', 'c')]));
-    expect(bodies(await client.take('out'))).toEqual(['a', 'b', 'c']);
+    await cluster.wait(Promise.all(['c', 'd'].map((body) => commit(connect(), [send('out', body)]))));
+    expect(appends[1].mock.calls.flatMap(([batches]) => batches)).toHaveLength(2);
+    expect(bodies(await client.take('out'))).toEqual(['a', 'b', 'c', 'd']);
     expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
   }));
 

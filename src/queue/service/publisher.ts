@@ -81,12 +81,17 @@ export class Publisher {
     const partition = message.partition ?? this.#choosePartition(topic, publishers, message);
     const refusal = this.#refuse(topic, partition, bytes);
     if (refusal !== null) return Promise.resolve(refusal);
-    const publisher =
-      publishers.partitions.get(partition) ?? new PartitionPublisher(this.#context, { topicId: topic.id, partition });
-    publishers.partitions.set(partition, publisher);
+    const publisher = this.of({ topicId: topic.id, partition });
     const { key = null, value, headers = [] } = message;
     const timestamp = Math.floor(this.#options.router.context.clock.wallNow());
     return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, user, fanOut, resolve }));
+  }
+
+  of(target: PartitionRef): PartitionPublisher {
+    const { partitions } = this.#publishersOf(target.topicId);
+    const publisher = partitions.get(target.partition) ?? new PartitionPublisher(this.#context, target);
+    partitions.set(target.partition, publisher);
+    return publisher;
   }
 
   /** For a transaction: where `publish` would store the message, and how large batches may be there. */

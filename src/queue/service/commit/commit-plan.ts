@@ -36,19 +36,20 @@ export interface PlannedPart {
 
 export class CommitPlan {
   readonly parts: PlannedPart[] = [];
+  /** Of the records whose sender has set none. */
+  readonly time: number;
   bytes = 0;
   readonly #publisher: Publisher;
-  readonly #time: number;
   /** By topic id and partition. */
   readonly #parts = new Map<string, Map<number, PlannedPart>>();
   #copies = 0;
 
   constructor(publisher: Publisher, wallNow: number) {
     this.#publisher = publisher;
-    this.#time = Math.floor(wallNow);
+    this.time = Math.floor(wallNow);
   }
 
-  record(message: NewMessage, timestamp = this.#time): PlannedRecord {
+  record(message: NewMessage, timestamp = this.time): PlannedRecord {
     const { key = null, value, headers = [] } = message;
     return { key, value, headers, timestamp, bytes: sizeOf(message) };
   }

@@ -7,12 +7,13 @@
 import { buildBatch } from '../../../../storage/batch/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { CommitProducer, QueueEngine } from '../../engine/index.ts';
+import type { MessageId } from '../messages.ts';
 import type { Publisher } from '../publisher.ts';
 import type { PartitionRef } from '../queue-service.ts';
 import { REQUEST_TIMEOUT_MS, SHUTTING_DOWN } from '../relay/router.ts';
 import type { Router } from '../relay/router.ts';
 import { ok, queueError } from '../result.ts';
-import type { QueueError } from '../result.ts';
+import type { QueueError, Result } from '../result.ts';
 import { CommitPlan } from './commit-plan.ts';
 import type { PlannedPart } from './commit-plan.ts';
 import { defineCommitCalls } from './leader-commit.ts';
@@ -112,12 +113,31 @@ export class Committer {
   async commit(plan: CommitPlan): Promise<Committed> {
     const [part, other] = plan.parts;
     if (part === undefined) return COMMITTED;
-    if (other === undefined && part.batches.length <= 1) return this.#commitAlone(part);
+    if (other === undefined && part.batches.length <= 1)
+      return (await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part);
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
       const result = await this.#commitCoordinated(plan);
       if (result !== null) return result;
     }
     return aborted(INTERRUPTED);
+  }
+
+  /**
+   * One message is atomic by itself, so it shares a batch with those of other clients, unless its own timestamp could spoil that.
+   * Null: there is more to commit, or it was refused and is not stored. A commit may wait for room where a publish does not.
+   */
+  async #publishAlone(part: PlannedPart, time: number): Promise<Committed | null> {
+    const [batch] = part.batches;
+    const [record, other] = batch?.records ?? [];
+    if (batch === undefined || record?.timestamp !== time || other !== undefined || part.settlements.size > 0)
+      return null;
+    const result = await new Promise<Result<MessageId>>((resolve) =>
+      this.#options.publisher.of(targetOf(part)).add({ ...record, user: null, fanOut: null, resolve }),
+    );
+    if (result.kind === 'error')
+      return result.code === 'unavailable' || result.code === 'not-found' ? unknownOutcome(result) : null;
+    batch.base = result.value.offset;
+    return COMMITTED;
   }
 
   async #commitAlone(part: PlannedPart): Promise<Committed> {
