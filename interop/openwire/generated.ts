@@ -10,7 +10,14 @@ const { seed, sequences } = parseArgs({
   options: { seed: { type: 'string', default: String(Date.now()) }, sequences: { type: 'string', default: '1000' } },
 }).values;
 const [java = '', ...args] = javaProgram('jms/SequenceDriver.java');
-const cluster = await startCluster({ faults: false, protocols: 'openwire' });
+// The model knows no failovers or timeouts, so a busy machine must not cause any.
+const settings = {
+  'transaction.state.log.num.partitions': 3,
+  'broker.session.timeout.ms': 30_000,
+  'election.timeout.min.ms': 5000,
+  'election.timeout.max.ms': 10_000,
+};
+const cluster = await startCluster({ faults: false, protocols: 'openwire', settings });
 const activemq = await startActiveMq();
 try {
   const addresses = [...activemq.addresses, ...cluster.nodes.map(({ openwire = '' }) => openwire)];

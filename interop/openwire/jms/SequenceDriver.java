@@ -14,7 +14,7 @@ import org.apache.activemq.ActiveMQConnectionFactory;
 public class SequenceDriver {
   static final String OPTIONS = "?jms.prefetchPolicy.all=0&jms.alwaysSyncSend=true&jms.sendAcksAsync=false&jms.dispatchAsync=false"
       + "&jms.redeliveryPolicy.initialRedeliveryDelay=0&jms.redeliveryPolicy.redeliveryDelay=0&jms.redeliveryPolicy.maximumRedeliveries=-1";
-  static final int STEPS = 40, LANES = 100, MESSAGE_WAIT_MS = 60_000, EMPTY_WAIT_MS = 100;
+  static final int STEPS = 40, LANES = 25, MESSAGE_WAIT_MS = 60_000, EMPTY_WAIT_MS = 100;
 
   record Selector(String text, IntPredicate test) {}
 
@@ -150,6 +150,7 @@ public class SequenceDriver {
           List<String> theirs = run(args[2], true, prefix, seed), ours = run(args[3 + lane % (args.length - 3)], false, prefix, seed);
           boolean hasFailed = theirs == null || ours == null;
           verdicts.merge(hasFailed ? "failed" : theirs.equals(ours) ? "identical" : "with listed differences", 1, Integer::sum);
+          if ((seed - first) % 100 == 99) System.out.println("so far: " + verdicts);
           // A failed sequence leaves messages in its queues.
           if (hasFailed) prefix = null;
         }

@@ -91,8 +91,11 @@ class SessionModel {
   }
 
   void close() {
-    closeConsumer();
+    // The client reports only the newest of its consumers' last messages.
+    if (open != null)
+      open.last = consumers.stream().map(each -> each.last).filter(Objects::nonNull).max(Comparator.comparingInt(e -> e.n)).orElse(null);
     rollback();
+    closeConsumer();
   }
 
   private void endTransaction() {
@@ -102,7 +105,7 @@ class SessionModel {
 
   private void remove(Consumer consumer) {
     consumers.remove(consumer);
-    // ActiveMQ counts a delivery only up to the message that was received last, and none if that one is acknowledged.
+    // ActiveMQ counts a delivery only up to the message that was received last, and none if the consumer does not hold that one.
     int counted = isActiveMq ? consumer.held.indexOf(consumer.last) + 1 : consumer.held.size();
     for (Entry each : consumer.held) {
       if (counted-- > 0) each.returns++;
