@@ -5,7 +5,7 @@ import { orClientError, untilClosed } from '../adapters/index.ts';
 import type { User } from '../adapters/index.ts';
 import type { WireClient } from '../wire/index.ts';
 import type { Flow } from './flow.ts';
-import { amqp, beanstalk, grpc, http, remoting, stomp } from './wire-drivers.ts';
+import { amqp, beanstalk, grpc, http, openwire, remoting, stomp } from './wire-drivers.ts';
 import type { Send, WireDriver } from './wire-drivers.ts';
 
 /** @param nodes in the order in which the client tries them */
@@ -114,6 +114,7 @@ export const CLIENTS = {
   worker,
   amqp: overWire(amqp, QUEUE),
   stomp: overWire(stomp, QUEUE),
+  openwire: overWire(openwire, QUEUE),
   beanstalk: overWire(beanstalk, QUEUE),
   remoting: overWire(remoting, {}),
   grpc: overWire(grpc, QUEUE),

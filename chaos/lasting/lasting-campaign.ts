@@ -42,7 +42,7 @@ export interface LastingOptions {
 }
 
 const SETTINGS = [
-  'protocols=all',
+  'protocols=all,openwire',
   'amqp.guest.loopback.only=false',
   'disk.stall.timeout.ms=20000',
   'group.initial.rebalance.delay.ms=0',

@@ -9,6 +9,7 @@ import {
   ConnectionClosed,
   GrpcClient,
   HttpClient,
+  OpenWireClient,
   putCommand,
   RemotingClient,
   StompClient,
@@ -89,6 +90,25 @@ export const stomp: WireDriver<StompClient> = {
       client.send('ACK', { id: headers['ack'] ?? '' });
     };
     client.send('SUBSCRIBE', { id: 1, destination: `/queue/${topic}`, ack: 'client-individual' });
+    await closed(client);
+  },
+};
+
+/** It logs in as the `failover:` transport does. */
+export const openwire: WireDriver<OpenWireClient> = {
+  protocol: 'openwire',
+  make: ({ name, ports }) => new OpenWireClient(`${name}-${ports.clock.now()}`),
+  async sender(client, topic) {
+    await client.logIn({ faultTolerant: true });
+    return async (body) => (await client.request(client.message(topic, body))) === null;
+  },
+  async consume(client, { topic, receive }) {
+    await client.logIn({ faultTolerant: true });
+    client.onDispatch = (delivery) => {
+      receive(delivery.body);
+      client.send(client.ack(delivery));
+    };
+    await client.request(client.consumer(topic));
     await closed(client);
   },
 };

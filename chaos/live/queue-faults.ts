@@ -7,6 +7,8 @@ import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import { PROTOCOL_NAMES } from '../../src/config/index.ts';
 import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import type { NodeServices } from '../../src/protocols/index.ts';
+import { isTemporaryQueue } from '../../src/queue/activemq/index.ts';
+import { topicOfQueue } from '../../src/queue/routing/index.ts';
 import type { RoutedTransaction, Routing, Session } from '../../src/queue/routing/index.ts';
 import { aborted, queueError, queueNameOfTopic } from '../../src/queue/service/index.ts';
 import type {
@@ -24,7 +26,7 @@ import { INJECTED } from './request-faults.ts';
 import type { RequestFaults } from './request-faults.ts';
 import type { ClientProtocol, ClientRequest } from './request-rules.ts';
 
-type Node = Pick<NodeServices, 'queues' | 'operations' | 'routing' | 'image'>;
+type Node = Pick<NodeServices, 'queues' | 'operations' | 'routing' | 'image' | 'security'>;
 type Outcome = { readonly kind: 'ok' } | { readonly kind: 'error'; readonly code: string };
 
 /** Does not count towards the delivery limit. */
@@ -85,7 +87,7 @@ class CallerFaults {
       const connected = connect(...args);
       if (connected.kind === 'ok') {
         const session = connected.value.session.bind(connected.value);
-        connected.value.session = (...options) => this.#decorateSession(session(...options));
+        connected.value.session = (...options) => this.#decorateSession(session(...options), connected.value.vhost);
       }
       return connected;
     };
@@ -125,18 +127,31 @@ class CallerFaults {
     return queues;
   }
 
-  #decorateSession(session: Session): Session {
+  #decorateSession(session: Session, vhost: string): Session {
+    // These adapters create a missing queue and try again. A fault is meant for the attempt that stores the message.
+    const lacksQueue = ({ exchange, routingKey }: RoutedTransaction['sends'][number]): boolean => {
+      if (!['stomp', 'openwire'].includes(this.#protocol) || exchange !== '' || isTemporaryQueue(routingKey))
+        return false;
+      const { topicsByName, routing } = this.#node.image();
+      const topic = topicOfQueue(this.#node.security.crypto, vhost, routingKey);
+      return !topicsByName.has(topic) && !routing.queues.has(topic);
+    };
     const publish = session.publish.bind(session);
     session.publish = (message) =>
-      this.#intercept(
-        'publish',
-        () => [message.routingKey, message.exchange],
-        () => publish(message),
-      );
+      lacksQueue(message)
+        ? publish(message)
+        : this.#intercept(
+            'publish',
+            () => [message.routingKey, message.exchange],
+            () => publish(message),
+          );
     const commit = session.commit.bind(session);
     // Below level 4 a commit is made of the calls that are decorated already.
     session.commit = (transaction) =>
-      this.#node.image().featureLevel < FeatureLevel.V4 ? commit(transaction) : this.#commit(transaction, commit);
+      this.#node.image().featureLevel < FeatureLevel.V4 ||
+      transaction.sends.some((send) => send.mustRoute === true && lacksQueue(send))
+        ? commit(transaction)
+        : this.#commit(transaction, commit);
     return session;
   }
 
@@ -219,6 +234,9 @@ class CallerFaults {
       if (settlement.kind !== 'renew') consumer?.forget(receipt);
       return error;
     };
+    // If a closing consumer forgot the message before its lock has run out, the leader would not count the delivery.
+    if (this.#isExpired(receipt) && settlement.kind === 'release' && settlement.uncounted === true)
+      return settle({ kind: 'release', delayMs: 0 }).then(() => EXPIRED);
     if (this.#isExpired(receipt)) return refuse(EXPIRED);
     if (settlement.kind !== 'ack' || settlement.filtered === true) return settle(settlement);
     const ack = (): Promise<Result> => settle(this.#redelivers('deliver-twice', receipt) ? REDELIVER : settlement);

@@ -8,6 +8,7 @@ import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 import { connect } from '../../src/client/connect.ts';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
+import { connectOpenWire } from './openwire-client.ts';
 import { connectStomp } from './stomp-client.ts';
 
 const WAIT_MS = 30_000;
@@ -16,7 +17,7 @@ let node;
 let native;
 
 beforeAll(async () => {
-  cluster = await startRealCluster({ nodes: 1, protocols: 'all' });
+  cluster = await startRealCluster({ nodes: 1, protocols: 'all,openwire' });
   [node] = cluster.nodes;
   native = await connect(node.kafka);
 });
@@ -122,6 +123,9 @@ it('a transaction meets the faults of its publishes and acks, and fails whole', 
   await expect(commit('refused')).rejects.toThrow('transaction rolled back: injected fault');
   await cluster.dropConfirms({ queue: 'atomic' });
   await expect(commit('a')).rejects.toThrow('closed');
+  await cluster.dropConfirms({ queue: 'new' });
+  await expect((await connectStomp(node.stomp)).sendInTransaction('/queue/new', 'b')).rejects.toThrow('closed');
+  expect(await stored('new')).toEqual(['b']);
   const [job] = await queue.receive({ wait: WAIT_MS });
   await cluster.failRequests('ack', 'denied');
   const denied = native.atomically((tx) => (tx.send(queue, 'denied'), tx.ack(job)));
@@ -146,6 +150,34 @@ it('STOMP: a lost receipt and two redeliveries', async () => {
   await arrived(seen, 3);
   await drained('stomp');
   expect(seen).toEqual(['a', 'a', 'a']);
+});
+
+it('OpenWire: a refused send, a lost response, an expired lock and a redelivery', async () => {
+  const [seen, filter] = [[], { protocol: 'openwire' }];
+  const open = async () => {
+    const client = await connectOpenWire(node.openwire);
+    expect(await client.logIn({ faultTolerant: true })).toBeNull();
+    return client;
+  };
+  const [first, second, third] = [await open(), await open(), await open()];
+  const message = first.message('jms', 'a');
+  await cluster.failRequests('publish', 'full', filter);
+  expect(await first.request(message)).toMatch('ResourceAllocationException: injected fault');
+  await cluster.dropConfirms(filter);
+  await expect(first.request(message)).rejects.toMatchObject({ name: 'ConnectionClosed' });
+  expect([await stored('jms'), await second.request(message)]).toEqual([['a'], null]);
+  await cluster.expireLocks(filter);
+  second.send(second.consumer('jms'));
+  await until('the lost lock closes the connection', WAIT_MS, () => second.closed);
+  await cluster.deliverTwice(filter);
+  third.onDispatch = (delivery) => {
+    seen.push(`${delivery.body} ${delivery.redeliveries > 0}`);
+    third.send(third.ack(delivery));
+  };
+  third.send(third.consumer('jms'));
+  await arrived(seen, 2);
+  await drained('jms');
+  expect(seen).toEqual(['a true', 'a true']);
 });
 
 it('RocketMQ gRPC: a lost response and two redeliveries', async () => {
@@ -217,10 +249,11 @@ it('a cut holds back every port until heal', async () => {
     fetch(`${node.admin}/readyz`),
     connectAmqp(`amqp://${node.amqp}`).then((connection) => connection.close()),
     connectStomp(node.stomp).then((client) => client.close()),
+    connectOpenWire(node.openwire).then((client) => client.logIn()),
   ].map((attempt) => attempt.then(() => order.push('served')));
   await cluster.createTopic('behind-the-cut');
   order.push('healed');
   await cluster.heal();
   await Promise.all(attempts);
-  expect(order).toEqual(['healed', 'served', 'served', 'served']);
+  expect(order).toEqual(['healed', 'served', 'served', 'served', 'served']);
 });

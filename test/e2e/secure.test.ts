@@ -6,10 +6,11 @@ import { expect, it } from 'vitest';
 import { readLocalCluster } from '../../src/cli/local-cluster.ts';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
+import { connectOpenWire } from './openwire-client.ts';
 import { localDirectory, withCluster } from './with-cluster.ts';
 
 it('up --secure serves the local CLI and a stock client, and refuses others', () =>
-  withCluster({ nodes: 2, secure: true }, async (cluster) => {
+  withCluster({ nodes: 2, secure: true, protocols: 'openwire' }, async (cluster) => {
     const { caFile, passwordFile } = cluster.security;
     const password = readFileSync(passwordFile, 'utf8').trim();
     const [directory, environment] = [localDirectory(cluster), { FLOTILLA_SASL_PASSWORD: 'wrong' }];
@@ -36,6 +37,15 @@ it('up --secure serves the local CLI and a stock client, and refuses others', ()
       { code: 69, stderr: expect.stringContaining('--tls') },
     ]);
     await until('the refusal is logged', 10_000, () => cluster.log.includes('plaintext on a TLS port'));
+    const { openwire } = cluster.node(1);
+    const login = { user: 'admin', password };
+    await expect((await connectOpenWire(openwire)).logIn(login)).rejects.toMatchObject({ name: 'ConnectionClosed' });
+    expect(await (await connectOpenWire(openwire, ssl.ca)).logIn()).toMatch('SecurityException');
+    const jms = await connectOpenWire(openwire, ssl.ca);
+    const delivery = new Promise((resolve) => (jms.onDispatch = resolve));
+    expect(await jms.logIn(login)).toBeNull();
+    for (const command of [jms.message('q', 'a'), jms.consumer('q')]) expect(await jms.request(command)).toBeNull();
+    expect(await delivery).toMatchObject({ body: 'a' });
     expect(cluster.log + JSON.stringify(cluster.info)).not.toContain(password);
     for (const name of ['ca.key', 'node-1.pem', 'admin.password', 'client.properties'])
       expect(statSync(join(cluster.dataDir, 'security', name)).mode & 0o077).toBe(0);

@@ -33,7 +33,7 @@ const demoted = ({ cluster }: Stage): number[] =>
   [...cluster.image().brokers.values()].flatMap(({ node, demotion }) => (demotion ? node : []));
 
 it.each([
-  ['cut-from-peers', 1, ['worker', 'amqp']],
+  ['cut-from-peers', 1, ['worker', 'amqp', 'openwire']],
   ['cut-link', 2, ['quorum', 'kafka']],
   ['refuse-one-way', 2, ['http']],
   ['refused-outbound', 1, ['beanstalk']],

@@ -5,7 +5,8 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { PROTOCOLS } from '../../../src/config/index.ts';
 import { deadLetterHeaders } from '../../../src/message/index.ts';
-import { passwordOf } from '../../security/sasl-cluster.ts';
+import { DESTINATION } from '../../../src/protocols/openwire/codec/index.ts';
+import { acl, passwordOf } from '../../security/sasl-cluster.ts';
 import type { Driver, Feature } from './driver.ts';
 import { DRIVERS } from './drivers.ts';
 import { DEFINITIONS, IDLE_MS, MEMORY_BYTES, orClosed, Rig } from './rig.ts';
@@ -389,6 +390,31 @@ it.each([
   await cluster.run(100);
   client.wire.destroy();
   await cluster.until(() => rig.entriesOf(client).length === 0, 7000, 'it is closed');
+});
+
+it.each(['temp-queue', 'temp-topic'])('an OpenWire %s needs the permissions that the manual lists', async (kind) => {
+  const { wire } = await rig.logIn(driverOf('openwire'));
+  const onPrefix = (operation) => acl(operation, 'topic', 'q--ActiveMQ.Temp', { pattern: 'prefixed' });
+  const onTarget = kind === 'temp-queue' ? onPrefix : (operation) => acl(operation, 'topic', 'exchange:amq.direct');
+  const create = { kind: 'DestinationInfo', destination: { kind, name: 'ID:host-1:1:1' } };
+  const name = `${kind}://${create.destination.name}`;
+  const [consumer, granted, bodies] = [wire.consumer(name), [onPrefix('describe')], []];
+  const expectNeeds = async (command, grant) => {
+    expect(await rig.wait(wire.request(command)), grant.operation).toEqual(expect.stringMatching('SecurityException'));
+    granted.push(grant);
+    await rig.setAcls(granted);
+    expect(await rig.wait(wire.request(command)), grant.operation).toBeNull();
+  };
+  wire.onDispatch = ({ body }) => bodies.push(body);
+  await rig.setAcls(granted);
+  await expectNeeds(create, onPrefix('create'));
+  await expectNeeds(wire.message(name, 'early'), onTarget('write'));
+  await expectNeeds(consumer, onTarget('read'));
+  wire.send(wire.message(name, 'reply'));
+  await cluster.run(100);
+  expect(bodies).toEqual(kind === 'temp-queue' ? ['early', 'reply'] : ['reply']);
+  wire.send({ kind: 'RemoveInfo', id: consumer.consumerId });
+  await expectNeeds({ ...create, operation: DESTINATION.remove }, onPrefix('delete'));
 });
 
 it("gRPC calls that publish nothing do not wait for their user's producer_byte_rate", async () => {

@@ -198,6 +198,12 @@ export class Rig {
     });
   }
 
+  /** Replaces the ACLs until the end of the test. */
+  setAcls(acls: typeof GRANTS): Promise<void> {
+    this.#undo.push(() => this.#asAdmin(() => this.cluster.setAcls(GRANTS)));
+    return this.#asAdmin(() => this.cluster.setAcls(acls));
+  }
+
   async denyReading(): Promise<void> {
     this.#undo.push(() => this.#asAdmin(() => this.cluster.setAcls(GRANTS)));
     const { resourceType, name, pattern } = acl('read', 'topic', this.queue);
