@@ -9,7 +9,7 @@ import type { Subscriber, SubscriberContext } from './subscriber.ts';
 
 /** Other protocols' reply queues may never be in the routing table, so the oldest announcement is withdrawn instead. */
 const FOREIGN_MAX = 10_000;
-const FOREIGN_BYTES = 128;
+const NAME_BYTES = 128;
 
 export const isAdvisory = ({ kind, name }: Destination): boolean =>
   kind === 'topic' && name.startsWith('ActiveMQ.Advisory.');
@@ -39,32 +39,41 @@ export class Advisories implements Subscriber {
 
   close(): undefined {
     this.#unlisten?.();
-    this.#context.memory.remove(this.#foreign.size * FOREIGN_BYTES);
+    this.#context.memory.remove((this.#announced.size + this.#foreign.size) * NAME_BYTES);
   }
 
+  /** If memory is short, a destination is announced only once a message asks for a reply to it. */
   onTemporary(name: string, exists: boolean): void {
-    if (exists && this.#context.routing.queue(DEFAULT_VHOST, name) !== undefined) this.#add(this.#announced, name);
-    else if (!exists && this.#announced.delete(name)) this.#send(name, DESTINATION.remove);
+    const { routing, memory } = this.#context;
+    if (exists === this.#announced.has(name)) return;
+    if (!exists) {
+      this.#withdraw(this.#announced, name);
+      memory.remove(NAME_BYTES);
+    } else if (routing.queue(DEFAULT_VHOST, name) !== undefined && memory.add(NAME_BYTES))
+      this.#add(this.#announced, name);
   }
 
   announce(replyTo: Destination): void {
     const { watch, memory } = this.#context;
     const name = keyOf(replyTo);
-    if (watch.temporaries.has(name)) return this.#add(this.#announced, name);
-    if (!isTemporary(replyTo) || name !== replyTo.name) return;
-    if (this.#foreign.delete(name)) return void this.#foreign.add(name);
-    const [oldest] = this.#foreign;
-    if (oldest === undefined) memory.force(FOREIGN_BYTES);
-    else if (this.#foreign.size >= FOREIGN_MAX || !memory.add(FOREIGN_BYTES)) {
-      this.#foreign.delete(oldest);
-      this.#send(oldest, DESTINATION.remove);
-    }
-    this.#add(this.#foreign, name);
+    const isForeign = !watch.temporaries.has(name);
+    if (isForeign && (!isTemporary(replyTo) || name !== replyTo.name)) return;
+    const names = isForeign ? this.#foreign : this.#announced;
+    if (names.delete(name)) return void names.add(name);
+    const [oldest] = names;
+    if (oldest === undefined) memory.force(NAME_BYTES);
+    else if ((isForeign && names.size >= FOREIGN_MAX) || !memory.add(NAME_BYTES)) this.#withdraw(names, oldest);
+    this.#add(names, name);
   }
 
   #add(names: Set<string>, name: string): void {
-    if (!names.has(name)) this.#send(name, DESTINATION.add);
     names.add(name);
+    this.#send(name, DESTINATION.add);
+  }
+
+  #withdraw(names: Set<string>, name: string): void {
+    names.delete(name);
+    this.#send(name, DESTINATION.remove);
   }
 
   #send(queue: string, operation: number): void {
