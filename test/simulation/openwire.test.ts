@@ -10,6 +10,7 @@ import {
   encodeProperties,
   property,
 } from '../../src/protocols/openwire/codec/index.ts';
+import { idKey } from '../../src/protocols/openwire/message-mapping.ts';
 
 const cluster = new SimCluster({
   seed: 1,
@@ -129,7 +130,9 @@ it('widens the prefetch for delivered messages, and counts only those that the a
   expect(shown(again)).toBe('a! b! c d');
   // A client that has counted two has not seen the one between them.
   const range = { ackType: ACK.standard, first: a.message.messageId, count: 2 };
-  expect(await client.call(client.wire.ack(again[2], range))).toMatch('does not hold');
+  client.wire.send(client.wire.ack(again[2], range));
+  await cluster.run(200);
+  expect(client.commands).toMatchObject([{ exception: { message: expect.stringMatching('does not hold') } }]);
   expect(await contents('seen')).toBe('b d');
 });
 
@@ -164,6 +167,29 @@ it('dead-letters poisoned and expired messages', async () => {
   expect(decodeProperties(dead[1].message.properties)).toContainEqual(
     property('dlqDeliveryFailureCause', 'string', 'Boom: why'),
   );
+});
+
+it('gives replayed and redriven copies new ids, which show as the original one', async () => {
+  const [client, { operations, queues }] = [await connect(), cluster.node(1).node];
+  const configs = { 'queue.history': '1h', 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': 'copies.dlq' };
+  await cluster.wait(queues.as({ principal: 'User:admin', host: '127.0.0.1' }, 'test').declare('copies', { configs }));
+  await client.consume('copies');
+  await client.send('copies', 'a');
+  const seen = await client.take();
+  for (const [ackType, operation, topic] of [
+    [ACK.individual, 'replay', 'copies'],
+    [ACK.poison, 'redrive', 'copies.dlq'],
+  ]) {
+    await client.succeed(client.wire.ack(seen.at(-1), { ackType }));
+    await cluster.run(1000);
+    const run = (cursor?) => cluster.wait(operations.internal.run(operation, { topic }, { max: 1, cursor }));
+    const { value } = await run();
+    if (operation === 'replay') await run(value.cursor);
+    seen.push(...(await client.take(1000)));
+  }
+  const ids = seen.map(({ message }) => message.messageId);
+  expect(new Set(ids.map(idKey)).size).toBe(3);
+  expect(ids.map(({ text }) => text)).toEqual([null, idKey(ids[0]), idKey(ids[0])]);
 });
 
 it('commits all or nothing, also after the consumer has closed', async () => {
@@ -240,6 +266,21 @@ it('serves only the first exclusive consumer, and the others after it', async ()
   expect(await plain.bodies()).toBe('a b');
 });
 
+it.each([
+  ['an exclusive consumer', { exclusive: true }, {}, [1, 2, 0]],
+  ['a message group', {}, { groupId: 'g' }, [0, 1, 2]],
+])('honours %s on a temporary queue', async (_what, options, fields, order) => {
+  const [client, name] = [await connect(), `temp-queue://sole:${clients}`];
+  await client.succeed({ kind: 'DestinationInfo', destination: jmsDestination(name) });
+  const ids = [];
+  for (const each of [{}, options, options]) ids.push(await client.consume(name, { prefetch: 2, ...each }));
+  await client.send(name, 'a b c', fields);
+  for (const consumerId of order.map((index) => ids[index])) {
+    expect(await client.take()).toMatchObject(['a', 'b'].map((body) => ({ body, consumerId })));
+    await client.remove(consumerId);
+  }
+});
+
 it('follows new queues with a wildcard, and feeds virtual topics', async () => {
   const [producer, consumer] = [await connect(1), await connect(2)];
   await producer.send('wild.a', 'old');
@@ -274,6 +315,32 @@ it('refuses what it lacks by name, and closes only the connection of a bad frame
   }
   for (const [name, command] of Object.entries(refused))
     expect(await client.call(command)).toMatch(new RegExp(`${name}.* not supported`));
+});
+
+it.each([
+  ['commits', 'after', null],
+  ['rolls back', 'before', expect.stringMatching(ROLLED_BACK)],
+])('%s the first transaction if its input was received %s the reconnect', async (_how, when, outcome) => {
+  const [first, received] = [await connect(), {}];
+  await first.send(when, 'input');
+  await first.consume(when);
+  [received.before] = await first.take();
+  first.wire.destroy();
+  const { wire, consume, take, complete } = await connect(2, RECONNECT);
+  const consumerId = await consume(when);
+  [received.after] = await take(2000);
+  const transactionId = wire.begin();
+  wire.send(wire.message(when, 'output', { transactionId }));
+  wire.send(wire.ack(received[when], { consumerId, transactionId, ackType: ACK.standard }));
+  expect(await complete(transactionId)).toEqual(outcome);
+});
+
+it('keeps a connection that is not used yet, where no login is required', async () => {
+  const wire = await cluster.wait(new OpenWireClient('pooled').connect(network, 'node1', OPENWIRE_PORT));
+  open.push(wire);
+  wire.send({ kind: 'WireFormatInfo', version: 12, ...properties(['MaxInactivityDuration', 'long', 30_000]) });
+  await cluster.run(36_000);
+  expect(wire.closed).toBe(false);
 });
 
 it('after the loss of a node, stores a repeated send once and rolls back a transaction without its ack', async () => {

@@ -8,7 +8,7 @@ import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { Admission, checkCredentials, startHeartbeat } from '../../server/index.ts';
+import { Admission, checkCredentials, requiresLogin, startHeartbeat } from '../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../server/index.ts';
 import { isGenerated } from './client-ids.ts';
 import type { Holder } from './client-ids.ts';
@@ -216,6 +216,8 @@ export class OpenWireConnection implements Session<Frame> {
     if ('kind' in negotiated) return connection.fail(negotiated.message);
     const { greeting, inactivityMs, initialDelayMs } = negotiated;
     const checksFrom = clock.now() + initialDelayMs;
+    // The Java client logs in at its first use, which pools and standby connections put off.
+    if (!requiresLogin(node)) connection.limits.loginMs = Infinity;
     greeting.forEach(this.#write);
     this.#keepAlive = startHeartbeat(connection, clock, {
       sendMs: inactivityMs / 3,

@@ -140,7 +140,7 @@ export class Consumer implements Subscriber, FeedListener {
     if (!isConsumed && ackType !== ACK.poison && ackType !== ACK.expired)
       return unsupported(`the acknowledgement type ${ackType}`);
     if (isConsumed && transaction !== null)
-      return isExact ? transaction.addAcks(messages) : transaction.fail(UNMATCHED);
+      return isExact ? transaction.addAcks(messages, ack) : transaction.fail(UNMATCHED);
     const cause =
       ackType === ACK.poison ? errorDetails({ name: poisonCause?.className, message: poisonCause?.message }) : EXPIRED;
     const settled = messages
@@ -150,7 +150,13 @@ export class Consumer implements Subscriber, FeedListener {
           ? held.settle(each, { kind: 'ack', mayLinger: !responseRequired, endsGroup: each.endsGroup })
           : held.settle(each, { kind: 'reject' }, cause),
       );
-    return overlapping(firstRefusal(isExact ? settled : [...settled, Promise.resolve(UNMATCHED)]));
+    if (isExact) return overlapping(firstRefusal(settled));
+    // A stale ack is only logged, but no failover explains this one. ActiveMQ too checks the ranges only of queues.
+    const isReported =
+      isConsumed && !this.#context.client.failoverReconnect && messages[0]?.feed.destination.kind === 'queue';
+    return overlapping(
+      firstRefusal([...settled, Promise.resolve(isReported ? refusal('invalid', UNMATCHED.message) : UNMATCHED)]),
+    );
   }
 
   #applyPrefetch({ consumer, seen }: Feed): void {

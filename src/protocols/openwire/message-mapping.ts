@@ -112,8 +112,9 @@ export function recordOf(message: Message, bodyBytesMax: number, now: number): J
   return { key: properties.find(({ name }) => name === KEY)?.value ?? null, value: body, headers };
 }
 
-/** The id that a JMS producer gave it. Null for other messages: their ids may repeat, and clients discard a repeated id. */
+/** The id that a JMS producer gave it. Null for other messages and for replayed or forwarded copies: clients discard a repeated id. */
 export function producedId({ headers }: StoredMessage, brokerSequence: number): MessageId | null {
+  if (headers.some(({ key }) => key === jms.REPLAY_HEADER || key === HEADERS.originTopic)) return null;
   const isJms = headers.some(({ key }) => key === JMS_HEADERS.types);
   const [, connection, session, value, sequence] =
     (isJms && JMS_ID.exec(headerText(headers, 'message-id') ?? '')) || [];

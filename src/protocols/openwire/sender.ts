@@ -123,8 +123,10 @@ export class Sender {
   #checkGroups(targets: readonly Destination[]): void {
     const { node, queues } = this.#context;
     const effect = "a group's messages go to any consumer; it needs a replicated queue with queue.order=group";
+    const isOtherProtocols = (target: Destination): boolean =>
+      target.kind === 'temp-queue' && keyOf(target) === target.name;
     for (const target of targets)
-      if (target.kind === 'temp-queue' || (target.kind === 'queue' && queues.ignoresGroups(target.name)))
+      if (isOtherProtocols(target) || (target.kind === 'queue' && queues.ignoresGroups(target.name)))
         node.ignoredOptions.report({ protocol: 'openwire', option: 'JMSXGroupID', resource: describe(target), effect });
   }
 }

@@ -120,13 +120,6 @@ export class Subscribers {
         ? new Advisories(context, info.consumerId, parts)
         : unsupported('a selector on an advisory topic');
     if (info.browser) return new Browser(context, info, parts[0] ?? info.destination, filter);
-    if (info.exclusive && parts.some(({ kind }) => kind === 'temp-queue'))
-      context.node.ignoredOptions.report({
-        protocol: 'openwire',
-        option: 'consumer.exclusive',
-        resource: 'a temporary queue',
-        effect: 'all consumers of the queue get messages',
-      });
     return new Consumer(context, info, parts);
   }
 }

@@ -5,10 +5,11 @@
  */
 import { memoryOf } from '../../queue/routing/index.ts';
 import { commitFailure, noSessionMemory } from '../../server/index.ts';
-import type { Message } from './codec/index.ts';
+import { ACK } from './codec/index.ts';
+import type { CommandOf, Message } from './codec/index.ts';
 import type { SessionContext } from './context.ts';
 import { idKey } from './message-mapping.ts';
-import { DONE, firstRefusal, refusal } from './outcome.ts';
+import { DONE, refusal } from './outcome.ts';
 import type { Outcome, Refusal } from './outcome.ts';
 import type { Outgoing } from './sender.ts';
 import { isInTransaction } from './unacknowledged.ts';
@@ -22,7 +23,7 @@ export const rolledBack = (reason: string): Refusal =>
 
 export class Transaction {
   /** The `failover:` transport may have begun it on another connection. It repeats the sends, but not the acknowledgements. */
-  readonly mayBeReplayed: boolean;
+  mayBeReplayed: boolean;
   /** The JMS session of its sends. */
   session: number | null = null;
   readonly #context: SessionContext;
@@ -61,7 +62,11 @@ export class Transaction {
     return this.#failure ?? DONE;
   }
 
-  addAcks(messages: readonly Pending[]): Outcome {
+  addAcks(messages: readonly Pending[], { ackType, last }: CommandOf<'MessageAck'>): Outcome {
+    // The application received this on the current connection, so it began to commit after the failover and no ack was lost.
+    // An individual ack after a send proves nothing: the client also answers a redelivery with one while it commits.
+    if (messages.at(-1)?.sequence === last.brokerSequence && (ackType === ACK.standard || this.session === null))
+      this.mayBeReplayed = false;
     for (const pending of messages) {
       if (isInTransaction(pending) && !this.#acks.has(pending))
         this.fail(refusal('conflict', 'another transaction has acknowledged one of its messages'));
@@ -86,7 +91,7 @@ export class Transaction {
   }
 
   async #apply(): Promise<Outcome> {
-    const { session, queues, connection } = this.#context;
+    const { queues, connection } = this.#context;
     // The client may have reported one as expired since.
     const acks = [...this.#acks].filter(isInTransaction);
     for (const pending of acks) pending.state = 'committing';
@@ -96,13 +101,7 @@ export class Transaction {
       receipt,
       settlement: { kind: 'ack', endsGroup } as const,
     }));
-    let result = await session.commit({ sends, settlements });
-    if (result.kind === 'error' && result.unroutable !== undefined) {
-      const names = new Set(result.unroutable.flatMap((at) => sends[at]?.routingKey ?? []));
-      const created = await firstRefusal([...names].map((name) => queues.replicated(name)));
-      if (created.kind === 'error') return rolledBack(created.message);
-      result = await session.commit({ sends, settlements });
-    }
+    const result = await queues.commit({ sends, settlements }, sends);
     if (result.kind === 'error') {
       const { outcome, code, message } = result;
       if (outcome === 'aborted') return { ...rolledBack(message), isFatal: code === 'stale' };

@@ -8,7 +8,7 @@ import type { SessionContext } from './session-context.ts';
 import type { Outcome } from './step.ts';
 
 export async function commitFrames(
-  { session, creation, connection }: SessionContext,
+  { creation, connection }: SessionContext,
   outgoing: readonly Outgoing[],
   settlements: RoutedTransaction['settlements'],
 ): Promise<Outcome> {
@@ -16,16 +16,7 @@ export async function commitFrames(
     ...message,
     mustRoute: destination.kind !== 'topic' && !isRabbitMq(destination),
   }));
-  let result = await session.commit({ sends, settlements, mayBeSplit: true });
-  const unroutable = result.kind === 'error' ? (result.unroutable ?? []) : [];
-  const missing = unroutable.flatMap((index) => outgoing[index]?.destination ?? []);
-  if (missing.length > 0 && missing.every(({ kind }) => kind === 'queue')) {
-    for (const name of new Set(missing.map((each) => each.name))) {
-      const created = await creation.replicated(name);
-      if (created.kind === 'error') return refusal(commitFailure({ ...created, outcome: 'aborted' }));
-    }
-    result = await session.commit({ sends, settlements, mayBeSplit: true });
-  }
+  const result = await creation.commit({ sends, settlements, mayBeSplit: true }, outgoing);
   if (result.kind === 'error') return refusal(commitFailure(result));
   for (const { destination, hasGroup } of outgoing) {
     if (hasGroup && (destination.kind === 'queue' || destination.kind === 'amq/queue'))

@@ -5,7 +5,7 @@ import { JMS_DIALECT } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Security } from '../../security/index.ts';
 import { topicOfQueue } from '../routing/index.ts';
-import type { BindingDeclaration, RoutingResult, Session } from '../routing/index.ts';
+import type { BindingDeclaration, CommitResult, RoutedTransaction, RoutingResult, Session } from '../routing/index.ts';
 import { ok } from '../service/index.ts';
 import { bindingKey, DEAD_LETTER_QUEUE, TOPIC_EXCHANGE, virtualTopicOf } from './names.ts';
 
@@ -70,6 +70,25 @@ export class ActiveMqQueues {
         ...configs,
       },
     });
+  }
+
+  /**
+   * Creates the queues that the transaction's sends lack. They stay if the commit fails.
+   * @param sent the destination of each send
+   */
+  async commit(
+    transaction: RoutedTransaction,
+    sent: readonly { readonly destination: { readonly kind: string; readonly name: string } }[],
+  ): Promise<CommitResult<unknown>> {
+    const result = await this.#session.commit(transaction);
+    if (result.kind === 'ok' || result.unroutable === undefined) return result;
+    const missing = result.unroutable.flatMap((index) => sent[index]?.destination ?? []);
+    if (missing.some(({ kind }) => kind !== 'queue')) return result;
+    for (const name of new Set(missing.map((each) => each.name))) {
+      const created = await this.replicated(name);
+      if (created.kind === 'error') return { ...created, outcome: 'aborted' };
+    }
+    return this.#session.commit(transaction);
   }
 
   /** Whether the queue exists and does not keep message groups in order. */

@@ -243,6 +243,8 @@ export interface ConsumeOptions extends Pick<ConsumerOptions, SharedOption> {
   readonly exclusive?: boolean;
   /** Required for a stream, and refused for any other queue. */
   readonly stream?: StreamOptions;
+  /** On a temporary queue: messages with an order key go only to the oldest consumer that accepts them. */
+  readonly keepsGroups?: boolean;
   /** It is a subscription to this exchange, and ends with the permission to read that. */
   readonly boundTo?: string | undefined;
   /** The queue was deleted (`not-found`) or may no longer be consumed. Settling afterwards is harmless. */

@@ -12,6 +12,8 @@ const NO_LOCK_MS = 2 ** 31 - 1;
 
 export class TemporaryConsumer implements QueueConsumer, Recipient {
   readonly exclusive: boolean;
+  readonly wantsAll: boolean;
+  readonly keepsGroups: boolean;
   readonly priority: number;
   readonly sources: readonly Source[];
   prefetch: number;
@@ -28,6 +30,8 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
 
   constructor(queue: TemporaryQueue, options: ConsumeOptions, filter: Filter | null, onDone: () => void) {
     this.exclusive = options.exclusive === true;
+    this.wantsAll = options.singleActive === 'exclusive';
+    this.keepsGroups = options.keepsGroups === true;
     this.priority = options.priority ?? 0;
     this.sources = [queue.source];
     this.#queue = queue;

@@ -37,6 +37,9 @@ export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'v
 
 export interface Recipient {
   readonly exclusive: boolean;
+  /** JMS's exclusive consumer: others may attach, but get nothing. */
+  readonly wantsAll: boolean;
+  readonly keepsGroups: boolean;
   /** Those with a lower one get messages only while it has no room. */
   readonly priority: number;
   /** How many more messages it takes now. */
@@ -370,6 +373,9 @@ export class TemporaryQueue {
   }
 
   #able(): Recipient[] {
+    let sole: Recipient | undefined;
+    for (const each of this.#consumers) if (each.wantsAll && each.priority > (sole?.priority ?? -Infinity)) sole = each;
+    if (sole !== undefined) return sole.room > 0 ? [sole] : [];
     const consumers =
       this.#settings?.singleActiveConsumer === true ? [...this.#consumers].slice(0, 1) : [...this.#rotation];
     return consumers.filter(({ room }) => room > 0);
@@ -390,10 +396,17 @@ export class TemporaryQueue {
     else this.#ready = skipped.concat(this.#ready.slice(seen));
   }
 
+  /** One consumer has all groups, so the queue need not remember them. */
+  #mayTake(consumer: Recipient, message: Kept): boolean {
+    if (consumer.keepsGroups && !consumer.wantsAll && message.headers.some(({ key }) => key === HEADERS.orderKey))
+      for (const each of this.#consumers) if (each.accepts(message)) return each === consumer;
+    return consumer.accepts(message);
+  }
+
   #give(message: Kept, able: Recipient[]): boolean {
     let index = -1;
     for (const [each, consumer] of able.entries())
-      if (consumer.priority > (able[index]?.priority ?? -Infinity) && consumer.accepts(message)) index = each;
+      if (consumer.priority > (able[index]?.priority ?? -Infinity) && this.#mayTake(consumer, message)) index = each;
     const [consumer] = index < 0 ? [] : able.splice(index, 1);
     if (consumer === undefined) return false;
     message.attempts += 1;
