@@ -6,6 +6,7 @@ import { deduplicate } from '../../src/client/api/deduplicate.ts';
 import { BrokerLink } from '../../src/client/broker-link.ts';
 import { ClientError, openClient } from '../../src/client/index.ts';
 import { CommitError } from '../../src/client/queue/commit-error.ts';
+import { TransactionPool } from '../../src/coordinators/transactions/index.ts';
 
 const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };
 
@@ -107,6 +108,17 @@ it('repeats an unanswered commit only if it has an ack, and never applies it twi
   loseCommit('response');
   expect(await failure(client.atomically((tx) => tx.send(output, 'c')))).toMatchObject(unknown);
   expect(await texts(output)).toEqual(['a', 'b', 'c']);
+});
+
+it('keeps the lock of a received job while the commit waits for its coordinator', async () => {
+  const { output, run, move, texts, take, sleep } = await start();
+  const spy = vi.spyOn(TransactionPool.prototype, 'begin').mockImplementation(async function (...given) {
+    spy.mockRestore();
+    await sleep(3000);
+    return this.begin(...given);
+  });
+  await run(move(await take('a')));
+  expect(await texts(output)).toEqual(['a']);
 });
 
 it('names a full or deleted target while the job is still locked', async () => {

@@ -47,6 +47,9 @@ export interface Holder {
 export interface Enlistment {
   /** The commit is about to be sent. Throws if the message has been settled since. */
   begin(): CommitAck;
+  readonly lockMs: number;
+  /** The commit reports a lost lock. */
+  renew(): Promise<SettleOutcome>;
   committed(node: number): void;
   failed(error: unknown): void;
 }
@@ -152,7 +155,10 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     let ack: CommitAck | null = null;
     const transaction: JobTransaction = { state: 'open', error: null, ended: new Promise((done) => (end = done)) };
     this.#transaction = transaction;
+    const { lockMs } = this.#received;
     return {
+      lockMs,
+      renew: () => new Promise((done) => this.#holder.settle(this.#received, 'renew', lockMs, done)),
       begin: () => {
         ack = this.#result === null ? this.#holder.ackOf(this.#received, result) : null;
         if (ack === null) throw settledMeanwhile(this.id);
