@@ -50,9 +50,9 @@ export interface DiskFile {
    * Writes all of `buffers`, one after the other, at `position`. Small writes finish before the call returns
    * (`undefined`); larger ones resolve later, and until then the buffers must not change. Two writes of one file
    * may be in flight only when their ranges do not overlap. Never throws: a failure is a rejection (of small writes
-   * too), and a prefix may have been written.
+   * too), and a prefix may have been written. `isUncached`: the bytes are synced next and hardly read, so they may bypass the page cache.
    */
-  write(buffers: readonly Uint8Array[], position: number): Pending;
+  write(buffers: readonly Uint8Array[], position: number, isUncached?: boolean): Pending;
   /** Reads into `target` from `position`; resolves to the bytes read, less than asked only at the end of the file. */
   read(target: Uint8Array, position: number): Promise<number>;
   /** Makes all completed writes of this file durable. After a failure the file must never be trusted again. */

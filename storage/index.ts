@@ -55,6 +55,8 @@ export { failureOf, LogFailed } from './log/log-failed.ts';
 export { forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';
+export { hold, ReceiveBuffers } from './receive-buffers.ts';
+export type { SharedBuffer } from './receive-buffers.ts';
 export { WorkBudget } from './work-budget.ts';
 export { LATENCY_BOUNDS_MS, LatencyHistogram } from './latency-histogram.ts';
 export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.ts';

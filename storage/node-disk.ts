@@ -22,6 +22,7 @@ import {
 import { access, mkdir, readdir, readFile, rename, rm, statfs, unlink } from 'node:fs/promises';
 import { DiskError } from './disk.ts';
 import type { DirectoryEntry, Disk, DiskErrorKind, DiskFile, OpenMode, Pending } from './disk.ts';
+import { DIRECT_BLOCK_BYTES, DIRECT_BYTES_MIN, DirectWriter } from './node-disk-direct.ts';
 import * as windows from './node-disk-windows.ts';
 import { remainingBuffers } from './remaining-buffers.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
@@ -97,17 +98,21 @@ class NodeDiskFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   readonly #timing: SyncTiming | null;
+  readonly #direct: DirectWriter;
 
-  constructor(path: string, descriptor: number, timing: SyncTiming | null) {
+  constructor(path: string, descriptor: number, timing: SyncTiming | null, direct: DirectWriter) {
+    this.#direct = direct;
     this.path = path;
     this.#timing = timing;
     this.#descriptor = descriptor;
   }
 
-  write(buffers: readonly Uint8Array[], position: number): Pending {
+  write(buffers: readonly Uint8Array[], position: number, isUncached = false): Pending {
     let length = 0;
     for (const buffer of buffers) length += buffer.length;
     if (length === 0) return undefined;
+    if (isUncached && length >= DIRECT_BYTES_MIN && this.#direct.isAvailable)
+      return this.#writeDirectly(buffers, position, length);
     if (length > WRITE_NOW_MAX) return this.#writeLater(buffers, position, length);
     try {
       this.#writeNow(buffers, position, length);
@@ -115,6 +120,19 @@ class NodeDiskFile implements DiskFile {
     } catch (error) {
       return Promise.reject(diskError(error, this.path));
     }
+  }
+
+  /** In the order of the file, so that a failure leaves a prefix. */
+  async #writeDirectly(buffers: readonly Uint8Array[], position: number, length: number): Promise<void> {
+    let written = (DIRECT_BLOCK_BYTES - (position % DIRECT_BLOCK_BYTES)) % DIRECT_BLOCK_BYTES;
+    await this.write([Buffer.concat(buffers, written)], position);
+    while (length - written >= DIRECT_BLOCK_BYTES && (position + written) % DIRECT_BLOCK_BYTES === 0) {
+      const left = remainingBuffers(buffers, written);
+      const more = await refined(this.path, this.#direct.write(this.#descriptor, left, position + written));
+      if (more === 0) break;
+      written += more;
+    }
+    await this.write(remainingBuffers(buffers, written), position + written);
   }
 
   #writeNow(buffers: readonly Uint8Array[], position: number, length: number): void {
@@ -186,6 +204,7 @@ class NodeDiskFile implements DiskFile {
 /** The file systems of this machine. Everything rejects with {@link DiskError}. */
 export class NodeDisk implements Disk {
   readonly syncLatency = new LatencyHistogram();
+  readonly #direct = new DirectWriter();
   readonly #timing: SyncTiming | null;
 
   /** Syncs are timed only with a clock. */
@@ -194,7 +213,7 @@ export class NodeDisk implements Disk {
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    return new NodeDiskFile(path, await openDescriptor(path, flags[mode]), this.#timing);
+    return new NodeDiskFile(path, await openDescriptor(path, flags[mode]), this.#timing, this.#direct);
   }
 
   async readFile(path: string): Promise<Uint8Array> {

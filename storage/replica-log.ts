@@ -116,11 +116,12 @@ export interface CompactionNeed {
 
 /**
  * A batch to append. `bytes` already carry base offset and term; the log keeps them (the tail is served from them), so
- * they must never change.
+ * they must never change. If they are in a receive buffer, the log holds it.
  */
 export interface StoredBatch {
   readonly position: BatchPosition;
   readonly bytes: Uint8Array;
+  readonly isFromLeader?: boolean;
 }
 
 /** The storage side of a `persist` effect; executed in the order of the fields, but for `openTerms`. */

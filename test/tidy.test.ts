@@ -32,7 +32,7 @@ const wideFiles = /^src\/kafka-wire\/schema\/|\/golden\/|\/fixtures\//;
 const catchList = join(root, 'test/tidy-catch-sites.json');
 const catchSites = JSON.parse(readFileSync(catchList, 'utf8')) as Readonly<Record<string, number>>;
 const edges =
-  /^(src\/(platform\/runtime|cli(?!\/log-dump))\/|src\/node\/(real-ports|node-main|workers\/\w+-main)\.ts$|storage\/(node-disk(-windows)?|level-key-value)\.ts$)/;
+  /^(src\/(platform\/runtime|cli(?!\/log-dump))\/|src\/node\/(real-ports|node-main|workers\/\w+-main)\.ts$|storage\/(node-disk(-\w+)?|level-key-value)\.ts$)/;
 
 function readSources(): readonly Source[] {
   return rooms.flatMap((room) =>

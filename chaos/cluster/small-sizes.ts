@@ -11,6 +11,7 @@ const SMALLEST = {
   coordinatorRewriteBatch: 64,
   journalReference: 64,
   tailRetained: 1024,
+  reusedBuffer: 32,
   peerFrame: 256,
   peerQueue: 65_536,
   connectionRequests: 1024,

@@ -201,7 +201,7 @@ class RecordedFile implements DiskFile {
     return this.#file.path;
   }
 
-  write(buffers: readonly Uint8Array[], position: number): Pending {
+  write(buffers: readonly Uint8Array[], position: number, isUncached?: boolean): Pending {
     let length = 0;
     for (const buffer of buffers) length += buffer.length;
     if (length === 0) return undefined;
@@ -213,7 +213,7 @@ class RecordedFile implements DiskFile {
     if (!this.#disk.takeRoom(Math.max(0, position + length - this.#end))) return Promise.reject(full(this.path));
     this.#end = Math.max(this.#end, position + length);
     const number = this.#disk.begin({ kind: 'write', file: this.#id, position }, buffers);
-    const pending = this.#file.write(buffers, position);
+    const pending = this.#file.write(buffers, position, isUncached);
     if (pending !== undefined) return this.#disk.during(number, pending);
     this.#disk.end(number, true);
     return undefined;

@@ -12,6 +12,8 @@ export interface Thresholds {
   readonly journalReference: number;
   /** Above this size of all tails, old batches expire. */
   readonly tailRetained: number;
+  /** Receive buffers of this size are reused. If it is set, they are also overwritten when they become free. */
+  readonly reusedBuffer: number;
   /** A peer frame of this size takes no further item. */
   readonly peerFrame: number;
   /** Batches queued for one peer. At least `peerFrame`. */

@@ -5,7 +5,7 @@
  * environment, 65 damaged or foreign data) and the next step, never a stack trace.
  */
 import { incarnation as toIncarnation } from '../../raft/index.ts';
-import { openStore, quarantineDirectory, WorkBudget } from '../../storage/index.ts';
+import { openStore, quarantineDirectory, ReceiveBuffers, WorkBudget } from '../../storage/index.ts';
 import type { Store, StoreOptions, StoreRefusal } from '../../storage/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
@@ -49,6 +49,7 @@ const TAIL_RETAINED_BYTES = 4 << 20;
 const SEGMENT_LAG_MS = 50;
 /** In a round below this size, a second copy in the journal is cheaper than a second sync. */
 const REFERENCE_BYTES_MIN = 256 * 1024;
+const REUSED_BUFFER_BYTES_MIN = 8 * 1024;
 
 /** An operator who sets the size of the cache gets all of it. */
 function tailRetained({ settings }: NodeConfig): number {
@@ -96,6 +97,11 @@ export async function startNode(config: NodeConfig, machine: Ports): Promise<Sta
   const ports = { ...machine, clock: new ClusterClock(machine.clock) };
   WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
   const options = storeOptions(config, ports);
+  ReceiveBuffers.of(ports.clock).limits = {
+    bufferBytesMin: config.thresholds?.reusedBuffer ?? REUSED_BUFFER_BYTES_MIN,
+    freeBytesMax: options.limits.tailBytesMax / 2,
+    poisons: config.thresholds?.reusedBuffer !== undefined,
+  };
   const opened = await openStore(options);
   const started = await startOn(config, ports, opened);
   const hasPeers = config.voters.length !== 1 || config.voters[0]?.node !== config.machine;

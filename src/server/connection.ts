@@ -409,7 +409,9 @@ export class ClientConnection implements ConnectionInfo {
   #readTarget(): Buffer | null {
     const { input } = this;
     if (this.#cause !== null || this.#isPaused || !this.login.isAuthenticated || input.missingBytes === 0) return null;
-    return input.isAllocatedAhead || this.account.allocateAhead(input.missingBytes) ? input.allocateAhead() : null;
+    return input.isAllocatedAhead || this.account.allocateAhead(input.missingBytes)
+      ? input.allocateAhead(this.#session.buffers)
+      : null;
   }
 
   #onDrain(): void {

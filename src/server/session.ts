@@ -1,5 +1,6 @@
 /** The contract between a connection and the protocol that is spoken on it. */
 import type { SessionDetails } from './session-details.ts';
+import type { ReceiveBuffers } from '../../storage/index.ts';
 
 /** Why a connection is closed. `message` may be sent to the client. */
 export interface CloseCause {
@@ -32,6 +33,8 @@ export interface ConsumerInfo {
 
 /** One protocol's codec and state for one connection. The connection calls it; `read` and `start` are never re-entered. */
 export interface Session<Request = unknown> {
+  /** Where large requests are received. The session must `hold` each of them. */
+  readonly buffers?: ReceiveBuffers;
   /** Decodes the next request from `connection.input`. Null: more bytes are needed. */
   read(): Request | null;
   /** False: the request must wait. It is offered again by `connection.advance()`, after a flush and when congestion ends. */

@@ -19,6 +19,7 @@ import type {
   StoredBatch,
   TimestampedOffset,
 } from '../replica-log.ts';
+import { holdAll } from '../receive-buffers.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import { compactedAtMost, encodeGroupRecord, groupKey } from './group-record.ts';
 import type { GroupRecord } from './group-record.ts';
@@ -184,7 +185,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
       this.#step(steps, { kind: 'log-start', to: change.logStart, before: termBefore(this.#facts, change.logStart) });
       this.#cuts += 1;
     }
-    this.#policy.pass(() => this.pipeline.submit(steps, this.#settings.flush, done));
+    // The tail may evict a batch that is in its segment, but not yet in the journal.
+    const release = holdAll(change.append.map(({ bytes }) => bytes));
+    const onDone = release === null ? done : (): void => (release(), done());
+    this.#policy.pass(() => this.pipeline.submit(steps, this.#settings.flush, onDone));
   }
 
   get tailStart(): Offset {

@@ -78,6 +78,7 @@ export class LogPipeline {
     this.#work = new LogWork(options.set, {
       durable: () => options.environment.journal.durable,
       markCutDone: (cut) => this.#markCutDone(cut),
+      syncsNext: () => this.#references.needsSync,
       onWritten: (batches) => {
         options.onWritten(batches);
         this.#references.onWritten(batches);

@@ -30,6 +30,8 @@ export interface WorkHooks {
   readonly durable: () => number;
   /** Writes into the journal that the cut with sequence `cut` is done; answers the mark's own sequence. */
   readonly markCutDone: (cut: number) => number;
+  /** The segment is synced right after the next append. */
+  readonly syncsNext: () => boolean;
   /** These batches are in their segment. */
   readonly onWritten: (batches: readonly StoredBatch[]) => void;
   /** Runs `cut`: who reads beside it would find a file that ends too early. */
@@ -134,8 +136,10 @@ export class LogWork {
       if (work.kind !== 'append') break;
       batches.push(work.batch);
     }
+    // Consumers read at the leader.
+    const isUncached = batches.at(-1)?.isFromLeader === true && this.#hooks.syncsNext();
     this.#carryOut(
-      () => this.#set.append(batches),
+      () => this.#set.append(batches, isUncached),
       batches.length,
       () => this.#hooks.onWritten(batches),
     );

@@ -7,6 +7,7 @@
 import { millis } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { Clock } from '../clock.ts';
+import { ReceiveBuffers } from '../receive-buffers.ts';
 import type { Tail } from './tail.ts';
 
 const EXPIRY_INTERVAL = millis(1000);
@@ -98,6 +99,8 @@ export class TailBudget {
       hasMore ||= tail.bytes > 0;
     }
     this.#isExpiring = false;
-    if (hasMore && this.#bytes > allowed) this.#expireLater();
+    if (hasMore && this.#bytes > allowed) return this.#expireLater();
+    // The stream has ended.
+    ReceiveBuffers.of(this.#clock).clear();
   }
 }

@@ -8,6 +8,7 @@
  */
 import { assert, byteCount, offset } from '../../raft/index.ts';
 import type { BatchPosition, Offset } from '../../raft/index.ts';
+import { hold, holdAll, release } from '../receive-buffers.ts';
 import type { BatchRun, ReadLimit, StoredBatch } from '../replica-log.ts';
 import { EMPTY_RUN } from '../segment/segment-read.ts';
 
@@ -65,6 +66,8 @@ export class Tail {
   }
 
   push(batch: StoredBatch): void {
+    // Released only by `evict`: a batch that is truncated may still be on its way into a segment.
+    hold(batch.bytes);
     this.#batches.push(batch);
     this.#bytes += memoryOf(batch);
   }
@@ -81,6 +84,7 @@ export class Tail {
   evict(): number {
     assert(this.evictable, 'nothing in the tail can be forgotten');
     const batch = this.#at(this.#first);
+    release(batch.bytes);
     this.#batches[this.#first] = null;
     this.#first += 1;
     this.#begin = batch.position.end;
@@ -138,13 +142,14 @@ export class Tail {
       bytes += position.bytes;
     }
     if (positions.length === 0) return EMPTY_RUN;
-    return { positions, buffers, bytes: byteCount(bytes), release: () => undefined };
+    return { positions, buffers, bytes: byteCount(bytes), release: holdAll(buffers) ?? (() => undefined) };
   }
 
   /** The batches in memory from the one that contains or follows `from`, for searches. */
   from(from: Offset): readonly StoredBatch[] {
     const found: StoredBatch[] = [];
     for (let index = this.#search(from); index < this.#batches.length; index += 1) found.push(this.#at(index));
+    for (const { bytes } of found) hold(bytes);
     return found;
   }
 

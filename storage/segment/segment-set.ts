@@ -45,6 +45,8 @@ export class SegmentSet {
   directoryDirty = false;
   /** Batches were taken out, here or by who sent them: one may begin above the end of the one before it. Never false again. */
   hasGaps: boolean;
+  /** The running append may bypass the page cache. */
+  #isUncached = false;
   #shape: SegmentShape;
   readonly #segments: Segment[];
   /** The last sync. */
@@ -101,7 +103,8 @@ export class SegmentSet {
   }
 
   /** Writes all `batches`, in order, at the end. Repeated after a failure it leaves out what was written. */
-  append(batches: readonly StoredBatch[]): Pending {
+  append(batches: readonly StoredBatch[], isUncached = false): Pending {
+    this.#isUncached = isUncached;
     if (this.#trustsCache) this.distrustCache();
     const active = this.#segments.at(-1);
     const isRepeated = (batches[0]?.position.base ?? 0) < this.end;
@@ -291,6 +294,7 @@ export class SegmentSet {
       pending = open.file.write(
         batches.map((batch) => batch.bytes),
         segment.bytes,
+        this.#isUncached,
       );
     } catch (error) {
       open.release();

@@ -39,9 +39,9 @@ export class ChunkBuffer {
   }
 
   /** Moves the unread bytes into a buffer with room for the missing ones, and returns that room. Needs `missingBytes > 0`. */
-  allocateAhead(): Buffer {
+  allocateAhead(pool?: { take(bytes: number): Buffer }): Buffer {
     if (this.#ahead === null) {
-      this.#ahead = Buffer.allocUnsafeSlow(this.#wanted);
+      this.#ahead = pool?.take(this.#wanted) ?? Buffer.allocUnsafeSlow(this.#wanted);
       this.#join(this.#ahead.subarray(0, this.length));
     }
     return this.#ahead.subarray(this.head.length);

@@ -9,6 +9,7 @@
  *   push(chunk), then next() until null; then the following chunk.
  */
 import { assert } from '../../../raft/index.ts';
+import type { ReceiveBuffers } from '../../../storage/index.ts';
 import { place } from '../../platform/bytes/index.ts';
 import { FrameError } from './frame-error.ts';
 import { checkedHead, FRAME_OVERHEAD_BYTES, LENGTH_BYTES } from './frame.ts';
@@ -16,6 +17,8 @@ import { checkedHead, FRAME_OVERHEAD_BYTES, LENGTH_BYTES } from './frame.ts';
 const NOTHING = Buffer.alloc(0);
 
 export class FrameReader {
+  /** Where frames are gathered. */
+  pool: ReceiveBuffers | null = null;
   #bytesMax: number;
   /** What of the last chunk is not consumed. */
   #rest: Buffer = NOTHING;
@@ -92,8 +95,8 @@ export class FrameReader {
   }
 
   #begin(bytes: number): void {
-    // Not from the shared pool: parts of a frame are kept long.
-    this.#frame = Buffer.allocUnsafeSlow(bytes);
+    // Not from Node's pool: parts of a frame are kept long.
+    this.#frame = this.pool?.take(bytes) ?? Buffer.allocUnsafeSlow(bytes);
     this.#frameFilled = this.#length.copy(this.#frame, 0, 0, this.#lengthFilled);
     this.#lengthFilled = 0;
     this.#headChecked = false;

@@ -9,7 +9,8 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId } from '../../../raft/index.ts';
-import type { Timer } from '../../../storage/index.ts';
+import { hold, ReceiveBuffers } from '../../../storage/index.ts';
+import type { SharedBuffer, Timer } from '../../../storage/index.ts';
 import type { CloseReason, Connection, ConnectionHandler } from '../../platform/ports/index.ts';
 import { FrameError } from './frame-error.ts';
 import { PROTOCOL_VERSION } from './frame-item.ts';
@@ -50,6 +51,8 @@ export class IncomingConnection implements ConnectionHandler {
   /** Bytes have come after the hello, and since the owner last cleared this. */
   hasNews = false;
   #hello: Hello | null = null;
+  /** Of the frame that is being delivered. */
+  #memory: SharedBuffer | null = null;
   #closed = false;
 
   constructor(context: PeerContext, connection: Connection, events: IncomingEvents) {
@@ -112,6 +115,7 @@ export class IncomingConnection implements ConnectionHandler {
           !this.known && isTlsHandshake(chunk) ? 'TLS handshake on a plaintext port: set peer.tls' : items.message,
         );
       this.#receive(items);
+      if (this.#memory !== null && !items.some(mayBeKept)) this.#memory.release();
     }
   }
 
@@ -136,6 +140,7 @@ export class IncomingConnection implements ConnectionHandler {
   #nextFrame(): readonly ReceivedItem[] | FrameError | null {
     try {
       const frame = this.#reader.next();
+      this.#memory = frame === null ? null : hold(frame);
       return frame === null ? null : decodeFrame(frame);
     } catch (error) {
       if (!(error instanceof FrameError)) throw error;
@@ -169,6 +174,12 @@ export class IncomingConnection implements ConnectionHandler {
     this.#hello = hello;
     this.#deadline.cancel();
     this.#reader.allow(this.#context.limits.frameBytesMax);
+    if (hello.lane === 'data') this.#reader.pool = ReceiveBuffers.of(this.#context.clock);
     this.#events.accepted(this, hello);
   }
+}
+
+/** The receivers of calls, posts and snapshot chunks keep views of the frame without holding it. */
+function mayBeKept({ item }: ReceivedItem): boolean {
+  return item.kind !== 'message' || item.message.kind === 'snapshot';
 }

@@ -30,12 +30,18 @@ export interface LaneOptions {
   readonly onRoom: () => void;
 }
 
+/** Released when the network no longer needs an attachment's memory. */
+export interface AttachmentOwner {
+  release(): void;
+}
+
 export class OutgoingLane {
   readonly #options: LaneOptions;
   #connection: Connection | null = null;
   #closed = false;
   #frame: FrameBuilder | null = null;
   readonly #sealed: Uint8Array[] = [];
+  readonly #owners: AttachmentOwner[] = [];
   #sealedBytes = 0;
   #writingBytes = 0;
   #flushDue = false;
@@ -67,17 +73,19 @@ export class OutgoingLane {
     this.#closed = true;
     this.#frame = null;
     this.#sealed.length = 0;
+    this.#owners.length = 0;
     this.#sealedBytes = 0;
     this.#writingBytes = 0;
   }
 
   /** @param bytes upper bound of what the item takes, attachment included. False: no place, dropped. */
-  push(item: FrameItem, attachment: readonly Uint8Array[], bytes: number): boolean {
+  push(item: FrameItem, attachment: readonly Uint8Array[], bytes: number, owner?: AttachmentOwner): boolean {
     if (this.#closed) return false;
     if (!this.#hasPlace(bytes)) return false;
     if (this.#frame !== null && this.#frame.bytes + bytes > this.#options.frameBytesTarget) this.#seal();
     this.#frame ??= new FrameBuilder();
     this.#frame.add(item, attachment);
+    if (owner !== undefined) this.#owners.push(owner);
     if (this.room === 0) this.#wasFull = true;
     this.#scheduleFlush();
     return true;
@@ -106,7 +114,11 @@ export class OutgoingLane {
     this.#sealedBytes = 0;
     this.#writingBytes += bytes;
     this.#wroteAt = this.#options.clock.now();
-    connection.writeThen(buffers, () => this.#written(bytes));
+    const owners = this.#owners.splice(0);
+    connection.writeThen(buffers, (isGone) => {
+      if (!isGone) for (const owner of owners) owner.release();
+      this.#written(bytes);
+    });
   }
 
   #hasPlace(bytes: number): boolean {

@@ -15,6 +15,7 @@ import type { DirectoryId, GroupId, Incarnation, Message, Millis, NodeId } from 
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { PeerEndpoint } from './peer-address.ts';
+import type { AttachmentOwner } from './outgoing-lane.ts';
 
 /** What a handshake tells about the other side; fixed for the life of a connection. */
 export interface PeerIdentity {
@@ -34,7 +35,7 @@ export type CallItem =
   | { readonly kind: 'failure'; readonly id: number; readonly reason: string };
 
 export interface PeerEvents {
-  /** A group message. `attachment` holds the raw batches (or snapshot chunk) in order; it is the receiver's to keep. */
+  /** A group message. `attachment` has a snapshot chunk, which the receiver may keep, or raw batches, which it must `hold` to keep. */
   onMessage(from: PeerIdentity, group: GroupId, message: Message, attachment: Uint8Array): void;
   /** Our connections of both lanes to this peer stand, and it accepted our handshake. */
   onConnected(peer: PeerIdentity): void;
@@ -83,9 +84,16 @@ export interface PeerTransport {
   /**
    * Queues for the end of this turn. False when the message is dropped: the peer is not connected, or its queue is full.
    * While our connection is being made, messages to a peer whose own connections to us stand are queued (it waits for
-   * replies). The attachment's bytes must be those of the message's batches or chunk, and must not change afterwards.
+   * replies). The attachment's bytes must be those of the message's batches or chunk, and must not change until `owner`
+   * is released. That never happens for a message that is dropped.
    */
-  send(to: NodeId, group: GroupId, message: Message, attachment?: readonly Uint8Array[]): boolean;
+  send(
+    to: NodeId,
+    group: GroupId,
+    message: Message,
+    attachment?: readonly Uint8Array[],
+    owner?: AttachmentOwner,
+  ): boolean;
   /**
    * Queues a one-way message on the data lane, where it cannot delay metadata; only from feature level 2. False: it is dropped,
    * because the peer is not connected or has no `room`. Otherwise it arrives in order, unless `onDisconnected` follows.

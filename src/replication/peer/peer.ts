@@ -27,6 +27,7 @@ import type { PeerIdentity, PeerStatus } from './peer-transport.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import { PeerAddress, sameEndpoint } from './peer-address.ts';
 import type { PeerEndpoint } from './peer-address.ts';
+import type { AttachmentOwner } from './outgoing-lane.ts';
 
 export interface PeerOwner {
   connected(identity: PeerIdentity): void;
@@ -108,12 +109,18 @@ export class Peer {
     this.#dialNow();
   }
 
-  push(lane: Lane, item: FrameItem, attachment: readonly Uint8Array[], bytes: number): boolean {
+  push(
+    lane: Lane,
+    item: FrameItem,
+    attachment: readonly Uint8Array[],
+    bytes: number,
+    owner?: AttachmentOwner,
+  ): boolean {
     const link = this.#link;
     if (link === null) return false;
     // While our link is being made, what answers a peer that stands connected to us waits for it.
     if (!link.connected && this.#incoming.size === 0) return false;
-    return link.lane(lane).push(item, attachment, bytes);
+    return link.lane(lane).push(item, attachment, bytes, owner);
   }
 
   /** No request has the id 0, so every release ignores this response. */

@@ -23,6 +23,7 @@ import type { CallItem, PeerEvents, PeerIdentity, PeerStatus, PeerTransport } fr
 import { Peer } from './peer.ts';
 import type { PeerOwner } from './peer.ts';
 import type { PeerEndpoint } from './peer-address.ts';
+import type { AttachmentOwner } from './outgoing-lane.ts';
 
 export interface PeerTransportOptions {
   readonly self: PeerIdentity;
@@ -101,7 +102,13 @@ class Transport implements PeerTransport {
     if (this.#state === 'started') this.#dialWanted();
   }
 
-  send(to: NodeId, group: GroupId, message: Message, attachment: readonly Uint8Array[] = []): boolean {
+  send(
+    to: NodeId,
+    group: GroupId,
+    message: Message,
+    attachment: readonly Uint8Array[] = [],
+    owner?: AttachmentOwner,
+  ): boolean {
     const expected = attachmentBytes(message);
     let attached = 0;
     for (const each of attachment) attached += each.length;
@@ -123,6 +130,7 @@ class Transport implements PeerTransport {
       { kind: 'message', group, message },
       attachment,
       bytes,
+      owner,
     );
   }
 

@@ -14,6 +14,7 @@ import {
   readControlBatch,
   stampBatch as stamp,
 } from '../../../storage/batch/index.ts';
+import type { ReceiveBuffers } from '../../../storage/index.ts';
 
 /** Chunks up to this size are not worth a copy. */
 const CHUNK_FREE = 2048;
@@ -27,9 +28,14 @@ const PINNED_MOST = 4;
  * batches of each partition and counts their bytes, and ten thousand idle partitions must not each hold on to the
  * 64 KiB or more that their last batch happened to come with.
  */
-export function keepable(batch: Buffer): Buffer {
+export function keepable(batch: Buffer, pool: ReceiveBuffers | null): Buffer {
   const chunk = batch.buffer.byteLength;
   if (chunk <= CHUNK_FREE || batch.length * PINNED_MOST >= chunk) return batch;
+  if (pool?.reuses(batch.length) === true) {
+    const reused = pool.take(batch.length);
+    reused.set(batch);
+    return reused;
+  }
   if (batch.length > CHUNK_FREE / 2) return Buffer.from(batch);
   if (smallCopies.used + batch.length > smallCopies.chunk.length) {
     smallCopies.chunk = Buffer.allocUnsafeSlow(CHUNK_FREE);

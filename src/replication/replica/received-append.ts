@@ -4,7 +4,7 @@
  */
 import { assert, present } from '../../../raft/index.ts';
 import type { Append, BatchPosition, Message } from '../../../raft/index.ts';
-import type { StoredBatch } from '../../../storage/index.ts';
+import type { ReceiveBuffers, StoredBatch } from '../../../storage/index.ts';
 import { controlOf, invalidBatches, keepable } from './batch-bytes.ts';
 
 /** An append whose bytes are what its header says. */
@@ -39,7 +39,11 @@ export function receiveAppend(
 }
 
 /** The stored form of the last `positions.length` batches of a received append. */
-export function suffixOf(received: ReceivedAppend, positions: readonly BatchPosition[]): readonly StoredBatch[] {
+export function suffixOf(
+  received: ReceivedAppend,
+  positions: readonly BatchPosition[],
+  pool: ReceiveBuffers | null,
+): readonly StoredBatch[] {
   const { message, attachment } = received;
   const skipped = message.batches.length - positions.length;
   assert(skipped >= 0, 'the core appends more than was received');
@@ -48,8 +52,8 @@ export function suffixOf(received: ReceivedAppend, positions: readonly BatchPosi
   return positions.map((position, index) => {
     const sent = present(message.batches[skipped + index], 'received batch');
     assert(sent.base === position.base, 'the core appends another batch than was received');
-    const bytes = keepable(attachment.subarray(at, at + position.bytes));
+    const bytes = keepable(attachment.subarray(at, at + position.bytes), pool);
     at += position.bytes;
-    return { position, bytes };
+    return { position, bytes, isFromLeader: true };
   });
 }

@@ -44,6 +44,7 @@ import type {
   Term,
 } from '../../../raft/index.ts';
 import { buildControl, keepable, stampBatch } from './batch-bytes.ts';
+import { ReceiveBuffers } from '../../../storage/index.ts';
 import type { BatchRun, Clock, ReplicaLog, StoredBatch } from '../../../storage/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -107,6 +108,8 @@ export class Replica {
   readonly #lowWaits = new LowWatermarkWaits();
   readonly #snapshots: SnapshotDriver;
   readonly #elections: ElectionLog | null;
+  /** Null for metadata, whose decoded records may be views of their batch. */
+  readonly #buffers: ReceiveBuffers | null;
   #closed = false;
   #hasQuarantined = false;
 
@@ -114,6 +117,7 @@ export class Replica {
     this.#options = options;
     this.group = options.group;
     this.log = options.log;
+    this.#buffers = options.group === METADATA_GROUP ? null : ReceiveBuffers.of(options.clock);
     this.#elections = options.config.policy === 'quorum' ? new ElectionLog(options.group, options.sink) : null;
     this.#snapshots = new SnapshotDriver(options, {
       leadsIn: (inTerm) => !this.#closed && this.leads && this.term === inTerm,
@@ -366,7 +370,7 @@ export class Replica {
   /** Finds the bytes of batches that the core wants appended: proposed here, received from the leader, or the core's own. */
   #bytesOf(positions: readonly BatchPosition[]): readonly StoredBatch[] {
     if (positions.length === 0) return [];
-    if (this.#received !== null) return suffixOf(this.#received, positions);
+    if (this.#received !== null) return suffixOf(this.#received, positions, this.#buffers);
     let next = 0;
     return positions.map((position) => {
       if (position.control !== null) {
@@ -377,7 +381,7 @@ export class Replica {
       next += 1;
       assert(proposal.bytes.length === position.bytes, 'a proposal has other bytes than its position');
       stampBatch(proposal.bytes, position.base, position.term);
-      return { position, bytes: keepable(proposal.bytes) };
+      return { position, bytes: keepable(proposal.bytes, this.#buffers) };
     });
   }
 
@@ -424,7 +428,7 @@ export class Replica {
       terms: effect.terms.length === 0 ? effect.terms : effect.terms.filter(({ start }) => start < end),
       batches,
     };
-    if (!this.#options.transport.send(peer, this.group, message, run.buffers)) return this.#nothingSent(effect);
+    if (!this.#options.transport.send(peer, this.group, message, run.buffers, run)) return this.#nothingSent(effect);
     this.input({ kind: 'sent', peer, progressId, end, bytes: run.bytes });
   }
 

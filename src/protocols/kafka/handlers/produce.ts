@@ -4,10 +4,11 @@
  *
  * Batches are validated within the node's work budget and appended in the order in which their connection
  * sent them; only what begins a transaction waits until its coordinator has confirmed it, and what
- * the same producer sent after it. What waits for an acknowledgement holds the answer, never the request's bytes.
+ * the same producer sent after it. After the timeout, what waits for an acknowledgement no longer keeps the request's bytes.
  */
 import { millis } from '../../../../raft/index.ts';
 import { WorkBudget } from '../../../../storage/index.ts';
+import type { SharedBuffer } from '../../../../storage/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { ADMIN_CLIENT_ID } from '../../../message/index.ts';
 import { admitClientBatch } from '../../../partition/index.ts';
@@ -104,13 +105,15 @@ class PendingProduce {
   readonly #acks: number;
   readonly #waitMs: number;
   readonly #topics: readonly TopicAnswer[];
+  #memory: SharedBuffer | null;
   #missing = 0;
   #recordErrors = 0;
   #answer: ((result: Result) => void) | null = null;
   #result: Result | null = null;
 
-  constructor(broker: BrokerView, request: ProduceRequest, listener: string | undefined) {
-    this.#listener = listener;
+  constructor(broker: BrokerView, request: ProduceRequest, { listener, memory = null }: RequestContext) {
+    this.#listener = listener?.name;
+    this.#memory = memory;
     this.#broker = broker;
     this.#acks = request.acks;
     this.#waitMs = Math.max(request.acks === -1 ? 0 : DISK_MS, request.timeoutMs);
@@ -149,6 +152,8 @@ class PendingProduce {
 
   /** Time is over. */
   #expire(): void {
+    // Not released: a batch that waits for its partition may still be appended.
+    this.#memory = null;
     this.#topics.forEach(({ indexes }, topicAt) =>
       indexes.forEach((index, partitionAt) =>
         this.settle(topicAt, partitionAt, failed(index, errorCode('REQUEST_TIMED_OUT'))),
@@ -157,6 +162,7 @@ class PendingProduce {
   }
 
   #finish(): void {
+    this.#memory?.release();
     const rows = this.#topics.map(({ responses }) => responses.filter((response) => response !== null));
     this.#result = this.#acks === 0 ? withoutAnswer(rows.flat()) : respond(this.#body(rows));
     this.#answer?.(this.#result);
@@ -316,7 +322,7 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
   const order = new AppendOrder();
   const verifier = retriableWhileImpaired(coordinator, () => broker.isImpaired?.() === true);
   const handle = (request: ProduceRequest, context: RequestContext): Result | Promise<Result> => {
-    const pending = new PendingProduce(broker, request, context.listener?.name);
+    const pending = new PendingProduce(broker, request, context);
     const acks = acknowledgementOf(request.acks) ?? 'leader';
     const { transactionalId } = request;
     const verification =

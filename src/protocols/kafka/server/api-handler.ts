@@ -7,6 +7,7 @@ import type { SecurityProtocol } from '../../../platform/ports/index.ts';
 import type { Caller, RequestAccess } from '../../../security/index.ts';
 import type { ClientWork, ConsumerInfo } from '../../../server/index.ts';
 import type { ClientSession } from './client-session.ts';
+import type { SharedBuffer } from '../../../../storage/index.ts';
 
 export interface ListenerIdentity {
   readonly name: string;
@@ -28,6 +29,8 @@ export interface RequestContext {
   /** Absent for calls between nodes. */
   readonly listener?: ListenerIdentity;
   readonly work?: ClientWork;
+  /** The hold on the request's receive buffer. The handler may release it. */
+  readonly memory?: SharedBuffer | null;
   /** Runs `read` when the response memory has room for `bytes`. An error: the connection has closed. Absent between nodes. */
   readonly inTurn?: <Result>(
     bytes: number,

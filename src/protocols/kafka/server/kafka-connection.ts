@@ -12,8 +12,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { present } from '../../../../raft/index.ts';
-import { LatencyHistogram, WorkBudget } from '../../../../storage/index.ts';
-import type { Steps } from '../../../../storage/index.ts';
+import { hold, LatencyHistogram, ReceiveBuffers, WorkBudget } from '../../../../storage/index.ts';
+import type { SharedBuffer, Steps } from '../../../../storage/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import {
   accepts,
@@ -77,6 +77,7 @@ const LARGE_REQUEST_BYTES = 256 << 10;
 
 /** The first two bytes that a TLS client sends. */
 const TLS_HANDSHAKE = 0x1603;
+const PRODUCE_KEY = 0;
 const API_VERSIONS_KEY = 18;
 const SASL_AUTHENTICATE_KEY = 36;
 const ALTER_CREDENTIALS_KEY = 51;
@@ -94,6 +95,7 @@ const COORDINATOR_WRITES: ReadonlySet<string> = new Set([
 const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed' };
 
 export class KafkaConnection implements Session<Buffer> {
+  readonly buffers: ReceiveBuffers;
   readonly #connection: ClientConnection;
   readonly #listener: ListenerIdentity;
   readonly #options: ConnectionOptions;
@@ -121,6 +123,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#frames = new FrameReader(options.limits.requestBytesMax, connection.input);
     this.#usesSasl = listener.protocol.startsWith('SASL_');
     this.#session = new ClientSession(connection.login, connection.socket, this.#usesSasl);
+    this.buffers = ReceiveBuffers.of(options.clock);
     this.#budget = WorkBudget.of(options.clock);
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
@@ -260,7 +263,10 @@ export class KafkaConnection implements Session<Buffer> {
     const { clientId, bodyAt } = readRequestHeader(frame, schema);
     const read = (): unknown => codec.decodeRequest(schema, apiVersion, frame, bodyAt);
     this.#connection.clientName = clientId;
-    this.#queue(handler, correlationId, this.#contextOf(apiVersion, clientId), frame.length, read);
+    const memory = hold(frame);
+    // Other requests may be parked for long, and must not keep their frame alive.
+    const context = this.#contextOf(apiVersion, clientId, apiKey === PRODUCE_KEY ? memory : null);
+    this.#queue(handler, correlationId, context, frame.length, read);
   }
 
   #queue(
@@ -277,8 +283,9 @@ export class KafkaConnection implements Session<Buffer> {
     this.#account.hold(bytes);
   }
 
-  #contextOf(version: number, clientId: string): RequestContext {
+  #contextOf(version: number, clientId: string, memory: SharedBuffer | null = null): RequestContext {
     return {
+      memory,
       version,
       clientId,
       remote: this.#connection.remote,
