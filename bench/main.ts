@@ -3,6 +3,7 @@
  *
  * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
  * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
+ * `--against CHECKOUT` compares this build with another.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
  * client shares the machine with the servers: look at "other work", run it on a quiet machine, and compare ratios.
@@ -11,6 +12,7 @@ import { execFileSync } from 'node:child_process';
 import { cpus, release, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
 import { VERSION } from '../src/version.ts';
+import { workloadsAgainst } from './against/index.ts';
 import type { RunningCluster } from './bench-target.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
@@ -77,6 +79,7 @@ const OPTIONS = {
   flush: { type: 'string' },
   bootstrap: { type: 'string' },
   amqp: { type: 'string' },
+  against: { type: 'string' },
   pids: { type: 'string' },
   'topic-config': { type: 'string', multiple: true },
   secure: { type: 'boolean' },
@@ -87,7 +90,9 @@ const OPTIONS = {
 /** The arguments, or what is wrong with them. */
 function readArguments(args: readonly string[]): Arguments | string {
   const { values, positionals: names } = parseArgs({ args: [...args], options: OPTIONS, allowPositionals: true });
-  const { flush, bootstrap, amqp: amqpUrl = null, quick, json } = values;
+  const { flush, bootstrap, against, amqp: amqpUrl = null, quick, json } = values;
+  if (against !== undefined && (bootstrap !== undefined || amqpUrl !== null || IS_SECURE))
+    return '--against excludes --bootstrap, --amqp and --secure';
   if (amqpUrl !== null && (bootstrap !== undefined || flush !== undefined || IS_SECURE))
     return '--amqp excludes --bootstrap, --flush and --secure';
   if (flush !== undefined && !['always', 'os', 'interval'].includes(flush))
@@ -103,15 +108,17 @@ function readArguments(args: readonly string[]): Arguments | string {
     bootstrap === undefined
       ? null
       : { bootstrap: bootstrap.split(','), pids: values.pids?.split(',').map(Number) ?? [], topicConfig };
-  const offered =
+  const alone =
     amqpUrl !== null ? [amqp, amqpRate] : running === null ? WORKLOADS : [...COMPARISON_WORKLOADS, ...KAFKA_WORKLOADS];
+  const offered = against === undefined ? alone : workloadsAgainst(against);
+  if (typeof offered === 'string') return offered;
   const unknown = names.find((name) => offered.every((workload) => workload.name !== name));
   if (unknown !== undefined)
     return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(16)}${about}`).join('\n')}`;
   const workloads = offered.filter((workload) =>
     names.length === 0 ? !ON_REQUEST.includes(workload) : names.includes(workload.name),
   );
-  const flushes = running === null && amqpUrl === null ? FLUSHES : ['unknown'];
+  const flushes = against !== undefined ? ['always'] : running === null && amqpUrl === null ? FLUSHES : ['unknown'];
   return { workloads, flushes: flush === undefined ? flushes : [flush], running, amqpUrl, quick, json };
 }
 

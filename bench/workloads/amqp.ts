@@ -9,10 +9,10 @@ import { startCluster } from '../../chaos/testing.ts';
 import { Figures } from '../figure.ts';
 import type { Workload } from './workload.ts';
 
-const BODY_BYTES = 1024;
-const WINDOW = 1000;
+export const BODY_BYTES = 1024;
+export const WINDOW = 1000;
 const RATE = 1000;
-const QUEUE_ARGUMENTS = { 'x-queue-type': 'quorum', 'x-queue-leader-locator': 'client-local' };
+export const QUEUE_ARGUMENTS = { 'x-queue-type': 'quorum', 'x-queue-leader-locator': 'client-local' };
 
 interface Rig {
   readonly publisher: ConfirmChannel;
@@ -63,7 +63,7 @@ async function rateOf(count: number, work: () => Promise<unknown>): Promise<numb
   return count / ((performance.now() - started) / 1000);
 }
 
-async function throughput(rig: Rig, count: number, figures: Figures): Promise<void> {
+export async function throughput(rig: Rig, count: number, figures: Figures): Promise<void> {
   const lane = async (): Promise<void> => {
     for (let sent = 0; sent < count / WINDOW; sent += 1) await publish(rig);
   };

@@ -7,6 +7,7 @@
 import { closeSync, fdatasyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { KafkaClient } from '../../src/client/index.ts';
 import { nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { batchOf, fetchFrom, leaderOf, produceTo } from '../bench-cluster.ts';
 import { openTarget } from '../bench-target.ts';
@@ -19,7 +20,7 @@ const IN_FLIGHT = 5;
 const REQUEST_BYTES = 1_000_000;
 const WARMING_BYTES = 3 * 1024 ** 3;
 
-interface Shape {
+export interface Shape {
   readonly valueBytes: number;
   readonly partitions: number;
   /** Default: one batch fills a request. */
@@ -43,15 +44,12 @@ export function warmMemory(): void {
   }
 }
 
-export async function stream(
-  bench: BenchTarget,
-  figures: Figures,
+/** Returns what sends about so many bytes of values, and resolves to those bytes and the milliseconds of each request. */
+export function streamSender(
+  client: KafkaClient,
+  topic: string,
   { valueBytes, partitions, batchBytes = REQUEST_BYTES }: Shape,
-  totalBytes: number,
-  label: string,
-): Promise<string> {
-  const client = bench.client();
-  const topic = await bench.topic(client, label, partitions);
+): (totalBytes: number) => Promise<{ readonly bytes: number; readonly times: readonly number[] }> {
   const records = Math.max(1, Math.floor(batchBytes / (valueBytes + 10)));
   const batch = batchOf(records, valueBytes);
   const perRequest = Math.floor(REQUEST_BYTES / batchBytes);
@@ -64,23 +62,39 @@ export async function stream(
     const batches = Array.from({ length: perRequest }, (_, index) => own[(first + index) % own.length] ?? []).flat();
     return produceTo(client, leaderOf(client, topic, batches[0]?.partition ?? 0), topic, batches);
   };
-  const requests = Math.ceil(totalBytes / (perRequest * records * valueBytes));
-  for (let warm = 0; warm < 20; warm += 1) await send(warm);
-  const times: number[] = [];
-  let next = 0;
-  const lane = async (): Promise<void> => {
-    while (next < requests) {
-      next += 1;
-      const sent = performance.now();
-      await send(next);
-      times.push(performance.now() - sent);
-    }
+  return async (totalBytes) => {
+    const requests = Math.ceil(totalBytes / (perRequest * records * valueBytes));
+    const times: number[] = [];
+    let next = 0;
+    const lane = async (): Promise<void> => {
+      while (next < requests) {
+        next += 1;
+        const sent = performance.now();
+        await send(next);
+        times.push(performance.now() - sent);
+      }
+    };
+    await Promise.all(Array.from({ length: IN_FLIGHT * Math.min(partitions, 3) }, lane));
+    return { bytes: requests * perRequest * records * valueBytes, times };
   };
+}
+
+export async function stream(
+  bench: BenchTarget,
+  figures: Figures,
+  shape: Shape,
+  totalBytes: number,
+  label: string,
+): Promise<string> {
+  const { valueBytes, partitions } = shape;
+  const client = bench.client();
+  const topic = await bench.topic(client, label, partitions);
+  const send = streamSender(client, topic, shape);
+  await send(20 * REQUEST_BYTES);
   const writtenBefore = deviceWrittenBytes(tmpdir());
   const stretch = new Stretch(bench.pids);
-  await Promise.all(Array.from({ length: IN_FLIGHT * Math.min(partitions, 3) }, lane));
+  const { bytes, times } = await send(totalBytes);
   const { seconds, nodesCpu, ownCpu, otherCores } = stretch.end();
-  const bytes = requests * perRequest * records * valueBytes;
   figures.add(`${label} records`, bytes / valueBytes / seconds, '/s');
   figures.add(`${label}`, bytes / seconds / 1e6, 'MB/s');
   figures.latencies(`${label} batch ack`, times);
@@ -96,20 +110,11 @@ export async function stream(
   return topic;
 }
 
-/** Reads a topic from its beginning: answers of about a megabyte, one fetch on the way. */
-export async function catchUp(
-  bench: BenchTarget,
-  figures: Figures,
-  topic: string,
-  valueBytes: number,
-  label: string,
-): Promise<void> {
-  const client = bench.client();
-  await client.refresh([topic]);
+/** Reads partition 0 in responses of about a megabyte, one at a time. Resolves to the number of records. */
+export async function readToEnd(client: KafkaClient, topic: string, from: number): Promise<number> {
   const node = leaderOf(client, topic, 0);
   const limits = { maxWaitMs: 100, partitionBytes: 1 << 20, bytes: 50 << 20 };
-  const stretch = new Stretch(bench.pids);
-  let offset = 0;
+  let offset = from;
   let records = 0;
   for (;;) {
     const answer = await fetchFrom(client, node, topic, 0, offset, limits);
@@ -121,8 +126,21 @@ export async function catchUp(
       offset = header.baseOffset + header.lastOffsetDelta + 1;
       at += batch.size;
     }
-    if (offset >= answer.highWatermark) break;
+    if (offset >= answer.highWatermark) return records;
   }
+}
+
+export async function catchUp(
+  bench: BenchTarget,
+  figures: Figures,
+  topic: string,
+  valueBytes: number,
+  label: string,
+): Promise<void> {
+  const client = bench.client();
+  await client.refresh([topic]);
+  const stretch = new Stretch(bench.pids);
+  const records = await readToEnd(client, topic, 0);
   const { seconds, nodesCpu, otherCores } = stretch.end();
   figures.add(`${label} records`, records / seconds, '/s');
   figures.add(`${label}`, (records * valueBytes) / seconds / 1e6, 'MB/s');
