@@ -28,6 +28,7 @@ const SHARED = new WeakMap<ArrayBufferLike, SharedBuffer>();
 export class SharedBuffer {
   readonly bytes: Buffer;
   holders = 0;
+  isFree = false;
   readonly #pool: ReceiveBuffers;
 
   constructor(pool: ReceiveBuffers, size: number) {
@@ -48,6 +49,7 @@ export class SharedBuffer {
 export function hold(view: Uint8Array): SharedBuffer | null {
   const shared = SHARED.get(view.buffer);
   if (shared === undefined) return null;
+  assert(!shared.isFree, 'a receive buffer is used after its last release');
   shared.holders += 1;
   return shared;
 }
@@ -70,8 +72,6 @@ export function holdAll(views: readonly Uint8Array[]): (() => void) | null {
 /** One per event loop. Reuses nothing until it is given `limits`. */
 export class ReceiveBuffers {
   limits: ReceiveBufferLimits = { bufferBytesMin: Infinity, freeBytesMax: 0, poisons: false };
-  /** Buffers that were taken again. */
-  reused = 0;
   readonly #free = new Map<number, SharedBuffer[]>();
   #freeBytes = 0;
 
@@ -93,12 +93,13 @@ export class ReceiveBuffers {
     const free = this.#free.get(size)?.pop();
     if (free === undefined) return new SharedBuffer(this, size).bytes.subarray(0, bytes);
     this.#freeBytes -= size;
-    this.reused += 1;
+    free.isFree = false;
     return free.bytes.subarray(0, bytes);
   }
 
   onFree(shared: SharedBuffer): void {
     const size = shared.bytes.length;
+    shared.isFree = true;
     if (this.limits.poisons) shared.bytes.fill(POISON);
     // Sizes that nobody asks for any more must not fill the pool for good.
     if (this.#freeBytes + size > this.limits.freeBytesMax) this.clear();

@@ -1,4 +1,5 @@
 /** The real disk keeps the contract, and what only it can show. */
+import { randomBytes } from 'node:crypto';
 import { chmod, stat } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { NodeDisk } from '../../storage/node-disk.ts';
@@ -36,5 +37,25 @@ test('a failing write is a rejection, never a throw', async () => {
   await expect(file.write([Buffer.from('x')], 0)).rejects.toMatchObject({ name: 'DiskError', path });
   await expect(file.write([Buffer.alloc(200_000)], 0)).rejects.toMatchObject({ name: 'DiskError', path });
   await file.close();
+  await rig.close();
+});
+
+test('uncached writes store exactly their bytes, at any alignment and in many files at once', async () => {
+  const rig = await temporaryRig(new NodeDisk());
+  const content = randomBytes(7 << 20);
+  const appendAll = async (first: number) => {
+    const file = await rig.port.open(`${rig.directory}/${first}`, 'create');
+    // The file is written by its descriptor, whatever has its name.
+    await rig.port.rename(file.path, `${file.path}.moved`);
+    let end = 0;
+    for (const length of [first, 256 << 10, 300_001, 5 << 20, 17, 270_000]) {
+      const bytes = content.subarray(end, end + length);
+      await file.write([bytes.subarray(0, 9), bytes.subarray(9, 70_000), bytes.subarray(70_000)], end, true);
+      end += length;
+      expect(content.subarray(0, end).equals(await rig.port.readFile(`${file.path}.moved`))).toBe(true);
+    }
+    await file.close();
+  };
+  await Promise.all([0, 1, 511, 4095, 4096, 4097].map(appendAll));
   await rig.close();
 });
