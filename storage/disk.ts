@@ -11,6 +11,7 @@
  * Paths are absolute, '/'-separated. Every failure is a {@link DiskError}.
  */
 import type { LatencyHistogram } from './latency-histogram.ts';
+import type { FilePages } from './zero-copy.ts';
 
 /** Done already (`undefined`), or when the promise resolves. Callers test before they await: small writes complete at once. */
 export type Pending = Promise<void> | undefined;
@@ -46,6 +47,8 @@ export function isUnreadable(error: unknown): error is DiskError {
 
 export interface DiskFile {
   readonly path: string;
+  /** Absent without zero-copy reads. */
+  readonly pages?: FilePages | undefined;
   /**
    * Writes all of `buffers`, one after the other, at `position`. Small writes finish before the call returns
    * (`undefined`); larger ones resolve later, and until then the buffers must not change. Two writes of one file

@@ -94,7 +94,8 @@ interface SyncTiming {
   readonly latency: LatencyHistogram;
 }
 
-class NodeDiskFile implements DiskFile {
+/** Owns its descriptor. */
+export class NodeDiskFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   readonly #timing: SyncTiming | null;
@@ -213,7 +214,11 @@ export class NodeDisk implements Disk {
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    return new NodeDiskFile(path, await openDescriptor(path, flags[mode]), this.#timing, this.#direct);
+    return this.fileOf(path, await openDescriptor(path, flags[mode]), this.#timing, this.#direct);
+  }
+
+  protected fileOf(...file: ConstructorParameters<typeof NodeDiskFile>): DiskFile {
+    return new NodeDiskFile(...file);
   }
 
   async readFile(path: string): Promise<Uint8Array> {

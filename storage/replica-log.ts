@@ -10,6 +10,7 @@
  * order of their `persist` calls, in a fresh turn, exactly once, or never when the log failed or was closed.
  */
 import type { Pending } from './disk.ts';
+import type { FileRegion } from './zero-copy.ts';
 import type {
   BatchPosition,
   GroupId,
@@ -209,6 +210,8 @@ export interface ReplicaLog {
    * promise (which rejects with the log's failure when a batch does not check). Empty when `from` ≥ limit.end.
    */
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun>;
+  /** The batches from `from` on, if they are many and can be sent without being read. Null: use `read`. */
+  region?(from: Offset, limit: ReadLimit): FileRegion | null;
   /** A read from below this offset goes to disk. */
   readonly tailStart: Offset;
   /** While kept, the tail's batches do not expire by age. Its size limits still apply. */

@@ -171,6 +171,7 @@ export class SimCluster extends SimNodes {
   /** As {@link start}, but a refusal is an answer; the machine then is without a process. */
   async tryStart(number: number): Promise<{ readonly kind: 'running'; readonly running: RunningNode } | StartRefused> {
     const machine = this.machine(number);
+    machine.disk.sendBytesMin = this.#options.sizes?.zeroCopy ?? machine.disk.sendBytesMin;
     const result = await startNode(this.config(number), { ...machine.ports(), http2: framedHttp2 });
     if (result.kind === 'refused') {
       this.ended(number, result.message, true);

@@ -22,6 +22,7 @@ const SMALLEST = {
   append: 4096,
   inflight: 65_536,
   fetch: 16_384,
+  zeroCopy: 64,
   memoryBudget: 4 << 20,
 } satisfies Required<NonNullable<NodeConfig['thresholds']>> & Record<string, number>;
 
@@ -45,6 +46,7 @@ export function withSizes(config: NodeConfig, sizes: Sizes): NodeConfig {
     append = replication.appendBytesMax,
     inflight = replication.inflightBytesMax,
     memoryBudget,
+    zeroCopy: _ofTheDisk,
     ...thresholds
   } = sizes;
   const { peerQueue } = thresholds;

@@ -197,6 +197,10 @@ class RecordedFile implements DiskFile {
     this.#id = id;
   }
 
+  get pages(): DiskFile['pages'] {
+    return this.#file.pages;
+  }
+
   get path(): string {
     return this.#file.path;
   }

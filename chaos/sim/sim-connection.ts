@@ -13,6 +13,7 @@ import type { CloseReason, Connection, ConnectionHandler } from '../../src/platf
 import { drawLatency } from './disk-faults.ts';
 import type { Life, LifeEnd } from './life.ts';
 import type { Link, NetworkLinks } from './network-links.ts';
+import type { SimSink } from './sim-file-pages.ts';
 import { Pipe } from './sim-pipe.ts';
 import type { CutKind, PipeReader, Written } from './sim-pipe.ts';
 
@@ -36,6 +37,7 @@ export class SimConnection implements Connection, PipeReader {
   readonly remote: string;
   readonly life: Life;
   readonly id: number;
+  readonly sink: SimSink = { descriptor: () => this.id, onClose: null, take: (bytes) => this.#take(bytes) };
   readonly #parts: ConnectionParts;
   #peer: SimConnection | null = null;
   #out: Pipe | null = null;
@@ -235,6 +237,16 @@ export class SimConnection implements Connection, PipeReader {
     if (this.#out.queuedBytes <= HIGH_MARK_BYTES) return true;
     this.#drainWanted = true;
     return false;
+  }
+
+  /** One send in four is short, so that small responses meet a full socket too. */
+  #take(bytes: Uint8Array): number | null {
+    if (!this.life.alive || this.#state !== 'open' || this.#out === null) return null;
+    assert(this.queuedBytes === 0, 'a file is sent past queued writes');
+    const { chance } = this.#parts;
+    const length = Math.min(this.#out.room, chance.below(4) === 0 ? chance.below(bytes.length + 1) : bytes.length);
+    if (length > 0) this.#write([bytes.subarray(0, length)], null);
+    return length;
   }
 
   #moved(): void {

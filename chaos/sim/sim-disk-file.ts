@@ -7,6 +7,7 @@ import type { DiskFile, Pending } from '../../storage/index.ts';
 import type { SimFile } from './disk-tree.ts';
 import { never } from './life.ts';
 import type { DiskDesk, DiskWork } from './disk-work.ts';
+import { SimFilePages } from './sim-file-pages.ts';
 import { fingerprint, sameBytes } from './trace.ts';
 
 interface Range {
@@ -16,6 +17,7 @@ interface Range {
 
 export class SimDiskFile implements DiskFile {
   readonly path: string;
+  readonly pages: SimFilePages;
   readonly #port: DiskDesk;
   readonly #file: SimFile;
   readonly #writable: boolean;
@@ -27,6 +29,7 @@ export class SimDiskFile implements DiskFile {
     this.path = path;
     this.#file = file;
     this.#writable = writable;
+    this.pages = new SimFilePages(port, path, file);
     port.disk.openFiles += 1;
   }
 
@@ -41,6 +44,7 @@ export class SimDiskFile implements DiskFile {
     life.note('disk-write', data.length, fingerprint(data));
     const range = { from: position, to: position + data.length };
     this.#assertFree(range);
+    this.pages.onWrite(position, data.length);
     const work = this.#writeWork(data, position);
     if (
       data.length > disk.smallWriteBytes ||
@@ -93,6 +97,7 @@ export class SimDiskFile implements DiskFile {
   truncate(size: number): Promise<void> {
     const { disk, life } = this.#port;
     assert(this.#writable, () => `${this.path} was opened for reading`);
+    this.pages.onTruncate();
     life.note('disk-truncate', this.#file.id, size);
     const apply = (): void => {
       this.#file.resize(size);
@@ -112,6 +117,7 @@ export class SimDiskFile implements DiskFile {
     this.#assertOpen();
     assert(this.#writes.size === 0, () => `${this.path} is closed while a write is in flight`);
     this.#closed = true;
+    this.pages.onClose();
     disk.openFiles -= 1;
     life.note('disk-close', this.#file.id, 0);
     return this.#port.run({

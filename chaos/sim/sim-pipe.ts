@@ -104,6 +104,11 @@ export class Pipe {
     return this.#wire.length === 0;
   }
 
+  /** Bytes that the kernel would take now. */
+  get room(): number {
+    return Math.max(0, WINDOW_BYTES - this.#wireBytes);
+  }
+
   cutAfter(bytes: number, how: CutKind): void {
     this.#cutAfter = bytes;
     this.#cutKind = how;

@@ -160,8 +160,8 @@ export class ShareConsumer extends QueueWorker {
 function hold(
   { held }: Session,
   check: ShareFetchCheck,
-  result: ShareFetchResponse['responses'][number]['partitions'][number],
+  result: ShareFetchResponse['responses'][number]['partitions'][number] & { readonly records: Uint8Array | null },
 ): void {
-  for (const record of acquiredRecords(Buffer.concat([result.records ?? []].flat()), result.acquiredRecords))
+  for (const record of acquiredRecords(Buffer.from(result.records ?? []), result.acquiredRecords))
     held.set(record.offset, { isPoison: recordId(record).endsWith(POISON), acknowledging: check.received(record) });
 }

@@ -287,6 +287,11 @@ export const SETTINGS = {
     default: String(55 << 20),
     doc: 'Maximum size of a fetch response.',
   },
+  'fetch.zero.copy.enable': {
+    kind: flag,
+    default: 'true',
+    doc: 'Send large plaintext fetches from the page cache with sendfile, where Linux allows it.',
+  },
   'max.connections': { kind: count(1, 1_000_000), default: '10000', doc: 'Maximum number of client connections.' },
   'max.connections.per.ip': {
     kind: count(1, 1_000_000),

@@ -7,6 +7,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { present } from '../../raft/index.ts';
+import type { FileRegion, Sendable } from '../../storage/index.ts';
 import { UNKNOWN_TAGS } from './codec-decode.ts';
 import type { UnknownTag } from './codec-decode.ts';
 import type { FieldPlan, StructPlan } from './plan.ts';
@@ -75,17 +76,21 @@ function compileBytes(compact: boolean): Encode {
   };
 }
 
+function isSendable(part: unknown): part is Sendable {
+  return part instanceof Uint8Array || typeof (part as Partial<FileRegion> | null)?.send === 'function';
+}
+
 /** One buffer or several; not copied. */
 function compileRecords(compact: boolean): Encode {
   return (writer, value) => {
     const parts: unknown[] = Array.isArray(value) ? value : [value];
     let size = 0;
     for (const part of parts) {
-      if (!(part instanceof Uint8Array)) refuse(part, 'records as bytes');
+      if (!isSendable(part)) refuse(part, 'records as bytes');
       size += part.length;
     }
     writeLength(writer, size, compact, 4);
-    for (const part of parts) if (part instanceof Uint8Array) writer.append(part);
+    for (const part of parts) if (isSendable(part)) writer.append(part);
   };
 }
 

@@ -7,6 +7,7 @@
  * v2 and v1 go with flexible versions, but ApiVersions is always answered with v0, since the client does not yet
  * know what we speak. The client id keeps its int16 length in both.
  */
+import type { FileRegion } from '../../storage/index.ts';
 import type { WireCodec } from './codec.ts';
 import { isFlexible } from './codec.ts';
 import { Reader } from './reader.ts';
@@ -77,11 +78,11 @@ export function responseHeaderVersion(api: ApiSchema, version: number): 0 | 1 {
   return api.key !== API_VERSIONS_KEY && isFlexible(api, version) ? 1 : 0;
 }
 
-function framed(writer: Writer): readonly Uint8Array[] {
+function framed<Region extends FileRegion = never>(writer: Writer): readonly (Uint8Array | NoInfer<Region>)[] {
   const size = writer.size() - 4;
-  const buffers = writer.finish();
+  const buffers = writer.finish<Region>();
   const first = buffers[0];
-  if (first !== undefined) writeInt32(first, 0, size);
+  if (first instanceof Uint8Array) writeInt32(first, 0, size);
   return buffers;
 }
 
@@ -89,18 +90,18 @@ function framed(writer: Writer): readonly Uint8Array[] {
  * A whole response frame, size included, as buffers to be written one after the other. `records` in `body` are among
  * them as they are, and must not change until they are sent.
  */
-export function responseFrame<Api extends ApiSchema>(
+export function responseFrame<Api extends ApiSchema, Region extends FileRegion = never>(
   codec: WireCodec,
   api: Api,
   version: number,
   correlationId: number,
   body: Encodable<Api['response']>,
-): readonly Uint8Array[] {
+): readonly (Uint8Array | NoInfer<Region>)[] {
   const writer = new Writer();
   writer.int32(0);
   writer.int32(correlationId);
   if (responseHeaderVersion(api, version) === 1) writer.uvarint(0);
-  return framed(codec.encodeResponse(api, version, body, writer));
+  return framed<Region>(codec.encodeResponse(api, version, body, writer));
 }
 
 /** A whole request frame, size included; `records` as in {@link responseFrame}. */

@@ -8,6 +8,7 @@
  * {@link WireError} `value`.
  */
 import { Buffer } from 'node:buffer';
+import type { FileRegion, Sendable } from '../../storage/index.ts';
 import { WireError } from './wire-error.ts';
 
 const FIRST_CHUNK = 512;
@@ -24,7 +25,7 @@ export function writeInt32(bytes: Uint8Array, at: number, value: number): void {
 }
 
 export class Writer {
-  private readonly done: Uint8Array[] = [];
+  private readonly done: Sendable[] = [];
   private doneSize = 0;
   private chunk: Buffer;
   /** Where the part of the chunk begins that is not yet in `done`. */
@@ -41,10 +42,10 @@ export class Writer {
     return this.doneSize + this.position - this.start;
   }
 
-  /** Hands out all bytes; the writer must not be used afterwards. */
-  finish(): readonly Uint8Array[] {
+  /** Hands out all bytes; the writer must not be used afterwards. A caller that may have appended file regions names `Region`. */
+  finish<Region extends FileRegion = never>(): readonly (Uint8Array | NoInfer<Region>)[] {
     this.cut();
-    return this.done;
+    return this.done as (Uint8Array | Region)[];
   }
 
   private cut(): void {
@@ -121,7 +122,7 @@ export class Writer {
   }
 
   /** Takes `bytes` into the list as they are: they must not change until the frame is sent. */
-  append(bytes: Uint8Array): void {
+  append(bytes: Sendable): void {
     if (bytes.length === 0) return;
     this.cut();
     this.done.push(bytes);

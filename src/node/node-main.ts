@@ -203,6 +203,7 @@ function openPorts({ settings }: Configured, link: WorkerLink | null): RealPorts
       format: format === 'human' || format === 'json' ? format : 'auto',
     },
     link === null ? undefined : { index: link.start.worker, bind: link.bind },
+    settings['fetch.zero.copy.enable'] === true,
   );
   if (process.send === undefined) return real;
   return {

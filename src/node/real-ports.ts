@@ -6,6 +6,7 @@ import { NodeDisk } from '../../storage/node-disk.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import {
   loadTls,
+  HAS_SENDFILE,
   NodeClock,
   NodeCron,
   NodeCrypto,
@@ -14,6 +15,7 @@ import {
   NodeNetwork,
   NodePatterns,
   nodeRandom,
+  SendfileDisk,
   NodeWorker,
 } from '../platform/runtime/index.ts';
 import type { listenTcp, NodeLogOptions } from '../platform/runtime/index.ts';
@@ -29,6 +31,7 @@ export interface RealPorts {
 export function realPorts(
   log: NodeLogOptions,
   worker?: { readonly index: number; readonly bind: typeof listenTcp },
+  zeroCopy = false,
 ): RealPorts {
   const output = NodeLog.open(log);
   const sink = worker === undefined ? output : output.child({ worker: worker.index });
@@ -41,7 +44,7 @@ export function realPorts(
     ports: {
       clock,
       random: nodeRandom(),
-      disk: new NodeDisk(clock),
+      disk: zeroCopy && HAS_SENDFILE ? new SendfileDisk(clock, sink) : new NodeDisk(clock),
       keyValues: new LevelKeyValueOpener(),
       network,
       tlsClient: async (pems) => network.secured((await loadTls()).clientSecurity(pems)),

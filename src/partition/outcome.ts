@@ -3,7 +3,7 @@
  * (`src/protocols/kafka/handlers/refusal-code.ts`), so that the partition knows nothing of the protocol's numbers.
  */
 import type { NodeId, Offset, Term } from '../../raft/index.ts';
-import type { BatchRun } from '../../storage/index.ts';
+import type { BatchRun, FileRegion } from '../../storage/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import type { AbortedTransaction } from './aborted-transaction.ts';
 
@@ -67,6 +67,8 @@ export interface PartitionRead extends PartitionBounds {
   readonly end: Offset;
   /** Null: nothing below `end` at or after the offset. */
   readonly run: BatchRun | null;
+  /** In place of `run`, for a reader that takes one. It begins at the offset and has no gaps. */
+  readonly region: FileRegion | null;
   /** Those that overlap the run, ascending by first offset; null without isolation `committed`. */
   readonly aborted: readonly AbortedTransaction[] | null;
 }

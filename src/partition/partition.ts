@@ -82,6 +82,8 @@ export interface ReaderView {
   readonly isolation?: Isolation;
   /** A follower serves it as well, below its own high watermark (KIP-392). Default: only the leader. */
   readonly anyReplica?: boolean;
+  /** The reader only passes the bytes to a socket that can send files. */
+  readonly takesRegion?: boolean;
 }
 
 const NONE_ABORTED: readonly AbortedTransaction[] = [];
@@ -326,10 +328,15 @@ export class Partition {
     const end = committed ? (lastStableOffset ?? logStart) : highWatermark;
     const none = committed ? NONE_ABORTED : null;
     const bounds = { highWatermark, lastStableOffset, logStart };
-    const nothing: PartitionRead = { kind: 'read', ...bounds, end, run: null, aborted: none };
+    const nothing: PartitionRead = { kind: 'read', ...bounds, end, run: null, region: null, aborted: none };
     if (from >= end || (bytesMax <= 0 && !atLeastOne)) return nothing;
     // Taken before the read: it goes on seeing what was aborted below `end`, whatever happens to the log meanwhile.
     const { entries } = this.#producers.state.aborted;
+    // `abortedIn` needs the position of each batch, which a region lacks.
+    if (view.takesRegion === true && !(committed && from <= (entries.at(-1)?.markerOffset ?? -1))) {
+      const region = log.region?.(toOffset(from), { end, bytesMax, atLeastOne }) ?? null;
+      if (region !== null) return { ...nothing, region };
+    }
     const filled = (run: BatchRun): PartitionRead => {
       const aborted = committed ? abortedIn(entries, from, run.positions) : null;
       return { ...nothing, run, aborted };

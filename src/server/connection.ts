@@ -7,6 +7,7 @@
  * The socket is not read while request memory is full, or while a request waits and the read-ahead is buffered.
  */
 import { WorkBudget } from '../../storage/index.ts';
+import type { Sendable } from '../../storage/index.ts';
 import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
 import type { Principal, Security } from '../security/index.ts';
@@ -88,7 +89,7 @@ export class ClientConnection implements ConnectionInfo {
   readonly protocol: string;
   readonly remote: string;
   readonly connectedAt: number;
-  readonly socket: Pick<Connection, 'remote' | 'certificateSubject' | 'relayedFor'>;
+  readonly socket: Pick<Connection, 'remote' | 'certificateSubject' | 'relayedFor' | 'sink'>;
   readonly port: ListenerPort;
   readonly login: ClientLogin;
   readonly input = new ChunkBuffer();
@@ -155,6 +156,7 @@ export class ClientConnection implements ConnectionInfo {
       responses,
       unsentBytesMax: options.limits.unsentBytesMax,
       onCongestion: (isCongested, mayAdvance) => this.#onCongestion(isCongested, mayAdvance),
+      onBroken: () => this.abort(error('records of a partly sent response were removed or are damaged')),
     });
     this.account = requests.open({
       resume: () => this.advance(),
@@ -249,7 +251,7 @@ export class ClientConnection implements ConnectionInfo {
   }
 
   /** One write. `written` is called when the operating system has the bytes, or with `isGone` when it never will. */
-  write(buffers: readonly Uint8Array[], written?: (isGone: boolean) => void): boolean {
+  write(buffers: readonly Sendable[], written?: (isGone: boolean) => void): boolean {
     if (!this.#isWritable || this.isGone) {
       if (written !== undefined) this.#options.shared.clock.defer(() => written(true));
       return true;
@@ -333,7 +335,7 @@ export class ClientConnection implements ConnectionInfo {
 
   /** Ends the session now, and the socket once what is queued has been sent. */
   close(cause: CloseCause = DONE): void {
-    if (this.#endSession(cause)) this.#socket.end();
+    if (this.#endSession(cause)) this.#output.end();
   }
 
   fail(message: string): void {
@@ -344,7 +346,7 @@ export class ClientConnection implements ConnectionInfo {
   abort(cause: CloseCause): void {
     const [before, wasReading] = [this.bytesOut, this.unsentBytes === 0];
     const wasOpen = this.#endSession(cause);
-    if (wasOpen && wasReading && this.bytesOut > before) return this.#socket.end();
+    if (wasOpen && wasReading && this.bytesOut > before) return this.#output.end();
     this.#socket.destroy();
     this.#output.discard();
   }

@@ -1,5 +1,7 @@
 /** The writing side of a connection: counts what the client has not taken against the node's response memory. */
+import type { Sendable } from '../../storage/index.ts';
 import type { Clock, Connection } from '../platform/ports/index.ts';
+import { RegionQueue } from './region-queue.ts';
 import type { ResponseMemory } from './response-memory.ts';
 
 export interface OutputOptions {
@@ -8,6 +10,8 @@ export interface OutputOptions {
   readonly unsentBytesMax: number;
   /** Congestion has begun or ended, or the backlog has ended. */
   readonly onCongestion: (isCongested: boolean, mayAdvance: boolean) => void;
+  /** A response cannot be completed. */
+  readonly onBroken: () => void;
 }
 
 /** So much of an unfinished write shows that the client reads. */
@@ -19,7 +23,9 @@ export class Output {
   /** Bytes that the client has not taken. */
   unsent = 0;
   /** More than the network's high mark is queued, so a drain will follow. */
-  isClogged = false;
+  #awaitsDrain = false;
+  /** Made for the first file region. */
+  #regions: RegionQueue | null = null;
   readonly #socket: Connection;
   readonly #options: OutputOptions;
   /** Unsent bytes outside the socket's queue. */
@@ -37,6 +43,11 @@ export class Output {
   constructor(socket: Connection, options: OutputOptions) {
     this.#socket = socket;
     this.#options = options;
+  }
+
+  /** Much is queued, and an update will follow when it has left. */
+  get isClogged(): boolean {
+    return this.#awaitsDrain || this.#regions?.isBusy === true;
   }
 
   get isBacklogged(): boolean {
@@ -60,18 +71,24 @@ export class Output {
     return this.#options.clock.now() - this.#tookAt;
   }
 
-  write(buffers: readonly Uint8Array[], written?: (isGone: boolean) => void): boolean {
+  write(buffers: readonly Sendable[], written?: (isGone: boolean) => void): boolean {
     for (const buffer of buffers) this.bytes += buffer.length;
     const onWritten = (isGone: boolean): void => {
       written?.(isGone);
       this.#onTaken();
     };
-    const hasRoom = this.#socket.writeThen(buffers, written === undefined ? this.#onTaken : onWritten);
-    this.isClogged ||= !hasRoom;
+    const hasRoom = this.#send(buffers, written === undefined ? this.#onTaken : onWritten);
+    this.#awaitsDrain ||= !hasRoom;
     // The end of congestion starts requests, which must not happen inside a write.
     this.#count();
     if (this.isCongested) this.#notify(true);
     return hasRoom;
+  }
+
+  /** Ends the socket once what is queued has been sent. */
+  end(): void {
+    if (this.#regions === null) this.#socket.end();
+    else this.#regions.end(this.#options.clock);
   }
 
   noteUnsent(change: number): void {
@@ -80,7 +97,7 @@ export class Output {
   }
 
   onDrain(): void {
-    this.isClogged = false;
+    this.#awaitsDrain = false;
     this.update();
   }
 
@@ -97,8 +114,15 @@ export class Output {
     this.#notify(this.isCongested, isRelieved);
   }
 
+  #send(parts: readonly Sendable[], written: (isGone: boolean) => void): boolean {
+    if (this.#regions?.isBusy !== true && parts.every(isBuffer)) return this.#socket.writeThen(parts, written);
+    this.#regions ??= new RegionQueue(this.#socket, { onProgress: this.#onTaken, onBroken: this.#options.onBroken });
+    this.#regions.write(parts, written);
+    return true;
+  }
+
   #count(): void {
-    const unsent = this.#isOver ? 0 : this.#socket.queuedBytes + this.#elsewhere;
+    const unsent = this.#isOver ? 0 : this.#socket.queuedBytes + this.#elsewhere + (this.#regions?.bytes ?? 0);
     const change = unsent - this.unsent;
     if (unsent > 0 && (change < 0 || this.unsent === 0)) this.#noteProgress();
     this.unsent = unsent;
@@ -119,4 +143,8 @@ export class Output {
   readonly #onTaken = (): void => {
     if (this.unsent > 0) this.update();
   };
+}
+
+function isBuffer(part: Sendable): part is Uint8Array {
+  return part instanceof Uint8Array;
 }

@@ -35,6 +35,7 @@ import { LogPipeline } from './log-pipeline.ts';
 import type { LogStep } from './log-pipeline.ts';
 import { LogCleaner } from './log-cleaner.ts';
 import { WorkBudget } from '../work-budget.ts';
+import type { FileRegion } from '../zero-copy.ts';
 import { LogReader } from './log-reader.ts';
 import { applyOperation, invalidOperation, reaches, termBefore, wipedTo, withoutLost } from './log-state.ts';
 import type { LogFacts, LogOperation } from './log-state.ts';
@@ -202,6 +203,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
     const failed = this.health.offlineError();
     return failed === null ? this.#reader.read(from, limit) : Promise.reject(failed);
+  }
+
+  region(from: Offset, limit: ReadLimit): FileRegion | null {
+    return this.#reader.region(from, limit, () => !this.#closed && !this.health.offline);
   }
 
   findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null> {

@@ -10,7 +10,10 @@ import type { Offset } from '../../raft/index.ts';
 import type { BatchRun, ReadLimit, TimestampedOffset } from '../replica-log.ts';
 import { EMPTY_RUN, readSegments, segmentFor } from '../segment/segment-read.ts';
 import type { KnownTerms, ReadHint, SegmentRun } from '../segment/segment-read.ts';
+import { findRegion } from '../segment/segment-region.ts';
+import type { FileRegion } from '../zero-copy.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
+import { LogFailed } from './log-failed.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { Tail } from './tail.ts';
 import type { WorkBudget } from '../work-budget.ts';
@@ -67,6 +70,24 @@ export class LogReader {
     if (start >= end) return EMPTY_RUN;
     if (start >= this.#tail.begin) return this.#tail.read(start, { ...limit, end });
     return this.#readSegments(start, { ...limit, end: offset(Math.min(end, this.#tail.begin)) }, limit);
+  }
+
+  /** See {@link findRegion}. */
+  region(from: Offset, limit: ReadLimit, isOnline: () => boolean): FileRegion | null {
+    const { cuts, moving, logStart, logEnd } = this.#view;
+    const end = offset(Math.min(limit.end, logEnd, this.#tail.begin));
+    if (from >= end || from < logStart || moving !== null || !isOnline()) return null;
+    const hint = cuts === this.#hintCuts ? this.#hints.find((each) => each.offset === from) : undefined;
+    return findRegion(this.#set, from, { ...limit, end }, hint ?? null, async (start, exact) => {
+      if (!isOnline()) return null;
+      try {
+        const { run } = await this.#readInTurn(from, exact, start, cuts);
+        if (cuts === this.#view.cuts && run.bytes === exact.bytesMax) return run.buffers[0] ?? null;
+      } catch (error) {
+        if (cuts === this.#view.cuts && !(this.#onFault(error) instanceof LogFailed)) throw error;
+      }
+      return null;
+    });
   }
 
   /** See {@link findTimestamp}; below `end`. */

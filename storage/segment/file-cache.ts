@@ -10,6 +10,7 @@
 import { assert } from '../../raft/index.ts';
 import { syncFault } from '../disk.ts';
 import type { Disk, DiskFile, OpenMode } from '../disk.ts';
+import { BatchBoundaries } from './batch-boundaries.ts';
 
 /** Reads at once, but never of more than half of the files that may be open. Node itself reads four at a time. */
 const READS_MAX = 64;
@@ -17,6 +18,8 @@ const READS_MAX = 64;
 /** An open file and who uses it. */
 export class OpenFile {
   readonly file: DiskFile;
+  /** Of the batches written through this handle. Null without zero-copy reads. */
+  readonly boundaries: BatchBoundaries | null;
   users = 0;
   /** Written since its last sync. */
   dirty = false;
@@ -25,6 +28,7 @@ export class OpenFile {
 
   constructor(file: DiskFile, onIdle: (file: OpenFile) => void) {
     this.file = file;
+    this.boundaries = file.pages === undefined ? null : new BatchBoundaries(file.pages.sendBytesMin / 4);
     this.#onIdle = onIdle;
   }
 
@@ -75,6 +79,11 @@ export class FileCache {
 
   get openFiles(): number {
     return this.#open.size + this.#opening.size;
+  }
+
+  /** False once the file is closed, or about to be. */
+  has(open: OpenFile): boolean {
+    return this.#open.get(open.file.path) === open;
   }
 
   /** The file when it is open already; null otherwise. Counts as a use: release it. */

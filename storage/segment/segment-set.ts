@@ -285,6 +285,7 @@ export class SegmentSet {
           { base, end, bytes, crc: source.readUInt32BE(17), maxTimestamp: readInt64(source, 35) },
           this.shape.indexIntervalBytes,
         );
+        open.boundaries?.add(end, segment.bytes);
       }
       const { clock } = this.ports;
       segment.writtenAt = clock.isProvisional === true ? null : clock.wallNow();

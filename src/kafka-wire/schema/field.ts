@@ -16,6 +16,8 @@
  * Versions are relative to the struct around. Decoding gives every field of every version: those that the
  * version lacks hold their default. The lines are read on the first use of a message (`plan.ts`).
  */
+import type { Sendable } from '../../../storage/index.ts';
+
 export type ScalarType =
   | 'bool'
   | 'int8'
@@ -82,7 +84,7 @@ type Scalar<Type extends string> = Type extends 'string' | 'uuid'
       ? Uint8Array
       : number;
 /** Batches to send: one buffer, or several that follow each other. They are sent as they are, without a copy. */
-export type RecordsInput = Uint8Array | readonly Uint8Array[];
+export type RecordsInput = Uint8Array | readonly Sendable[];
 type ScalarInput<Type extends string> = Type extends 'records' ? RecordsInput : Scalar<Type>;
 
 type DecodedField<F> = F extends string

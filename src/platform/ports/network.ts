@@ -5,6 +5,7 @@
  * half-open links, partitions and refusals. Callbacks run in a fresh turn, never inside the call that caused them.
  */
 import { shareIdentity } from '../../../raft/error-identity.ts';
+import type { SocketSink } from '../../../storage/index.ts';
 
 /** `host:port`; an IPv6 address stands in brackets, as URLs need it. */
 export function formatAddress({ host, port }: { readonly host: string; readonly port: number }): string {
@@ -44,6 +45,8 @@ export interface Connection {
   readonly isClientOnly?: boolean;
   /** Set if this is no socket, but a request that a node relays for a client that it has authenticated. */
   readonly relayedFor?: `User:${string}`;
+  /** Set if files can be sent to this connection without a copy. */
+  readonly sink?: SocketSink | undefined;
   /** Bytes accepted by `write` and not yet handed to the operating system. */
   readonly queuedBytes: number;
   /** All bytes that the operating system has taken. Set if `queuedBytes` only falls when a whole write is done. */

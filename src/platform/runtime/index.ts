@@ -48,3 +48,4 @@ export const loadIssuer = (): Promise<typeof IssueModule> => import('./issue.ts'
 export { NodeCrypto } from './node-crypto.ts';
 export { readPassword } from './password-file.ts';
 export { readPackageFile } from './package-file.ts';
+export { HAS_SENDFILE, SendfileDisk } from './sendfile-disk.ts';

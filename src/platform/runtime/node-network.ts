@@ -6,6 +6,7 @@
  */
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
+import type { SocketSink } from '../../../storage/index.ts';
 import { formatAddress, ListenError } from '../ports/index.ts';
 import type { ListenErrorKind } from '../ports/index.ts';
 import type {
@@ -57,14 +58,20 @@ function tlsFailureOf(error: Error): string | undefined {
 
 /** Node has no public measure of a partly done write. A TLS handle has the TCP handle as its parent. */
 interface SocketHandle {
+  readonly fd?: number;
   readonly bytesWritten: number;
   readonly writeQueueSize: number;
   readonly _parent?: SocketHandle;
 }
 
+function handleOf(socket: Socket): SocketHandle | null | undefined {
+  return (socket as Socket & { readonly _handle?: SocketHandle | null })._handle;
+}
+
 class NodeConnection implements Connection {
   readonly remote: string;
   readonly certificateSubject: CertificateSubject | null;
+  readonly sink: SocketSink | undefined;
   isClientOnly = false;
   readonly #socket: Socket;
   #closed = false;
@@ -77,6 +84,7 @@ class NodeConnection implements Connection {
     this.certificateSubject = certificateSubject;
     this.#socket = socket;
     this.#received = received;
+    this.sink = 'encrypted' in socket ? undefined : { descriptor: () => handleOf(socket)?.fd ?? -1, onClose: null };
     this.remote = formatAddress({ host: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
   }
 
@@ -118,6 +126,7 @@ class NodeConnection implements Connection {
     });
     socket.on('close', () => {
       this.#closed = true;
+      this.sink?.onClose?.();
       handler.onClose(this.#local ? 'local' : reason, tlsFailure);
     });
   }
@@ -127,7 +136,7 @@ class NodeConnection implements Connection {
   }
 
   get sentBytes(): number {
-    const { _handle: handle } = this.#socket as Socket & { readonly _handle?: SocketHandle | null };
+    const handle = handleOf(this.#socket);
     const tcp = handle?._parent ?? handle;
     return tcp == null ? 0 : tcp.bytesWritten - tcp.writeQueueSize;
   }

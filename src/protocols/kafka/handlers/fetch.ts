@@ -59,6 +59,7 @@ interface HostedPartition extends FoundPartition {
 interface Fetching {
   readonly access: RequestAccess | undefined;
   readonly listener: string | undefined;
+  readonly takesRegion: boolean;
   readonly broker: BrokerView;
   readonly request: FetchRequest;
   readonly version: number;
@@ -136,6 +137,7 @@ function outcomeOf(
   }
   const { highWatermark, lastStableOffset, logStart } = read;
   const run = read.kind === 'read' ? read.run : null;
+  const region = read.kind === 'read' ? read.region : null;
   const response = {
     partitionIndex: target.index,
     errorCode: 0,
@@ -143,13 +145,13 @@ function outcomeOf(
     lastStableOffset: lastStableOffset ?? -1,
     logStartOffset: logStart,
     abortedTransactions: read.kind === 'read' ? read.aborted : null,
-    records: run?.buffers ?? [],
+    records: region === null ? (run?.buffers ?? []) : [region],
   };
   if (read.kind === 'diverged') {
     const divergingEpoch = { epoch: read.term, endOffset: read.end };
     return { target, response: { ...response, divergingEpoch }, bytes: 0, urgent: true, seen };
   }
-  return { target, response, bytes: run?.bytes ?? 0, urgent: false, seen, run };
+  return { target, response, bytes: region?.length ?? run?.bytes ?? 0, urgent: false, seen, run };
 }
 
 /**
@@ -213,7 +215,7 @@ async function readAll(
     fetching.gathered.bytes += outcome.bytes;
     outcomes.push(outcome);
     if (read.kind !== 'read') continue;
-    isMore ||= (read.run?.positions.at(-1)?.end ?? target.fetchOffset) < read.end;
+    isMore ||= (read.run?.positions.at(-1)?.end ?? target.fetchOffset + (read.region?.records ?? 0)) < read.end;
     if (read.run === null && target.fetchOffset >= read.end) target.idle = new IdleRead(seen, outcome, isolationLevel);
   }
   const bytes = fetching.bytesMax - left;
@@ -250,7 +252,7 @@ function redirected(
 }
 
 function readOne(
-  { version, request }: Fetching,
+  { version, request, takesRegion }: Fetching,
   partition: Partition,
   target: FetchTarget,
   bytesMax: ReturnType<typeof byteCount>,
@@ -258,7 +260,13 @@ function readOne(
 ): Read | Promise<Read> {
   const { term, lastFetchedTerm } = target;
   const isolation = isolationOf(request.isolationLevel);
-  const view = { term, lastFetchedTerm, isolation, anyReplica: version >= ANY_REPLICA_SINCE && request.rackId !== '' };
+  const view = {
+    term,
+    lastFetchedTerm,
+    isolation,
+    anyReplica: version >= ANY_REPLICA_SINCE && request.rackId !== '',
+    takesRegion,
+  };
   return partition.read(target.fetchOffset, bytesMax, atLeastOne, view);
 }
 
@@ -380,6 +388,7 @@ export function fetchHandler(broker: BrokerView, sessions: FetchSessions, limits
         const fetching = {
           access: context.access,
           listener: context.listener?.name,
+          takesRegion: context.takesRegion === true,
           broker,
           request,
           version,

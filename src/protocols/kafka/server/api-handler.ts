@@ -28,6 +28,8 @@ export interface RequestContext {
   readonly sasl?: Pick<ClientSession, 'handshake' | 'authenticate'> | null;
   /** Absent for calls between nodes. */
   readonly listener?: ListenerIdentity;
+  /** The response's `records` may be file regions. */
+  readonly takesRegion?: boolean;
   readonly work?: ClientWork;
   /** The hold on the request's receive buffer. The handler may release it. */
   readonly memory?: SharedBuffer | null;

@@ -13,7 +13,7 @@
 import { Buffer } from 'node:buffer';
 import { present } from '../../../../raft/index.ts';
 import { hold, LatencyHistogram, ReceiveBuffers, WorkBudget } from '../../../../storage/index.ts';
-import type { SharedBuffer, Steps } from '../../../../storage/index.ts';
+import type { SharedBuffer, FileRegion, Sendable, Steps } from '../../../../storage/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import {
   accepts,
@@ -292,6 +292,7 @@ export class KafkaConnection implements Session<Buffer> {
       listener: this.#listener,
       caller: this.#session.caller,
       sasl: this.#usesSasl ? this.#session : null,
+      takesRegion: this.#connection.socket.sink !== undefined,
       inTurn: this.#inTurn,
       work: this.#connection.work,
       onGone: (callback, consumers) => {
@@ -405,7 +406,7 @@ export class KafkaConnection implements Session<Buffer> {
 
   /** Writes the responses of the finished turns at the front, as one write. */
   #writeReady(): void {
-    const buffers: Uint8Array[] = [];
+    const buffers: Sendable[] = [];
     const onWritten: (() => void)[] = [];
     const now = this.#options.clock.now();
     for (let turn = this.#turns[0]; turn?.result != null; turn = this.#turns[0]) {
@@ -448,12 +449,12 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   /** Null when the body does not fit the wire (a text that repeats an overlong name): the connection is closed. */
-  #frameOf(turn: Turn, body: unknown): readonly Uint8Array[] | null {
+  #frameOf(turn: Turn, body: unknown): readonly Sendable[] | null {
     const { handler, context, correlationId } = turn;
     if (correlationId === null) return rawFrame((body as SaslAuthenticateResponse).authBytes);
     const { schema } = handler.api;
     try {
-      return responseFrame(
+      return responseFrame<ApiSchema, FileRegion>(
         this.#options.codec,
         schema,
         context.version,

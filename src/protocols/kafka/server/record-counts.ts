@@ -40,7 +40,8 @@ export function deliveredRecords(api: ApiSchema, body: unknown): number {
   if (api === API_TABLE.fetch.schema) {
     for (const { partitions } of (body as FetchResponse).responses)
       for (const { records } of partitions)
-        for (const batches of records instanceof Uint8Array ? [records] : (records ?? [])) count += recordsIn(batches);
+        for (const batches of records instanceof Uint8Array ? [records] : (records ?? []))
+          count += batches instanceof Uint8Array ? recordsIn(batches) : batches.records;
   } else if (api === API_TABLE.shareFetch.schema) {
     for (const { partitions } of (body as ShareFetchResponse).responses)
       for (const { acquiredRecords } of partitions)

@@ -1,0 +1,135 @@
+/** The system calls behind zero-copy reads. Numbers and layouts are those of Linux on x64 and arm64. */
+import { accessSync, closeSync, constants } from 'node:fs';
+import { open, statfs } from 'node:fs/promises';
+import type { SocketSink } from '../../../storage/index.ts';
+import { loadLibc } from './libc.ts';
+
+declare const WebAssembly: {
+  readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
+};
+
+const SYS_CACHESTAT = 451;
+const F_DUPFD_CLOEXEC = 1030;
+const SHUT_RDWR = 2;
+const EAGAIN = 11;
+const IN_NONBLOCK_CLOEXEC = 0x8_0800;
+/** IN_CLOSE, IN_OPEN and IN_ONESHOT. */
+const WATCHED_EVENTS = 0x8000_0038;
+/** An event of a watched file has no name. */
+const EVENT_BYTES = 16;
+const QUEUE_OVERFLOW = -1;
+/** ext4 and XFS: local, read through the page cache, and with direct writes. */
+const FILE_SYSTEMS = [0xef53, 0x5846_5342];
+/** Suits the alignment of direct writes on these. */
+const BLOCK_BYTES = 4096;
+
+const pathOf = (descriptor: number): string => `/proc/self/fd/${descriptor}`;
+
+export async function isOnSupportedFileSystem(path: string): Promise<boolean> {
+  return FILE_SYSTEMS.includes((await statfs(path)).type);
+}
+
+/** Rises whenever any thread of this process makes a disk read, also by read-ahead. */
+export function blocksRead(): number {
+  return process.resourceUsage().fsRead;
+}
+
+/**
+ * Takes the page at `position` out of the cache, by writing its block again directly.
+ *
+ * A socket refers to the pages that it was sent until they are delivered, even after its process has died. A truncation zeroes the rest
+ * of the page that it cuts, which may be megabytes large, and appends then fill it.
+ */
+export async function detachPage(descriptor: number, position: number): Promise<void> {
+  const block = new Uint8Array(new WebAssembly.Memory({ initial: 1, maximum: 1 }).buffer, 0, BLOCK_BYTES);
+  const start = position - (position % BLOCK_BYTES);
+  const file = await open(pathOf(descriptor), constants.O_RDWR | constants.O_DIRECT);
+  try {
+    const { bytesRead } = await file.read(block, 0, BLOCK_BYTES, start);
+    if (start + bytesRead > position) await file.write(block, 0, BLOCK_BYTES, start);
+  } finally {
+    await file.close();
+  }
+}
+
+export class LinuxPageCache {
+  readonly #libc = loadLibc();
+  readonly #pageBytes = this.#libc.call('getpagesize');
+  readonly #range = Buffer.alloc(16);
+  readonly #result = Buffer.alloc(4096);
+  readonly #inotify: number;
+  /** The watches that have seen no event. */
+  readonly #quiet = new Set<number>();
+  /** The kernel writes to these, so they must not be collected. */
+  readonly #offsets = new Set<Buffer>();
+
+  /** Throws if a call is unavailable. `probe` is any file that is open for writing. */
+  constructor(probe: number) {
+    // Without it, `blocksRead` is always 0.
+    accessSync('/proc/self/io');
+    if (this.#cachedPages(probe, 0, 1) < 0) throw new Error('cachestat failed; it needs Linux 6.5');
+    this.#inotify = this.#libc.call('inotify_init1', IN_NONBLOCK_CLOEXEC);
+    if (this.#inotify < 0) throw new Error('inotify_init1 failed; see fs.inotify.max_user_instances');
+  }
+
+  isCached(descriptor: number, position: number, length: number): boolean {
+    const pages = Math.ceil((position + length) / this.#pageBytes) - Math.floor(position / this.#pageBytes);
+    return this.#cachedPages(descriptor, position, length) === pages;
+  }
+
+  watch(descriptor: number): number {
+    const watch = this.#libc.call(
+      'inotify_add_watch',
+      this.#inotify,
+      Buffer.from(`${pathOf(descriptor)}\0`),
+      WATCHED_EVENTS,
+    );
+    if (watch < 0) throw new Error('inotify_add_watch failed; see fs.inotify.max_user_watches');
+    this.#quiet.add(watch);
+    return watch;
+  }
+
+  /** Whether nobody has opened or closed the file since `watch`. */
+  isQuiet(watch: number): boolean {
+    const events = this.#result;
+    while (this.#quiet.has(watch)) {
+      const bytes = this.#libc.call('read', this.#inotify, events, events.length);
+      if (bytes <= 0) return true;
+      for (let at = 0; at < bytes; at += EVENT_BYTES) {
+        if (events.readInt32LE(at) === QUEUE_OVERFLOW) this.#quiet.clear();
+        else this.#quiet.delete(events.readInt32LE(at));
+      }
+    }
+    return false;
+  }
+
+  unwatch(watch: number): void {
+    if (this.isQuiet(watch)) this.#libc.call('inotify_rm_watch', this.#inotify, watch);
+    this.#quiet.delete(watch);
+  }
+
+  /** In the thread pool, because even a cached file can wait for its inode's lock or the file system's journal. */
+  async send(sink: SocketSink, descriptor: number, position: number, length: number): Promise<number | null> {
+    // Node may close its descriptor, and give the number to another client, before the thread runs.
+    const socket = this.#libc.call('fcntl', sink.descriptor(), F_DUPFD_CLOEXEC, 0);
+    if (socket < 0) return null;
+    // The duplicate must not keep the connection open while a stalled disk holds the pool.
+    sink.onClose = () => void this.#libc.call('shutdown', socket, SHUT_RDWR);
+    const offset = Buffer.allocUnsafe(8);
+    offset.writeBigInt64LE(BigInt(position));
+    this.#offsets.add(offset);
+    const { value, errnoCode } = await this.#libc.callInPool('sendfile', socket, descriptor, offset, length);
+    this.#offsets.delete(offset);
+    sink.onClose = null;
+    closeSync(socket);
+    if (value > 0) return value;
+    return value < 0 && errnoCode === EAGAIN ? 0 : null;
+  }
+
+  #cachedPages(descriptor: number, position: number, length: number): number {
+    this.#range.writeUIntLE(position, 0, 6);
+    this.#range.writeUIntLE(length, 8, 6);
+    const status = this.#libc.call('syscall', SYS_CACHESTAT, descriptor, this.#range, this.#result, 0);
+    return status < 0 ? status : this.#result.readUInt32LE(0);
+  }
+}

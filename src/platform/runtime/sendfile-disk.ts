@@ -1,0 +1,172 @@
+/**
+ * The real `Disk` with zero-copy reads of segments.
+ *
+ * That a page is cached does not show that it is the one we wrote: it may have been changed, or evicted and read back from a bad disk.
+ * Another process must open the file for that, which inotify reports. Our own disk reads show in the process's I/O counter.
+ */
+import { DiskError } from '../../../storage/index.ts';
+import type { DiskFile, FilePages, Pending, SocketSink } from '../../../storage/index.ts';
+import { NodeDisk, NodeDiskFile } from '../../../storage/node-disk.ts';
+import type { Clock, LogSink } from '../ports/index.ts';
+import { blocksRead, detachPage, isOnSupportedFileSystem, LinuxPageCache } from './linux-page-cache.ts';
+
+export const HAS_SENDFILE = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
+
+/** A file is watched once it was given so many bytes. Small partitions cost no watch, and an idle node does not load ffi-rs. */
+const WATCH_AFTER_BYTES = 1 << 20;
+/** After a pause this long, the last page may have been written back and evicted. An append then reads it. */
+const PAUSE_MS = 1000;
+/** The kernel reads up to two windows ahead. This allows for a `read_ahead_kb` of 32 MiB. */
+const READ_AHEAD_BYTES = 64 << 20;
+
+type FileArguments = ConstructorParameters<typeof NodeDiskFile>;
+
+interface Shared {
+  readonly clock: Clock;
+  readonly log: LogSink;
+  cache: LinuxPageCache | null;
+  hasReported: boolean;
+}
+
+export class SendfileDisk extends NodeDisk {
+  readonly #shared: Shared;
+
+  constructor(clock: Clock, log: LogSink) {
+    super(clock);
+    this.#shared = { clock, log, cache: null, hasReported: false };
+  }
+
+  protected override fileOf(...file: FileArguments): DiskFile {
+    return file[0].endsWith('.log') ? new SegmentFile(this.#shared, file) : super.fileOf(...file);
+  }
+}
+
+class SegmentFile extends NodeDiskFile implements FilePages {
+  readonly pages: FilePages = this;
+  readonly sendBytesMin = 256 << 10;
+  readonly #shared: Shared;
+  readonly #descriptor: number;
+  #state: 'small' | 'large' | 'retired' = 'small';
+  #watched: { readonly cache: LinuxPageCache; readonly id: number } | null = null;
+  /** This handle wrote [from, end), and has read none of it from the disk. */
+  #from = 0;
+  #end = 0;
+  #writtenAt = 0;
+  /** Reads and sends in flight, the highest position among them, and `blocksRead` before the first of them. */
+  #readers = 0;
+  #readEnd = 0;
+  #blocksRead = 0;
+  readonly #sends = new Set<Promise<unknown>>();
+
+  constructor(shared: Shared, file: FileArguments) {
+    super(...file);
+    this.#shared = shared;
+    this.#descriptor = file[1];
+  }
+
+  areIntact(position: number, length: number): boolean {
+    if (this.#watched === null) return false;
+    if (this.#readers > 0) this.#noteDiskReads();
+    const { cache, id } = this.#watched;
+    const isOurs = position >= this.#from && position + length <= this.#end;
+    return isOurs && cache.isCached(this.#descriptor, position, length) && cache.isQuiet(id);
+  }
+
+  async send(sink: SocketSink, position: number, length: number): Promise<number | null> {
+    const cache = this.#watched?.cache;
+    if (cache === undefined) return null;
+    const sending = this.#reading(position + length, () => cache.send(sink, this.#descriptor, position, length));
+    this.#sends.add(sending);
+    const sent = await sending;
+    this.#sends.delete(sending);
+    return sent;
+  }
+
+  override write(buffers: readonly Uint8Array[], position: number, isUncached = false): Pending {
+    // A direct write opens the file again. A follower that becomes the leader gets a new watch.
+    if (isUncached && this.#state === 'large') this.#unwatch('small');
+    if (position !== this.#end || this.#hasLostLastPage()) this.#from = this.#end = position;
+    for (const buffer of buffers) this.#end += buffer.length;
+    if (isUncached) this.#from = this.#end;
+    if (this.#state === 'small' && this.#end - this.#from >= WATCH_AFTER_BYTES) void this.#watch();
+    return super.write(buffers, position, isUncached);
+  }
+
+  override read(target: Uint8Array, position: number): Promise<number> {
+    if (this.#state !== 'large') return super.read(target, position);
+    return this.#reading(position + target.length, () => super.read(target, position));
+  }
+
+  override async truncate(size: number): Promise<void> {
+    if (this.#end > 0) this.#unwatch('retired');
+    await Promise.all(this.#sends);
+    // An earlier handle or process may have sent from this file too.
+    if (size > 0 && (await this.size()) > Math.max(size, WATCH_AFTER_BYTES)) await this.#detach(size);
+    return super.truncate(size);
+  }
+
+  override close(): Promise<void> {
+    this.#unwatch('retired');
+    return super.close();
+  }
+
+  async #watch(): Promise<void> {
+    const shared = this.#shared;
+    this.#state = 'large';
+    try {
+      if (!(await isOnSupportedFileSystem(this.path))) throw new Error('the file system is neither ext4 nor XFS');
+      if (this.#state !== 'large') return;
+      const cache = (shared.cache ??= new LinuxPageCache(this.#descriptor));
+      this.#watched = { cache, id: cache.watch(this.#descriptor) };
+      this.#from = this.#end;
+    } catch (error) {
+      if (shared.hasReported || this.#state !== 'large') return;
+      shared.hasReported = true;
+      shared.log.log('info', 'zero-copy reads are unavailable', { path: this.path, error: String(error) });
+    }
+  }
+
+  #unwatch(state: 'small' | 'retired'): void {
+    this.#watched?.cache.unwatch(this.#watched.id);
+    this.#watched = null;
+    this.#state = state;
+  }
+
+  async #detach(position: number): Promise<void> {
+    try {
+      if (await isOnSupportedFileSystem(this.path)) await detachPage(this.#descriptor, position);
+    } catch (cause) {
+      const { syscall, code, message } = cause as NodeJS.ErrnoException;
+      if (syscall === 'write' && code === 'EIO') throw new DiskError('io', this.path, message, { cause });
+      // The block is unchanged, and recovery must be able to cut off a bad sector.
+      this.#shared.log.log('warn', 'cannot drop a cached page before truncation', { path: this.path, error: message });
+    }
+  }
+
+  #hasLostLastPage(): boolean {
+    if (this.#watched === null) return false;
+    const before = this.#writtenAt;
+    this.#writtenAt = this.#shared.clock.now();
+    return this.#writtenAt - before >= PAUSE_MS && !this.#watched.cache.isCached(this.#descriptor, this.#end - 1, 1);
+  }
+
+  async #reading<T>(end: number, read: () => Promise<T>): Promise<T> {
+    if (this.#readers === 0) this.#blocksRead = blocksRead();
+    this.#readEnd = this.#readers === 0 ? end : Math.max(this.#readEnd, end);
+    this.#readers += 1;
+    try {
+      return await read();
+    } finally {
+      this.#readers -= 1;
+      this.#noteDiskReads();
+    }
+  }
+
+  /** The counter does not say which pages were read, so all that the reads could reach are suspect. */
+  #noteDiskReads(): void {
+    const before = this.#blocksRead;
+    this.#blocksRead = blocksRead();
+    if (this.#blocksRead === before) return;
+    this.#from = Math.max(this.#from, Math.min(this.#end, this.#readEnd + READ_AHEAD_BYTES));
+  }
+}

@@ -1,0 +1,114 @@
+/** Zero-copy reads against the real kernel. Where they are unavailable, each test checks that none is offered. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Connection, LogSink } from '../../../src/platform/ports/index.ts';
+import { loadLibc } from '../../../src/platform/runtime/libc.ts';
+import { NodeClock } from '../../../src/platform/runtime/node-clock.ts';
+import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
+import { SendfileDisk } from '../../../src/platform/runtime/sendfile-disk.ts';
+
+const DATA = randomBytes(1 << 20);
+const POSIX_FADV_DONTNEED = 4;
+
+/** A segment that ends with intact DATA at `at`. */
+async function segment() {
+  const directory = realpathSync(mkdtempSync(join(tmpdir(), 'flotilla-test-')));
+  const errors: unknown[] = [];
+  const log: LogSink = { log: (_level, _message, fields) => void errors.push(fields?.error), child: () => log };
+  const file = await new SendfileDisk(new NodeClock(), log).open(join(directory, '0.log'), 'exclusive');
+  onTestFinished(() => file.close().then(() => rmSync(directory, { recursive: true })));
+  let at = -DATA.length;
+  const isIntact = (): boolean => file.pages.areIntact(at, DATA.length);
+  const append = async (): Promise<void> => {
+    await file.write([DATA], (at += DATA.length));
+    expect(isIntact() || errors.length > 0).toBe(true);
+  };
+  await vi.waitFor(append, 20_000);
+  return { file, at, isIntact, errors };
+}
+
+function withSegment(name: string, body: (made: Awaited<ReturnType<typeof segment>>) => Promise<void> | void): void {
+  it(name, async () => {
+    const made = await segment();
+    if (made.errors.length === 0) return body(made);
+    expect(made.errors[0]).toMatch(/neither ext4|needs Linux|inotify|proc\/self\/io|Cannot find module/);
+    expect(made.isIntact()).toBe(false);
+  });
+}
+
+/** The client reads nothing before `received`. */
+async function sockets() {
+  let accept: (connection: Connection) => void;
+  const accepted = new Promise<Connection>((resolve) => (accept = resolve));
+  const listener = await new NodeNetwork(() => undefined).listen('127.0.0.1', 0, (connection) => {
+    accept(connection);
+    return { onData() {}, onDrain() {}, onClose() {} };
+  });
+  const client = connect(listener.port, '127.0.0.1').pause();
+  const [server] = await Promise.all([accepted, once(client, 'connect')]);
+  await listener.close();
+  return { server, received: () => (server.destroy(), buffer(client)) };
+}
+
+withSegment('a send ends when the socket is full', async ({ file, at }) => {
+  const { server, received } = await sockets();
+  const counts: number[] = [];
+  while (counts.at(-1) !== 0 && counts.at(-1) !== null)
+    counts.push(await file.pages.send(server.sink, at, DATA.length));
+  expect(counts[0]).toBeGreaterThan(0);
+  expect(counts.at(-1)).toBe(0);
+  expect((await received()).equals(Buffer.concat(counts.map((count) => DATA.subarray(0, count))))).toBe(true);
+});
+
+withSegment('a closed socket gets nothing, nor does the next one', async ({ file, at }) => {
+  const { server, received } = await sockets();
+  await received();
+  const next = await sockets();
+  expect(await file.pages.send(server.sink, at, DATA.length)).toBeNull();
+  expect(await next.received()).toHaveLength(0);
+});
+
+withSegment('a truncation does not change bytes that wait in a socket', async ({ file, at, isIntact }) => {
+  const { server, received } = await sockets();
+  const sent = await file.pages.send(server.sink, at, DATA.length);
+  await file.truncate(at + 100);
+  await file.write([DATA], at + 100);
+  expect(isIntact()).toBe(false);
+  expect((await received()).equals(DATA.subarray(0, sent))).toBe(true);
+  const kept = Buffer.alloc(100);
+  await file.read(kept, at);
+  expect(kept).toEqual(DATA.subarray(0, 100));
+});
+
+withSegment('a write through another descriptor is noticed', ({ file, at, isIntact }) => {
+  const other = openSync(file.path, 'r+');
+  writeSync(other, 'x', at);
+  expect(isIntact()).toBe(false);
+  closeSync(other);
+});
+
+withSegment('evicted pages stay suspect after they were read back', async ({ file, at, isIntact }) => {
+  await file.datasync();
+  const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
+  const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
+  loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
+  expect(isIntact()).toBe(false);
+  await file.read(Buffer.alloc(DATA.length), at);
+  expect(isIntact()).toBe(false);
+});
