@@ -27,6 +27,7 @@ import { groups } from './workloads/groups.ts';
 import { idle } from './workloads/idle.ts';
 import { latency } from './workloads/latency.ts';
 import { manyPartitions } from './workloads/many-partitions.ts';
+import { mostlyIdle } from './workloads/mostly-idle.ts';
 import { start } from './workloads/start.ts';
 import { stream100, stream1024, streamWide } from './workloads/stream.ts';
 import { timers } from './workloads/timers.ts';
@@ -41,7 +42,7 @@ import { IS_SECURE } from './secure.ts';
 
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
-const LONG_WORKLOADS: readonly Workload[] = [...ENDURANCE, scale, logSize];
+const LONG_WORKLOADS: readonly Workload[] = [...ENDURANCE, scale, mostlyIdle, logSize];
 const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, ...COMPARISON_WORKLOADS, ...TEMPORARY_WORKLOADS, amqpRate];
 const ALL_WORKLOADS: readonly Workload[] = [
   start,
@@ -72,6 +73,7 @@ interface Arguments {
   readonly running: RunningCluster | null;
   readonly amqpUrl: string | null;
   readonly quick: boolean;
+  readonly partitions: number | null;
   readonly json: boolean;
 }
 
@@ -83,6 +85,7 @@ const OPTIONS = {
   pids: { type: 'string' },
   'topic-config': { type: 'string', multiple: true },
   secure: { type: 'boolean' },
+  partitions: { type: 'string' },
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
 } as const;
@@ -100,6 +103,12 @@ function readArguments(args: readonly string[]): Arguments | string {
   if (bootstrap !== undefined && (flush !== undefined || IS_SECURE)) return '--bootstrap excludes --flush and --secure';
   if (values.pids !== undefined && (bootstrap === undefined || !/^\d+(,\d+)*$/.test(values.pids)))
     return '--pids takes the process ids of the servers at --bootstrap, separated by commas';
+  if (
+    values.partitions !== undefined &&
+    (!names.includes(mostlyIdle.name) || !/^[1-9]\d{0,2}00$/.test(values.partitions))
+  )
+    return '--partitions takes a multiple of 100 below 100000, for the workload mostly-idle';
+  const partitions = values.partitions === undefined ? null : Number(values.partitions);
   const configs = (values['topic-config'] ?? []).map((text) => text.split(/=(.*)/s, 2));
   if (configs.some(([, value]) => value === undefined || bootstrap === undefined))
     return '--topic-config takes KEY=VALUE, for the topics at --bootstrap';
@@ -119,7 +128,7 @@ function readArguments(args: readonly string[]): Arguments | string {
     names.length === 0 ? !ON_REQUEST.includes(workload) : names.includes(workload.name),
   );
   const flushes = against !== undefined ? ['always'] : running === null && amqpUrl === null ? FLUSHES : ['unknown'];
-  return { workloads, flushes: flush === undefined ? flushes : [flush], running, amqpUrl, quick, json };
+  return { workloads, flushes: flush === undefined ? flushes : [flush], running, amqpUrl, quick, partitions, json };
 }
 
 function commit(): string {

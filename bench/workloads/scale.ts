@@ -26,14 +26,14 @@ const SHAPES: readonly Shape[] = [
   { label: '1,000 queues', topics: 1000, partitions: 1, configs: { 'queue.mode': 'queue' } },
   { label: '10,000 partitions', topics: 100, partitions: 100, configs: {} },
 ];
-const TIMEOUT_MS = 120_000;
-const PATIENCE = { requestTimeoutMs: 60_000 };
+export const TIMEOUT_MS = 120_000;
+export const PATIENCE = { requestTimeoutMs: 60_000 };
 const CHECKPOINT_DELAY_MS = 30_000;
 const LOG_TOPIC = 'log';
 const LOG_BATCH = batchOf(500, 1024);
 const LOG_LANES = 8;
 
-function range(length: number): readonly number[] {
+export function range(length: number): readonly number[] {
   return Array.from({ length }, (_, index) => index);
 }
 
@@ -52,7 +52,7 @@ function largestResidentMiB(cluster: RealCluster): number {
 }
 
 /** Resolves when every partition has `inSync` in-sync replicas and its leader has answered a request. */
-async function untilServed(client: KafkaClient, topics: readonly string[], inSync: number): Promise<void> {
+export async function untilServed(client: KafkaClient, topics: readonly string[], inSync: number): Promise<void> {
   const partitionsOf = (topic: string) => client.metadata.topics.get(topic)?.partitions ?? [];
   const isReady = (topic: string): boolean =>
     partitionsOf(topic).length > 0 &&
@@ -113,7 +113,7 @@ async function measureFailures(bench: BenchCluster, figures: Figures, shape: Sha
 }
 
 /** Waits for the checkpoint that follows the last change, which writes a file for every partition. */
-async function untilCheckpointed(pids: readonly number[]): Promise<void> {
+export async function untilCheckpointed(pids: readonly number[]): Promise<void> {
   await sleep(CHECKPOINT_DELAY_MS);
   await until('idle nodes', TIMEOUT_MS, async () => {
     const before = writtenBytes(pids);

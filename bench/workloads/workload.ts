@@ -11,6 +11,8 @@ export interface Workload {
 export interface WorkloadOptions {
   /** Shorter runs, for a look. */
   readonly quick: boolean;
+  /** Null: the workload's own number. */
+  readonly partitions: number | null;
   /** Null: the workload starts a cluster. */
   readonly running: RunningCluster | null;
   /** Of a running AMQP broker; null: the workload starts a cluster. */
