@@ -108,8 +108,9 @@ export class Replicas {
     for (const replica of [...this.#byGroup.values()]) replica.input({ kind: 'peer-disconnected', peer: node });
   }
 
+  /** Only groups that vote act on the hint, which comes again with every refused reconnect. */
   onSuspect(node: NodeId): void {
-    for (const replica of [...this.#byGroup.values()]) replica.input({ kind: 'suspect', peer: node });
+    for (const replica of [...this.#byGroup.values()].filter(isQuorum)) replica.input({ kind: 'suspect', peer: node });
   }
 
   onRoom(): void {
