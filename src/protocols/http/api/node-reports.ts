@@ -104,9 +104,9 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
 
 function usage(node: ObservedNode, only: string | null, rates: ReadonlyMap<string, Rate>): readonly TopicUsage[] {
   const topics = new Map<string, TopicUsage>();
-  for (const partition of node.hosting.all()) {
+  for (const partition of node.hosting.useAll(only)) {
     const { topic } = partition.id;
-    if (topic !== (only ?? topic) || partition.logEnd === 0) continue;
+    if (partition.logEnd === 0) continue;
     const row = topics.get(topic) ?? {
       topic,
       records: 0,
