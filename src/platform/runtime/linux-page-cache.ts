@@ -1,6 +1,6 @@
 /** The system calls behind zero-copy reads. Numbers and layouts are those of Linux on x64 and arm64. */
 import { accessSync, closeSync, constants } from 'node:fs';
-import { open, statfs } from 'node:fs/promises';
+import { open, readFile, stat, statfs } from 'node:fs/promises';
 import type { SocketSink } from '../../../storage/index.ts';
 import { loadLibc } from './libc.ts';
 
@@ -22,11 +22,22 @@ const QUEUE_OVERFLOW = -1;
 const FILE_SYSTEMS = [0xef53, 0x5846_5342];
 /** Suits the alignment of direct writes on these. */
 const BLOCK_BYTES = 4096;
+/** Assumed where /sys does not show the device. */
+const READ_AHEAD_BYTES_MAX = 32 << 20;
 
 const pathOf = (descriptor: number): string => `/proc/self/fd/${descriptor}`;
 
 export async function isOnSupportedFileSystem(path: string): Promise<boolean> {
   return FILE_SYSTEMS.includes((await statfs(path)).type);
+}
+
+/** The read-ahead window of the file's device. A partition has that of its parent. */
+export async function readAheadBytes(path: string): Promise<number> {
+  const { dev } = await stat(path);
+  const device = `/sys/dev/block/${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xf_ff00)}`;
+  const reads = [device, `${device}/..`].map((each) => readFile(`${each}/queue/read_ahead_kb`, 'utf8'));
+  const found = (await Promise.allSettled(reads)).find((read) => read.status === 'fulfilled');
+  return found === undefined ? READ_AHEAD_BYTES_MAX : Number(found.value) * 1024;
 }
 
 /** Rises whenever any thread of this process makes a disk read, also by read-ahead. */

@@ -8,7 +8,7 @@ import { DiskError } from '../../../storage/index.ts';
 import type { DiskFile, FilePages, Pending, SocketSink } from '../../../storage/index.ts';
 import { NodeDisk, NodeDiskFile } from '../../../storage/node-disk.ts';
 import type { Clock, LogSink } from '../ports/index.ts';
-import { blocksRead, detachPage, isOnSupportedFileSystem, LinuxPageCache } from './linux-page-cache.ts';
+import { blocksRead, detachPage, isOnSupportedFileSystem, LinuxPageCache, readAheadBytes } from './linux-page-cache.ts';
 
 export const HAS_SENDFILE = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
 
@@ -16,8 +16,8 @@ export const HAS_SENDFILE = process.platform === 'linux' && ['x64', 'arm64'].inc
 const WATCH_AFTER_BYTES = 1 << 20;
 /** After a pause this long, the last page may have been written back and evicted. An append then reads it. */
 const PAUSE_MS = 1000;
-/** The kernel reads up to two windows ahead. This allows for a `read_ahead_kb` of 32 MiB. */
-const READ_AHEAD_BYTES = 64 << 20;
+/** The unit in which bytes become suspect. */
+const CHUNK_BYTES = 1 << 20;
 
 type FileArguments = ConstructorParameters<typeof NodeDiskFile>;
 
@@ -48,13 +48,15 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   readonly #descriptor: number;
   #state: 'small' | 'large' | 'retired' = 'small';
   #watched: { readonly cache: LinuxPageCache; readonly id: number } | null = null;
-  /** This handle wrote [from, end), and has read none of it from the disk. */
+  /** This handle wrote [from, end). */
   #from = 0;
   #end = 0;
   #writtenAt = 0;
-  /** Reads and sends in flight, the highest position among them, and `blocksRead` before the first of them. */
-  #readers = 0;
-  #readEnd = 0;
+  /** Chunks that it may have read back from the disk. */
+  readonly #suspect = new Set<number>();
+  #readAheadBytes = 0;
+  /** The ranges that reads and sends in flight can bring into the cache. */
+  readonly #reads = new Set<{ readonly from: number; readonly to: number }>();
   #blocksRead = 0;
   readonly #sends = new Set<Promise<unknown>>();
 
@@ -66,7 +68,8 @@ class SegmentFile extends NodeDiskFile implements FilePages {
 
   areIntact(position: number, length: number): boolean {
     if (this.#watched === null) return false;
-    if (this.#readers > 0) this.#noteDiskReads();
+    if (this.#reads.size > 0) this.#noteDiskReads();
+    if (chunksOf(position, position + length).some((chunk) => this.#suspect.has(chunk))) return false;
     const { cache, id } = this.#watched;
     const isOurs = position >= this.#from && position + length <= this.#end;
     return isOurs && cache.isCached(this.#descriptor, position, length) && cache.isQuiet(id);
@@ -75,7 +78,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   async send(sink: SocketSink, position: number, length: number): Promise<number | null> {
     const cache = this.#watched?.cache;
     if (cache === undefined) return null;
-    const sending = this.#reading(position + length, () => cache.send(sink, this.#descriptor, position, length));
+    const sending = this.#reading(position, length, () => cache.send(sink, this.#descriptor, position, length));
     this.#sends.add(sending);
     const sent = await sending;
     this.#sends.delete(sending);
@@ -85,7 +88,8 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   override write(buffers: readonly Uint8Array[], position: number, isUncached = false): Pending {
     // A direct write opens the file again. A follower that becomes the leader gets a new watch.
     if (isUncached && this.#state === 'large') this.#unwatch('small');
-    if (position !== this.#end || this.#hasLostLastPage()) this.#from = this.#end = position;
+    if (position !== this.#end) this.#from = this.#end = position;
+    else if (this.#hasLostLastPage()) this.#suspect.add(Math.floor(position / CHUNK_BYTES));
     for (const buffer of buffers) this.#end += buffer.length;
     if (isUncached) this.#from = this.#end;
     if (this.#state === 'small' && this.#end - this.#from >= WATCH_AFTER_BYTES) void this.#watch();
@@ -94,7 +98,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
 
   override read(target: Uint8Array, position: number): Promise<number> {
     if (this.#state !== 'large') return super.read(target, position);
-    return this.#reading(position + target.length, () => super.read(target, position));
+    return this.#reading(position, target.length, () => super.read(target, position));
   }
 
   override async truncate(size: number): Promise<void> {
@@ -115,6 +119,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     this.#state = 'large';
     try {
       if (!(await isOnSupportedFileSystem(this.path))) throw new Error('the file system is neither ext4 nor XFS');
+      this.#readAheadBytes = await readAheadBytes(this.path);
       if (this.#state !== 'large') return;
       const cache = (shared.cache ??= new LinuxPageCache(this.#descriptor));
       this.#watched = { cache, id: cache.watch(this.#descriptor) };
@@ -150,15 +155,16 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     return this.#writtenAt - before >= PAUSE_MS && !this.#watched.cache.isCached(this.#descriptor, this.#end - 1, 1);
   }
 
-  async #reading<T>(end: number, read: () => Promise<T>): Promise<T> {
-    if (this.#readers === 0) this.#blocksRead = blocksRead();
-    this.#readEnd = this.#readers === 0 ? end : Math.max(this.#readEnd, end);
-    this.#readers += 1;
+  async #reading<T>(position: number, length: number, read: () => Promise<T>): Promise<T> {
+    // The kernel reads up to two windows ahead, and widens the window to a larger request. The third allows for alignment.
+    const reach = { from: position, to: position + length + 3 * Math.max(length, this.#readAheadBytes) };
+    this.#noteDiskReads();
+    this.#reads.add(reach);
     try {
       return await read();
     } finally {
-      this.#readers -= 1;
       this.#noteDiskReads();
+      this.#reads.delete(reach);
     }
   }
 
@@ -167,6 +173,13 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     const before = this.#blocksRead;
     this.#blocksRead = blocksRead();
     if (this.#blocksRead === before) return;
-    this.#from = Math.max(this.#from, Math.min(this.#end, this.#readEnd + READ_AHEAD_BYTES));
+    for (const { from, to } of this.#reads)
+      for (const chunk of chunksOf(from, Math.min(to, this.#end))) this.#suspect.add(chunk);
   }
+}
+
+function chunksOf(from: number, to: number): number[] {
+  const chunks: number[] = [];
+  for (let chunk = Math.floor(from / CHUNK_BYTES); chunk * CHUNK_BYTES < to; chunk += 1) chunks.push(chunk);
+  return chunks;
 }

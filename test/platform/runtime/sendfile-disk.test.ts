@@ -104,6 +104,7 @@ withSegment('a write through another descriptor is noticed', ({ file, at, isInta
 });
 
 withSegment('evicted pages stay suspect after they were read back', async ({ file, at, isIntact }) => {
+  await file.write([DATA], at + DATA.length);
   await file.datasync();
   const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
   const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
@@ -111,4 +112,6 @@ withSegment('evicted pages stay suspect after they were read back', async ({ fil
   expect(isIntact()).toBe(false);
   await file.read(Buffer.alloc(DATA.length), at);
   expect(isIntact()).toBe(false);
+  // The kernel has read ahead.
+  expect(file.pages.areIntact(at + DATA.length, 4096)).toBe(false);
 });
