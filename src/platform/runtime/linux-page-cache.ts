@@ -11,6 +11,7 @@ declare const WebAssembly: {
 const SYS_CACHESTAT = 451;
 const F_DUPFD_CLOEXEC = 1030;
 const SHUT_RDWR = 2;
+const SEEK_END = 2;
 const EAGAIN = 11;
 const IN_NONBLOCK_CLOEXEC = 0x8_0800;
 /** IN_CLOSE, IN_OPEN and IN_ONESHOT. */
@@ -86,6 +87,11 @@ export class LinuxPageCache {
   isCached(descriptor: number, position: number, length: number): boolean {
     const pages = Math.ceil((position + length) / this.#pageBytes) - Math.floor(position / this.#pageBytes);
     return this.#cachedPages(descriptor, position, length) === pages;
+  }
+
+  /** Not `fstat`, after which the next write must store a new timestamp. */
+  sizeOf(descriptor: number): number {
+    return this.#libc.call('lseek', descriptor, 0, SEEK_END);
   }
 
   watch(descriptor: number): number {

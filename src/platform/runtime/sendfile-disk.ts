@@ -72,7 +72,8 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     if (chunksOf(position, position + length).some((chunk) => this.#suspect.has(chunk))) return false;
     const { cache, id } = this.#watched;
     const isOurs = position >= this.#from && position + length <= this.#end;
-    return isOurs && cache.isCached(this.#descriptor, position, length) && cache.isQuiet(id);
+    if (!isOurs || this.#isShorterThan(position + length)) return false;
+    return cache.isCached(this.#descriptor, position, length) && cache.isQuiet(id);
   }
 
   async send(sink: SocketSink, position: number, length: number): Promise<number | null> {
@@ -88,6 +89,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   override write(buffers: readonly Uint8Array[], position: number, isUncached = false): Pending {
     // A direct write opens the file again. A follower that becomes the leader gets a new watch.
     if (isUncached && this.#state === 'large') this.#unwatch('small');
+    if (this.#isShorterThan(position)) this.#unwatch('retired');
     if (position !== this.#end) this.#from = this.#end = position;
     else if (this.#hasLostLastPage()) this.#suspect.add(Math.floor(position / CHUNK_BYTES));
     for (const buffer of buffers) this.#end += buffer.length;
@@ -146,6 +148,11 @@ class SegmentFile extends NodeDiskFile implements FilePages {
       // The block is unchanged, and recovery must be able to cut off a bad sector.
       this.#shared.log.log('warn', 'cannot drop a cached page before truncation', { path: this.path, error: message });
     }
+  }
+
+  /** truncate(2) needs no open file, so inotify does not report it. */
+  #isShorterThan(size: number): boolean {
+    return this.#watched !== null && this.#watched.cache.sizeOf(this.#descriptor) < size;
   }
 
   #hasLostLastPage(): boolean {

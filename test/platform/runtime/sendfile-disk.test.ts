@@ -115,3 +115,10 @@ withSegment('evicted pages stay suspect after they were read back', async ({ fil
   // The kernel has read ahead.
   expect(file.pages.areIntact(at + DATA.length, 4096)).toBe(false);
 });
+
+withSegment('a truncation by path is noticed, also after the next append', async ({ file, at, isIntact }) => {
+  expect(loadLibc().call('truncate', Buffer.from(`${file.path}\0`), at + DATA.length - 100)).toBe(0);
+  expect(isIntact()).toBe(false);
+  await file.write([DATA], at + DATA.length);
+  expect(isIntact()).toBe(false);
+});
