@@ -40,6 +40,10 @@ export class DeferredAssignments {
     return this.#groups.size;
   }
 
+  has(group: GroupId): boolean {
+    return this.#groups.has(group);
+  }
+
   add(group: GroupId): void {
     this.#groups.add(group);
     this.#schedule();

@@ -134,6 +134,12 @@ export class Hosting {
     return partitions;
   }
 
+  /** Whether its deferred assignment makes it the leader. For reports that are polled, and must not end the deferral. */
+  willLead({ replica: { group }, failed }: Partition): boolean {
+    if (failed !== null || !this.#deferred.has(group)) return false;
+    return this.#entries.get(group)?.record.leader === this.#options.self;
+  }
+
   /** Call before the replica receives a message from a peer. */
   beforeMessage(group: GroupId): void {
     this.#deferred.run(group);

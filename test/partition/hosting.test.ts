@@ -192,7 +192,9 @@ describe('assignments of idle replicas', () => {
   it('are the newest ones, and status reports do not wait for them', async () => {
     const rig = await slicedRig(2);
     rig.apply(...elected(3, 2));
+    expect(rig.hosting.all().some((each) => rig.hosting.willLead(each))).toBe(false);
     rig.apply(...elected(1, 3));
+    expect(rig.hosting.all().filter((each) => rig.hosting.willLead(each))).toHaveLength(5);
     expect(rig.hosting.useAll('other')).toEqual([]);
     expect(rig.hosting.deferred).toBe(5);
     expect(rig.hosting.useAll().map(({ leading }) => leading?.term)).toEqual([3, 3, 3, 3, 3]);

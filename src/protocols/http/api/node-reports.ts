@@ -104,9 +104,9 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
 
 function usage(node: ObservedNode, only: string | null, rates: ReadonlyMap<string, Rate>): readonly TopicUsage[] {
   const topics = new Map<string, TopicUsage>();
-  for (const partition of node.hosting.useAll(only)) {
+  for (const partition of node.hosting.all()) {
     const { topic } = partition.id;
-    if (partition.logEnd === 0) continue;
+    if (topic !== (only ?? topic) || partition.logEnd === 0) continue;
     const row = topics.get(topic) ?? {
       topic,
       records: 0,
@@ -115,7 +115,7 @@ function usage(node: ObservedNode, only: string | null, rates: ReadonlyMap<strin
       rates: rates.get(topic) ?? NO_RATE,
     };
     topics.set(topic, row);
-    if (!leads(partition)) continue;
+    if (!leads(partition) && !node.hosting.willLead(partition)) continue;
     const { sizeBytes } = partition.replica.log;
     row.records += Math.max(0, partition.highWatermark - partition.logStart);
     row.bytes += sizeBytes;
