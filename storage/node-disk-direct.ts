@@ -7,7 +7,7 @@
  * The caller writes the head and the rest through the page cache. So a direct write never touches a block that holds older bytes,
  * and the file gets no padding. It is durable only after `fdatasync`, like any other write.
  */
-import { closeSync, constants, openSync, write } from 'node:fs';
+import { closeSync, constants, openSync, statfsSync, write } from 'node:fs';
 
 declare const WebAssembly: {
   readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
@@ -21,6 +21,8 @@ const WASM_PAGE_BYTES = 64 * 1024;
 const STAGE_BYTES = 2 << 20;
 /** As many as the thread pool runs at once. */
 const STAGES = 4;
+/** ext4 and XFS. Others, such as btrfs and NFS, may not keep direct and buffered writes of one file coherent. */
+const FILE_SYSTEMS = [0xef53, 0x5846_5342];
 
 /** One per disk. */
 export class DirectWriter {
@@ -59,11 +61,14 @@ export class DirectWriter {
 
   /** Through /proc, which gives the same file even if it has been renamed or removed. */
   #open(descriptor: number): { readonly direct: number; readonly stage: Uint8Array } | null {
+    const path = `/proc/self/fd/${descriptor}`;
     try {
+      if (this.#stages === null) this.#isAvailable = FILE_SYSTEMS.includes(statfsSync(path).type);
+      if (!this.#isAvailable) return null;
       this.#stages ??= alignedStages();
       const stage = this.#stages.at(-1);
       if (stage === undefined) return null;
-      const direct = openSync(`/proc/self/fd/${descriptor}`, constants.O_WRONLY | constants.O_DIRECT);
+      const direct = openSync(path, constants.O_WRONLY | constants.O_DIRECT);
       this.#stages.pop();
       return { direct, stage };
     } catch (error) {

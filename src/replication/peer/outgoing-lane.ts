@@ -15,6 +15,7 @@ import type { Clock } from '../../../storage/index.ts';
 import type { FrameItem } from './frame-item.ts';
 import { FrameBuilder } from './frame.ts';
 import type { LaneTurn } from './lane-turn.ts';
+import type { AttachmentOwner } from './peer-transport.ts';
 
 export interface LaneOptions {
   readonly clock: Clock;
@@ -28,11 +29,6 @@ export interface LaneOptions {
   readonly slackBytes: number;
   /** `room` has become positive again. */
   readonly onRoom: () => void;
-}
-
-/** Released when the network no longer needs an attachment's memory. */
-export interface AttachmentOwner {
-  release(): void;
 }
 
 export class OutgoingLane {

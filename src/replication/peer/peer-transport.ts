@@ -15,7 +15,11 @@ import type { DirectoryId, GroupId, Incarnation, Message, Millis, NodeId } from 
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { PeerEndpoint } from './peer-address.ts';
-import type { AttachmentOwner } from './outgoing-lane.ts';
+
+/** Released when the network no longer needs an attachment's memory. */
+export interface AttachmentOwner {
+  release(): void;
+}
 
 /** What a handshake tells about the other side; fixed for the life of a connection. */
 export interface PeerIdentity {

@@ -23,11 +23,10 @@ import type { IncomingConnection } from './incoming-connection.ts';
 import { OutgoingLink } from './outgoing-link.ts';
 import type { LinkEnd } from './outgoing-link.ts';
 import type { PeerContext } from './peer-context.ts';
-import type { PeerIdentity, PeerStatus } from './peer-transport.ts';
+import type { AttachmentOwner, PeerIdentity, PeerStatus } from './peer-transport.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import { PeerAddress, sameEndpoint } from './peer-address.ts';
 import type { PeerEndpoint } from './peer-address.ts';
-import type { AttachmentOwner } from './outgoing-lane.ts';
 
 export interface PeerOwner {
   connected(identity: PeerIdentity): void;

@@ -19,11 +19,17 @@ import { OutgoingLink } from './outgoing-link.ts';
 import type { PeerContext } from './peer-context.ts';
 import { checkPeerSettings, DEFAULT_PEER_LIMITS, DEFAULT_PEER_TIMINGS } from './peer-settings.ts';
 import type { PeerLimits, PeerTimings } from './peer-settings.ts';
-import type { CallItem, PeerEvents, PeerIdentity, PeerStatus, PeerTransport } from './peer-transport.ts';
+import type {
+  AttachmentOwner,
+  CallItem,
+  PeerEvents,
+  PeerIdentity,
+  PeerStatus,
+  PeerTransport,
+} from './peer-transport.ts';
 import { Peer } from './peer.ts';
 import type { PeerOwner } from './peer.ts';
 import type { PeerEndpoint } from './peer-address.ts';
-import type { AttachmentOwner } from './outgoing-lane.ts';
 
 export interface PeerTransportOptions {
   readonly self: PeerIdentity;
