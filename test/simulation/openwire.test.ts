@@ -192,6 +192,58 @@ it('gives replayed and redriven copies new ids, which show as the original one',
   expect(ids.map(({ text }) => text)).toEqual([null, idKey(ids[0]), idKey(ids[0])]);
 });
 
+it("keeps the producer's id, but not on messages that copy its headers", async () => {
+  const client = await connect();
+  const routing = cluster.node(1).node.routing.as({ principal: 'User:admin', host: '127.0.0.1' }, 'test');
+  const worker = routing.connect('/').value.session();
+  await client.consume('parts');
+  const sent = idKey((await client.succeed(client.wire.message('whole,parts', 'a'))).messageId);
+  const { headers, value } = (await cluster.wait(worker.get('whole'))).value.delivery;
+  const seen = await client.take();
+  for (let copy = 0; copy < 2; copy += 1) {
+    await client.succeed(client.wire.ack(seen.at(-1)));
+    await cluster.wait(worker.publish({ exchange: '', routingKey: 'parts', headers, value }));
+    seen.push(...(await client.take()));
+  }
+  const ids = seen.map(({ message }) => message.messageId);
+  expect([idKey(ids[0]), new Set(ids.map(idKey)).size]).toEqual([sent, 3]);
+  expect(ids.map(({ text }) => text)).toEqual([null, sent, sent]);
+});
+
+it.each([
+  ['topic://repeated', 'topic://repeated', {}],
+  ['topic://repeated.durable', 'topic://repeated.durable', { subscriptionName: 's' }],
+  ['topic://VirtualTopic.R', 'Consumer.A.VirtualTopic.R', {}],
+  ['temp-queue://repeated:1', 'temp-queue://repeated:1', {}],
+  ['temp-topic://repeated:2', 'temp-topic://repeated:2', {}],
+])('delivers a send to %s once if it is repeated on another node', async (target, source, options) => {
+  const [consumer, before] = [await connect(3), await connect(1, { faultTolerant: true }, target)];
+  if (source.startsWith('temp-'))
+    await consumer.succeed({ kind: 'DestinationInfo', destination: jmsDestination(source) });
+  await consumer.consume(source, options);
+  const repeated = await before.succeed(before.wire.message(target, 'a'));
+  before.wire.destroy();
+  await (await connect(2, RECONNECT, target)).succeed(repeated);
+  expect(await consumer.bodies(1000)).toBe('a');
+});
+
+it('skips what a durable no-local subscriber sent over an earlier connection that had subscribed', async () => {
+  const [topic, durable] = ['topic://local', { subscriptionName: 's', noLocal: true }];
+  const other = await connect(1, { clientId: 'remote' });
+  await other.consume(topic, durable);
+  for (const body of ['subscribed', 'unsubscribed']) {
+    const earlier = await connect(2, { clientId: 'local' });
+    if (body === 'subscribed') await earlier.remove(await earlier.consume(topic, durable));
+    await earlier.send(topic, body);
+    earlier.wire.destroy();
+    expect(await other.bodies()).toBe(body);
+  }
+  await other.send(topic, 'remote');
+  const later = await connect(3, { clientId: 'local' });
+  await later.consume(topic, durable);
+  expect(await later.bodies()).toBe('unsubscribed remote');
+});
+
 it('commits all or nothing, also after the consumer has closed', async () => {
   const client = await connect();
   const { wire } = client;

@@ -60,6 +60,9 @@ export class Consumer implements Subscriber, FeedListener {
       const outcome = await this.#feeds.add(part);
       if (outcome.kind === 'error') return outcome;
     }
+    const { noLocal, node, connection, client } = this.#context;
+    if (this.#info.noLocal && this.subscriptionName !== null)
+      noLocal.onSubscribed(node.security.crypto, connection.login.caller.principal, client.clientId);
     this.#isOpen = true;
     this.onFlow();
     return DONE;
@@ -181,12 +184,13 @@ export class Consumer implements Subscriber, FeedListener {
 
   /** Returns its frame, unless it is settled instead. */
   #dispatch(feed: Feed, delivery: Delivery): Buffer | undefined {
-    const { clock, client, nextSequence, announce } = this.#context;
+    const { clock, client, nextSequence, announce, noLocal } = this.#context;
     const { source, partition, offset, token } = delivery;
     const receipt = { source, partition, offset, token };
     const [now, sequence] = [clock.wallNow(), nextSequence()];
     const produced = producedId(delivery, sequence);
-    if (this.#info.noLocal && isTopic(feed.destination) && produced?.producerId.connection === client.connectionId)
+    const skipsOwn = this.#info.noLocal && isTopic(feed.destination);
+    if (skipsOwn && (produced?.producerId.connection === client.connectionId || noLocal.isOwn(delivery)))
       return void feed.consumer.settle(receipt, { kind: 'ack', mayLinger: true, filtered: true });
     if (hasExpired(delivery, now))
       return void feed.consumer.settle({ ...receipt, report: EXPIRED }, { kind: 'reject' });

@@ -6,6 +6,7 @@ import type { ClientConnection, MemoryCharge } from '../../server/index.ts';
 import type { NodeServices } from '../index.ts';
 import type { ClientIds } from './client-ids.ts';
 import type { CommandOf, Draft } from './codec/index.ts';
+import type { DurableNoLocal } from './no-local.ts';
 import type { QueueWatch } from './queue-watch.ts';
 
 export interface ServerState {
@@ -34,4 +35,5 @@ export interface SessionContext extends ClientContext {
   readonly session: Session;
   readonly queues: ActiveMqQueues;
   readonly memory: MemoryCharge;
+  readonly noLocal: DurableNoLocal;
 }

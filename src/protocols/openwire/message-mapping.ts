@@ -5,7 +5,7 @@ import { decompressZlib } from '../../../storage/compression/index.ts';
 import * as jms from '../../message/index.ts';
 import { HEADERS, headerText, JMS_HEADERS, textHeader } from '../../message/index.ts';
 import * as activemq from '../../queue/activemq/index.ts';
-import { readEnvelope } from '../../queue/routing/index.ts';
+import { readEnvelope, ROUTING_HEADERS } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery, StoredMessage } from '../../queue/service/index.ts';
 import {
@@ -112,10 +112,10 @@ export function recordOf(message: Message, bodyBytesMax: number, now: number): J
   return { key: properties.find(({ name }) => name === KEY)?.value ?? null, value: body, headers };
 }
 
-/** The id that a JMS producer gave it. Null for other messages and for replayed or forwarded copies: clients discard a repeated id. */
+/** The id that a JMS producer gave it. Null for other messages and for copies of any kind: clients discard a repeated id. */
 export function producedId({ headers }: StoredMessage, brokerSequence: number): MessageId | null {
   if (headers.some(({ key }) => key === jms.REPLAY_HEADER || key === HEADERS.originTopic)) return null;
-  const isJms = headers.some(({ key }) => key === JMS_HEADERS.types);
+  const isJms = headers.some(({ key }) => key === ROUTING_HEADERS.jms);
   const [, connection, session, value, sequence] =
     (isJms && JMS_ID.exec(headerText(headers, 'message-id') ?? '')) || [];
   if (connection === undefined) return null;

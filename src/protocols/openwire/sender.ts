@@ -64,7 +64,7 @@ export class Sender {
 
   /** One for each part of its destination. */
   prepare(message: Message): Outgoing[] | Refusal {
-    const { bodyBytesMax, clock, client } = this.#context;
+    const { bodyBytesMax, clock, client, noLocal } = this.#context;
     const targets = this.#targetsOf(message.destination);
     if ('kind' in targets) return targets;
     const record = recordOf(message, bodyBytesMax, clock.wallNow());
@@ -75,7 +75,15 @@ export class Sender {
     return targets.map((destination, part) => {
       const id = mayRepeat && textHeader(HEADERS.dedupeId, `${RESEND_ID_PREFIX}${part}:${idKey(message.messageId)}`);
       const headers = id === false ? record.headers : [...record.headers, id, RESEND_WINDOW];
-      return { ...record, headers, destination, exchange: exchangeOf(destination), routingKey: keyOf(destination) };
+      const jmsTag = destination.kind === 'topic' ? noLocal.tag : '';
+      return {
+        ...record,
+        headers,
+        jmsTag,
+        destination,
+        exchange: exchangeOf(destination),
+        routingKey: keyOf(destination),
+      };
     });
   }
 

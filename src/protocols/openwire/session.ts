@@ -8,6 +8,7 @@ import type { Command, CommandOf, Message, TransactionId } from './codec/index.t
 import { UNMATCHED } from './consumer.ts';
 import type { ClientContext, SessionContext } from './context.ts';
 import { describe, isTemporary, keyOf, partsOf } from './destination.ts';
+import { DurableNoLocal } from './no-local.ts';
 import { DONE, firstRefusal, overlapping, quoted, refusal, unsupported } from './outcome.ts';
 import type { Outcome, Refusal, Step } from './outcome.ts';
 import { Sender } from './sender.ts';
@@ -40,7 +41,8 @@ export class OpenWireSession {
   constructor(client: ClientContext, routing: Routing, owner: Owner) {
     const session = owner.session();
     const queues = new ActiveMqQueues(client.node, session, owner.vhost);
-    this.context = { ...client, routing, session, queues, memory: new MemoryCharge(client.connection) };
+    const memory = new MemoryCharge(client.connection);
+    this.context = { ...client, routing, session, queues, memory, noLocal: new DurableNoLocal() };
     this.subscribers = new Subscribers(this.context);
     this.sender = new Sender(this.context);
     this.isRestoring = client.client.failoverReconnect;

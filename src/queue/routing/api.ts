@@ -197,6 +197,8 @@ export interface RoutedMessage extends Omit<NewMessage, 'partition'> {
   readonly bcc?: readonly string[] | undefined;
   /** The publisher's name, which the adapter has compared with its login. */
   readonly userId?: Uint8Array | undefined;
+  /** Set if a JMS producer sent it. Becomes `routing.jms`. */
+  readonly jmsTag?: string;
   /** 0 to 255, highest first. Becomes `flotilla-priority` according to each target's `x-max-priority`. */
   readonly priority?: number | undefined;
   /** AMQP's `expiration`; may be 0. Becomes `flotilla-ttl`. */

@@ -22,6 +22,8 @@ export const ROUTING_HEADERS = {
    * If the exchange has an instance, an array of that and the publisher's metadata clock follows.
    */
   held: 'routing.held',
+  /** A JMS producer sent this very message, so its `message-id` is no copy. The value is empty, or the sender's no-local tag. */
+  jms: 'routing.jms',
 } as const;
 
 const REASONS = ['rejected', 'expired', 'maxlen', 'delivery_limit'] as const;

@@ -2,7 +2,7 @@
 export type { Arguments, ArgumentValue, Policy } from '../../cluster/metadata/routing/index.ts';
 export { intervalMs } from '../../cluster/metadata/routing/index.ts';
 export type * from './api.ts';
-export { readEnvelope } from './envelope.ts';
+export { readEnvelope, ROUTING_HEADERS } from './envelope.ts';
 export type { Death } from './envelope.ts';
 export { holderState, routeHeld } from './exchanges/rerouting.ts';
 export { Routes } from './exchanges/routes.ts';
