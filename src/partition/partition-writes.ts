@@ -10,7 +10,14 @@
  */
 import { offset as toOffset, present } from '../../raft/index.ts';
 import type { Offset, Term } from '../../raft/index.ts';
-import { buildControlBatch, markerBody, stampTimestamp, stampUnverified } from '../../storage/batch/index.ts';
+import {
+  BATCH_HEADER_SIZE,
+  buildControlBatch,
+  markerBody,
+  readBatchHeader,
+  stampTimestamp,
+  stampUnverified,
+} from '../../storage/batch/index.ts';
 import { readOnlyReason } from '../cluster/metadata/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { admitBatch } from './admission.ts';
@@ -19,8 +26,10 @@ import type { Acknowledgement, PartitionRefusal, ProduceOutcome } from './outcom
 import type { PartitionSettings } from './partition-settings.ts';
 import { isImportedProducer } from './producer.ts';
 import type { ProducerBatch, SequencedBatch } from './producer.ts';
+import { sequencedOf } from './producer-entry.ts';
 import type { ProducerTracker } from './producer-tracker.ts';
 import type { QueueHooks } from './queue-hooks.ts';
+import { RefusedBatches } from './refused-batches.ts';
 import { TransactionGate } from './transaction-gate.ts';
 import type { HeldWrite } from './transaction-gate.ts';
 import type { MarkerOutcome, TransactionMarker } from './transaction-marker.ts';
@@ -91,12 +100,18 @@ export function markerBatch(
   return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
 }
 
+/** The producer of a batch that has not been validated. */
+function claimedProducer(bytes: Buffer): SequencedBatch | null {
+  return bytes.length < BATCH_HEADER_SIZE ? null : sequencedOf(readBatchHeader(bytes));
+}
+
 export class PartitionWrites {
   readonly #partition: WrittenPartition;
   readonly #hooks: WritesHooks;
   readonly #committed = new WaitingAcks();
   readonly #durable = new WaitingAcks();
   readonly #gate = new TransactionGate();
+  readonly #refused = new RefusedBatches();
 
   constructor(partition: WrittenPartition, hooks: WritesHooks) {
     this.#partition = partition;
@@ -156,10 +171,12 @@ export class PartitionWrites {
 
   #append(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: Done): void {
     const refusal = this.#refuse(acks);
-    if (refusal !== null) return done(refusal);
+    if (refusal !== null) return done(this.#refused.note(claimedProducer(bytes), refusal));
     if (!origin.internal && origin.isWithdrawn?.() === true) return done(this.#partition.notServing());
     if (!origin.internal && !this.#hooks.mayTakeMore())
-      return done({ kind: 'storage', reason: 'the disk write queue is full' });
+      return done(
+        this.#refused.note(claimedProducer(bytes), { kind: 'storage', reason: 'the disk write queue is full' }),
+      );
     const admitted = admitBatch(bytes, this.#partition.settings.admission, origin, this.#hooks.wallNow());
     if (admitted.kind !== 'admitted') return done(admitted);
     // Marking every batch of a Kafka producer is cheaper than looking for asserted headers in it.
@@ -184,6 +201,12 @@ export class PartitionWrites {
   #refusedBySequence({ admitted, acks, beginsAtZero, done }: Write, producer: SequencedBatch): boolean {
     const { state } = this.#partition.producers;
     const checked = state.check(producer);
+    const maySkip = checked.kind === 'out-of-order' || state.get(producer.producerId) === null;
+    const refusal = maySkip ? this.#refused.refuseBehind(producer) : null;
+    if (refusal !== null) {
+      done(refusal);
+      return true;
+    }
     const outOfOrder = (expected: string): boolean => {
       done({ kind: 'out-of-order-sequence', reason: `sequence ${producer.firstSequence} where ${expected}` });
       return true;
@@ -235,18 +258,24 @@ export class PartitionWrites {
   #again(write: Write): void {
     const refusal = this.#refuse(write.acks);
     if (refusal === null) this.#place(write);
-    else write.done(refusal);
+    else write.done(this.#refused.note(write.admitted.producer, refusal));
   }
 
   #propose({ admitted, acks, origin, done }: Write): void {
+    const { producer } = admitted;
     const refusal = this.#partition.queueHooks?.refuse(admitted, origin) ?? null;
-    if (refusal !== null) return done(refusal);
+    if (refusal !== null) return done(this.#refused.note(producer, refusal));
     const batch = { bytes: admitted.batch, offsets: admitted.offsets };
     const proposed =
       !origin.internal && origin.propose ? origin.propose(batch) : this.#partition.replica.propose([batch]);
-    if (proposed === null || proposed.kind === 'refused') return done(this.#partition.notServing());
-    if (proposed.kind === 'unwritable') return done({ kind: 'storage', reason: proposed.reason });
-    if (admitted.producer !== null) this.#gate.clear(admitted.producer.producerId);
+    if (proposed === null || proposed.kind === 'refused')
+      return done(this.#refused.note(producer, this.#partition.notServing()));
+    if (proposed.kind === 'unwritable')
+      return done(this.#refused.note(producer, { kind: 'storage', reason: proposed.reason }));
+    if (producer !== null) {
+      this.#gate.clear(producer.producerId);
+      this.#refused.clear(producer.producerId);
+    }
     this.#partition.traffic.producedRecords += admitted.offsets;
     this.#partition.traffic.producedBytes += admitted.batch.length;
     const { base, end, term } = proposed;
