@@ -83,7 +83,7 @@ export const PROTOCOLS = {
   openwire: {
     title: 'OpenWire',
     defaultPort: 61_616,
-    basePortDistance: 550,
+    basePortDistance: 150,
     login: 'password',
     whenOpen: (_setting, kafkaRequiresLogin) => (kafkaRequiresLogin ? null : REQUIRE_LOGIN),
     onlyByName: true,

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { upLine } from '../../src/cli/commands/up.ts';
 import { freePortsNeeded, nodeArguments, plaintextPorts, planCluster } from '../../src/cli/up/cluster-plan.ts';
+import { PROTOCOLS } from '../../src/config/index.ts';
 
 function plan(given, before = null) {
   const options = { nodes: 2, dataDir: '/data', temporary: false, settings: [], ...given };
@@ -72,5 +73,16 @@ it("opens OpenWire only by name, on ports that STOMP's never reach", () => {
   const both = ['protocols=stomp,openwire'];
   expect(first({ settings: ['protocols=all'] })).toBeUndefined();
   expect([3, 5].map((nodes) => first({ settings: both, nodes }))).toEqual(['61616', '61618']);
-  expect(first({ settings: both, basePort: 20_000 })).toBe('20550');
+  expect(first({ settings: both, basePort: 20_000 })).toBe('20150');
+});
+
+it.each([9092, 20_000])('gives every listener its own port from base port %i', (basePort) => {
+  const every = [`protocols=${Object.keys(PROTOCOLS).join(',')}`];
+  const all = plan({ settings: every, nodes: 9, basePort }).nodes.flatMap((node) => [
+    node.kafkaPort,
+    node.peerPort,
+    node.adminPort,
+    ...Object.values(node.protocolPorts),
+  ]);
+  expect(all.filter((port, at) => all.indexOf(port) !== at)).toEqual([]);
 });
