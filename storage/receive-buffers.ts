@@ -25,6 +25,7 @@ const POISON = 0xdb;
 const POOLS = new WeakMap<Clock, ReceiveBuffers>();
 const SHARED = new WeakMap<ArrayBufferLike, SharedBuffer>();
 
+/** One allocation of a pool, and the count of its holders. */
 export class SharedBuffer {
   readonly bytes: Buffer;
   holders = 0;

@@ -37,7 +37,7 @@ it('a new leader serves every batch that was sent while its disk stalled', async
   await cluster.pass(200);
   for (const node of [1, 2, 3]) simulation.machine(node).disk.unstall();
   await cluster.until(sending);
-  await cluster.kill(leader);
+  cluster.kill(leader);
   await cluster.pass(5000);
   await cluster.until(client.refresh(['events']));
   const limits = { maxWaitMs: 0, partitionBytes: 400_000, bytes: 400_000 };
