@@ -22,7 +22,7 @@ const STAGE_BYTES = 2 << 20;
 /** As many as the thread pool runs at once. */
 const STAGES = 4;
 /** ext4 and XFS. Others, such as btrfs and NFS, may not keep direct and buffered writes of one file coherent. */
-const FILE_SYSTEMS = [0xef53, 0x5846_5342];
+export const DIRECT_FILE_SYSTEMS = [0xef53, 0x5846_5342];
 
 /** One per disk. */
 export class DirectWriter {
@@ -59,11 +59,10 @@ export class DirectWriter {
     }
   }
 
-  /** Through /proc, which gives the same file even if it has been renamed or removed. */
   #open(descriptor: number): { readonly direct: number; readonly stage: Uint8Array } | null {
-    const path = `/proc/self/fd/${descriptor}`;
+    const path = descriptorPath(descriptor);
     try {
-      if (this.#stages === null) this.#isAvailable = FILE_SYSTEMS.includes(statfsSync(path).type);
+      if (this.#stages === null) this.#isAvailable = DIRECT_FILE_SYSTEMS.includes(statfsSync(path).type);
       if (!this.#isAvailable) return null;
       this.#stages ??= alignedStages();
       const stage = this.#stages.at(-1);
@@ -80,10 +79,19 @@ export class DirectWriter {
   }
 }
 
-/** Unlike a Buffer, WebAssembly's memory starts at a page. */
+/** Names the open file even if it has been renamed or removed. */
+export function descriptorPath(descriptor: number): string {
+  return `/proc/self/fd/${descriptor}`;
+}
+
+/** At least `bytes`. Unlike a Buffer, WebAssembly's memory starts at a page. */
+export function alignedMemory(bytes: number): ArrayBuffer {
+  const pages = Math.ceil(bytes / WASM_PAGE_BYTES);
+  return new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer;
+}
+
 function alignedStages(): Uint8Array[] {
-  const pages = (STAGES * STAGE_BYTES) / WASM_PAGE_BYTES;
-  const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages });
+  const buffer = alignedMemory(STAGES * STAGE_BYTES);
   return Array.from({ length: STAGES }, (_, index) => new Uint8Array(buffer, index * STAGE_BYTES, STAGE_BYTES));
 }
 

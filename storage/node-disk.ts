@@ -28,6 +28,8 @@ import { remainingBuffers } from './remaining-buffers.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import type { Clock } from './clock.ts';
 
+export { alignedMemory, descriptorPath, DIRECT_BLOCK_BYTES, DIRECT_FILE_SYSTEMS } from './node-disk-direct.ts';
+
 /** Largest write made on this thread, in bytes; above it the loop would stall on a cold page cache. */
 const WRITE_NOW_MAX = 128 * 1024;
 const READ_FILE_MAX = 64 * 1024 * 1024;

@@ -45,8 +45,6 @@ export class SegmentSet {
   directoryDirty = false;
   /** Batches were taken out, here or by who sent them: one may begin above the end of the one before it. Never false again. */
   hasGaps: boolean;
-  /** The running append may bypass the page cache. */
-  #isUncached = false;
   #shape: SegmentShape;
   readonly #segments: Segment[];
   /** The last sync. */
@@ -104,15 +102,14 @@ export class SegmentSet {
 
   /** Writes all `batches`, in order, at the end. Repeated after a failure it leaves out what was written. */
   append(batches: readonly StoredBatch[], isUncached = false): Pending {
-    this.#isUncached = isUncached;
     if (this.#trustsCache) this.distrustCache();
     const active = this.#segments.at(-1);
     const isRepeated = (batches[0]?.position.base ?? 0) < this.end;
     if (active === undefined || isRepeated || this.#run(active, batches) < batches.length)
-      return this.#appendSlowly(batches);
+      return this.#appendSlowly(batches, isUncached);
     const open = this.ports.files.tryUse(active.path);
-    if (open === null) return this.#appendSlowly(batches);
-    return this.#write(active, open, batches);
+    if (open === null) return this.#appendSlowly(batches, isUncached);
+    return this.#write(active, open, batches, isUncached);
   }
 
   /** Closes the active segment: what follows goes into a new one. Nothing, when it is empty. */
@@ -241,7 +238,7 @@ export class SegmentSet {
     return count;
   }
 
-  async #appendSlowly(batches: readonly StoredBatch[]): Promise<void> {
+  async #appendSlowly(batches: readonly StoredBatch[], isUncached: boolean): Promise<void> {
     let left = batches;
     const written = this.end;
     while (left[0] !== undefined && left[0].position.end <= written) left = left.slice(1);
@@ -253,7 +250,7 @@ export class SegmentSet {
         count = Math.max(1, this.#run(active, left));
       }
       const open = await this.ports.files.use(active.path, 'write');
-      await this.#write(active, open, left.slice(0, count));
+      await this.#write(active, open, left.slice(0, count), isUncached);
       left = left.slice(count);
     }
   }
@@ -273,7 +270,7 @@ export class SegmentSet {
     return segment;
   }
 
-  #write(segment: Segment, open: OpenFile, batches: readonly StoredBatch[]): Pending {
+  #write(segment: Segment, open: OpenFile, batches: readonly StoredBatch[], isUncached: boolean): Pending {
     const done = (): void => {
       open.dirty = true;
       segment.dirty = true;
@@ -295,7 +292,7 @@ export class SegmentSet {
       pending = open.file.write(
         batches.map((batch) => batch.bytes),
         segment.bytes,
-        this.#isUncached,
+        isUncached,
       );
     } catch (error) {
       open.release();

@@ -2,11 +2,8 @@
 import { accessSync, closeSync, constants } from 'node:fs';
 import { open, readFile, stat, statfs } from 'node:fs/promises';
 import type { SocketSink } from '../../../storage/index.ts';
+import { alignedMemory, descriptorPath, DIRECT_BLOCK_BYTES, DIRECT_FILE_SYSTEMS } from '../../../storage/node-disk.ts';
 import { loadLibc } from './libc.ts';
-
-declare const WebAssembly: {
-  readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
-};
 
 const SYS_CACHESTAT = 451;
 const F_DUPFD_CLOEXEC = 1030;
@@ -19,17 +16,12 @@ const WATCHED_EVENTS = 0x8000_0038;
 /** An event of a watched file has no name. */
 const EVENT_BYTES = 16;
 const QUEUE_OVERFLOW = -1;
-/** ext4 and XFS: local, read through the page cache, and with direct writes. */
-const FILE_SYSTEMS = [0xef53, 0x5846_5342];
-/** Suits the alignment of direct writes on these. */
-const BLOCK_BYTES = 4096;
 /** Assumed where /sys does not show the device. */
 const READ_AHEAD_BYTES_MAX = 32 << 20;
 
-const pathOf = (descriptor: number): string => `/proc/self/fd/${descriptor}`;
-
+/** `detachPage` needs direct writes. */
 export async function isOnSupportedFileSystem(path: string): Promise<boolean> {
-  return FILE_SYSTEMS.includes((await statfs(path)).type);
+  return DIRECT_FILE_SYSTEMS.includes((await statfs(path)).type);
 }
 
 /** The read-ahead window of the file's device. A partition has that of its parent. */
@@ -53,12 +45,12 @@ export function blocksRead(): number {
  * of the page that it cuts, which may be megabytes large, and appends then fill it.
  */
 export async function detachPage(descriptor: number, position: number): Promise<void> {
-  const block = new Uint8Array(new WebAssembly.Memory({ initial: 1, maximum: 1 }).buffer, 0, BLOCK_BYTES);
-  const start = position - (position % BLOCK_BYTES);
-  const file = await open(pathOf(descriptor), constants.O_RDWR | constants.O_DIRECT);
+  const block = new Uint8Array(alignedMemory(DIRECT_BLOCK_BYTES), 0, DIRECT_BLOCK_BYTES);
+  const start = position - (position % DIRECT_BLOCK_BYTES);
+  const file = await open(descriptorPath(descriptor), constants.O_RDWR | constants.O_DIRECT);
   try {
-    const { bytesRead } = await file.read(block, 0, BLOCK_BYTES, start);
-    if (start + bytesRead > position) await file.write(block, 0, BLOCK_BYTES, start);
+    const { bytesRead } = await file.read(block, 0, DIRECT_BLOCK_BYTES, start);
+    if (start + bytesRead > position) await file.write(block, 0, DIRECT_BLOCK_BYTES, start);
   } finally {
     await file.close();
   }
@@ -98,7 +90,7 @@ export class LinuxPageCache {
     const watch = this.#libc.call(
       'inotify_add_watch',
       this.#inotify,
-      Buffer.from(`${pathOf(descriptor)}\0`),
+      Buffer.from(`${descriptorPath(descriptor)}\0`),
       WATCHED_EVENTS,
     );
     if (watch < 0) throw new Error('inotify_add_watch failed; see fs.inotify.max_user_watches');
