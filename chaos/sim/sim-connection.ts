@@ -20,6 +20,8 @@ import type { CutKind, PipeReader, Written } from './sim-pipe.ts';
 const HIGH_MARK_BYTES = 1024 * 1024;
 /** How long `end` waits for the other side, in milliseconds. */
 const END_TIMEOUT = 5_000;
+/** Real sockets send a TCP keep-alive probe after this much silence. */
+const KEEP_ALIVE_MS = 10_000;
 
 export interface ConnectionParts {
   readonly id: number;
@@ -146,15 +148,26 @@ export class SimConnection implements Connection, PipeReader {
     return true;
   }
 
-  /** A reset is on its way to this end; a blocked link loses it. */
+  /** A reset is on its way to this end; a blocked link loses it, and a later keep-alive probe brings another. */
   resetSoon(): void {
     const peer = this.#peer;
     assert(peer !== null, 'a connection must be joined');
     const { links, chance } = this.#parts;
     const link = links.link(peer.life.machine, this.life.machine);
     this.life.schedule('net-close', drawLatency(link.latency, chance), () => {
-      if (link.blocked) this.#parts.onResetLost(peer.life.machine);
-      else this.#finish(this.#state === 'closing' ? 'local' : 'reset');
+      if (!link.blocked) return this.#finish(this.#state === 'closing' ? 'local' : 'reset');
+      this.#parts.onResetLost(peer.life.machine);
+      this.#probe(link);
+    });
+  }
+
+  /** Harsher than a kernel, which also gives up when its probes go unanswered. */
+  #probe(back: Link): void {
+    if (this.gone) return;
+    this.life.schedule('net-close', KEEP_ALIVE_MS, () => {
+      const { links, powered } = this.#parts;
+      if (back.blocked || links.link(back.to, back.from).blocked || !powered(back.from)) this.#probe(back);
+      else this.forget();
     });
   }
 

@@ -59,6 +59,17 @@ describe('half-open connections', () => {
     expect(seen.client).toEqual(['closed: reset']);
   });
 
+  test('a keep-alive probe finds a reset that a partition lost, but only after the heal', async () => {
+    const { world, a, b, network, seen } = await connected(1);
+    network.block(b, a);
+    network.cut(a, b, 'reset', 0, ALL);
+    await world.runFor(65_000);
+    expect(seen).toEqual({ client: [], server: ['closed: reset'] });
+    network.heal();
+    await world.runFor(10_000);
+    expect(seen.client).toEqual(['closed: reset']);
+  });
+
   test('while the answer is blocked it goes on believing, and not for longer', async () => {
     const { world, a, b, client, network, seen } = await connected(1);
     network.forget(b, a, ALL);
