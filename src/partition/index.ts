@@ -38,3 +38,4 @@ export { importedProducerId, isImportedProducer } from './producer.ts';
 export { NodeBackups } from './backup/node-backups.ts';
 export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
+export { windowBatches } from './producer-window.ts';

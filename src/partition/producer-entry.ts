@@ -5,6 +5,7 @@
  *  data batch, producer id ≥ 0, a sequence or a transaction ─▶ data
  *  a queue's control batch in a transaction                 ─▶ data
  *  forwarded batch                                          ─▶ forward
+ *  control batch that repeats a producer's last batches     ─▶ window
  *  control batch commit | abort                             ─▶ marker       anything else ─▶ null
  * ```
  * An emptied marker (compaction took its record, the batch stayed) says no more than the epoch of its producer.
@@ -18,6 +19,7 @@ import {
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import { leavesMark, readForwardId } from '../message/index.ts';
 import { sequenceAfter } from './producer-state.ts';
+import { readWindow } from './producer-window.ts';
 import type { MarkerEntry, ProducerBatch, ProducerEntry, SequencedBatch } from './producer.ts';
 
 /** The producer of a client's batch; null: it has none. */
@@ -39,7 +41,8 @@ export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
   const header = readBatchHeader(batch);
   if (header.producerId < 0) return null;
   const marker = header.control ? markerOf(batch, header) : null;
-  if (marker !== null || (header.control && !header.transactional)) return marker;
+  if (marker !== null) return marker;
+  if (header.control && !header.transactional) return readWindow(batch, header);
   const sequenced = sequencedOf(header);
   if (sequenced === null) return forwardOf(batch, header);
   const { producerId, producerEpoch, firstSequence, lastSequence, timestamp, transactional } = sequenced;

@@ -16,7 +16,14 @@ import { ForwardMarks } from './forward-marks.ts';
 import { OpenTransactions } from './open-transactions.ts';
 import { decodeProducers, encodeProducers } from './producer-snapshot.ts';
 import { isImportedProducer } from './producer.ts';
-import type { MarkerEntry, Producer, ProducerBatch, ProducerEntry, SequencedBatch } from './producer.ts';
+import type {
+  MarkerEntry,
+  Producer,
+  ProducerBatch,
+  ProducerEntry,
+  ProducerWindow,
+  SequencedBatch,
+} from './producer.ts';
 import type { TransactionMarker } from './transaction-marker.ts';
 
 export interface DescribedProducer extends Producer {
@@ -142,7 +149,29 @@ export class ProducerState {
   apply(entry: ProducerEntry, now: number): void {
     if (entry.kind === 'data') this.#applyData(entry.batch, now);
     else if (entry.kind === 'forward') this.forwards.apply(entry.mark);
+    else if (entry.kind === 'window') this.#applyWindow(entry, now);
     else this.#applyMarker(entry, now);
+  }
+
+  /** Of the idempotent producers that were seen since `since` (monotonic) and have a batch below `offset`; the newest last. */
+  windowsBelow(offset: number, since: number): readonly ProducerWindow[] {
+    const windows: ProducerWindow[] = [];
+    for (const [producerId, { seenAt, producerEpoch, batches }] of this.#producers) {
+      const [oldest] = batches;
+      if (seenAt >= since && oldest !== undefined && oldest.base < offset && !oldest.transactional)
+        windows.push({ kind: 'window', producerId, producerEpoch, batches });
+    }
+    return windows;
+  }
+
+  /** A window is no activity of its producer: it does not delay the expiry of one that is known. */
+  #applyWindow({ producerId, producerEpoch, batches }: ProducerWindow, now: number): void {
+    const known = this.#producers.get(producerId);
+    if (known === undefined) for (const batch of batches) this.#applyData(batch, now);
+    else if (known.producerEpoch === producerEpoch) {
+      const older = batches.filter(({ base }) => base < (known.batches[0]?.base ?? Infinity));
+      this.#producers.set(producerId, { ...known, batches: [...older, ...known.batches].slice(-WINDOW) });
+    }
   }
 
   #applyData(batch: ProducerBatch, now: number): void {

@@ -44,9 +44,18 @@ export interface MarkerEntry {
   readonly timestamp: number;
 }
 
+/** A producer's last batches, repeated in the log. */
+export interface ProducerWindow {
+  readonly kind: 'window';
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly batches: readonly ProducerBatch[];
+}
+
 export type ProducerEntry =
   | { readonly kind: 'data'; readonly batch: ProducerBatch }
   | { readonly kind: 'forward'; readonly mark: ForwardMark }
+  | ProducerWindow
   | MarkerEntry;
 
 /** What is known of one producer. */

@@ -248,3 +248,35 @@ it.each(SEEDS)('loses and repeats nothing under kills, power loss and index dama
     await expectEqualReplicas(rig);
   });
 });
+
+it.each([
+  ['restarted', (cluster) => cluster.numbers().forEach((node) => cluster.powerLoss(node))],
+  ['copied anew', (cluster, rig) => cluster.kill(rig.leaderNode)],
+])('recognizes the retry of a reclaimed batch on a replica that was %s', async (how, fault) => {
+  await withQueue(SMALL, {}, async (rig, cluster) => {
+    const absent = cluster.numbers().find((node) => node !== rig.leaderNode);
+    if (how === 'copied anew') cluster.kill(absent);
+    const send = (baseSequence) => rig.publish(['once'], { producer: { id: 7, epoch: 0, baseSequence } });
+    const first = [await send(0), await send(1)];
+    for (let round = 0; round < 8; round += 1) {
+      await rig.publish(['filler'.padEnd(3000)]);
+      await rig.settle(await rig.take(10), 'ack');
+      await cluster.run(300);
+    }
+    await send(2);
+    expect(rig.leader.partition.logStart).toBeGreaterThan(10);
+    cluster.startDead();
+    await rig.replicaStates();
+    fault(cluster, rig);
+    cluster.startDead();
+    await rig.untilLeader();
+    await rig.replicaStates();
+
+    for (const node of cluster.numbers()) {
+      const { batches } = cluster.replica(node, 'q', 0).producers.state.get(7);
+      expect(batches.map(({ firstSequence }) => firstSequence)).toEqual([0, 1, 2]);
+    }
+    expect([await send(0), await send(1)]).toMatchObject(first.map(({ base }) => ({ kind: 'acknowledged', base })));
+    expect(texts(await rig.take(10))).toEqual(['once']);
+  });
+});

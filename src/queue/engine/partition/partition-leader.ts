@@ -6,6 +6,7 @@
  */
 import { assert, millis, offset as toOffset, present } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
+import { windowBatches } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
@@ -407,6 +408,14 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   markErasure(): boolean {
     if (this.#options.featureLevel() < FeatureLevel.V4) return true;
     return this.append([{ kind: 'note', id: QUEUE_ID, key: LEADER_NOTE, value: null }], true);
+  }
+
+  /** Repeats the producer state that a replica could not rebuild from `logStart`. False if the log takes no writes. */
+  repeatProducers(logStart: number): boolean {
+    const { settings, producers, replica } = this.partition;
+    if (settings.queue !== 'queue' || this.#options.featureLevel() < FeatureLevel.V4) return true;
+    const batches = windowBatches(producers.state, logStart, replica.log.settings.segmentBytesMax, this.clock);
+    return batches.length === 0 || replica.propose(batches).kind === 'appended';
   }
 
   /** Appends one control record at the log end. The caller applies it to the state, except to the index of reports. */

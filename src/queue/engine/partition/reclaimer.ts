@@ -186,7 +186,7 @@ export class Reclaimer {
     const { partition } = leader;
     if (end <= partition.logStart) return false;
     if (!leader.isCurrent) this.onActivity();
-    if (!leader.isCurrent || !leader.flush()) return false;
+    if (!leader.isCurrent || !leader.flush() || !leader.repeatProducers(end)) return false;
     const own = [...leader.notes].map(([key, value]) => ({ kind: 'note' as const, id: PARTITION_ID, key, value }));
     if (own.length > 0 && !leader.append(own)) return false;
     for (const { id, group, start, state, notes } of leader.state.subscriptions.values()) {
