@@ -55,6 +55,7 @@ function openChange(cluster: SimCluster, number: number): string | null {
   if (cluster.stopping.has(running)) return `node ${number} is stopping`;
   const { metadata, hosting } = running.node;
   if (hosting.opening > 0) return `node ${number} opens ${hosting.opening} logs`;
+  if (hosting.deferred > 0) return `node ${number} defers ${hosting.deferred} assignments`;
   const cores = hosting.all().flatMap(({ id, replica, failed }) => {
     const change = failed === null ? changeIn(replica.core) : null;
     return change === null ? [] : [`node ${number} has ${change} of ${id.topic}-${id.index}`];

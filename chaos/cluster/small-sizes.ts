@@ -17,6 +17,7 @@ const SMALLEST = {
   connectionRequests: 1024,
   connectionResponses: 1024,
   workSlice: 4,
+  assignmentSlice: 1,
   largeCommit: 1,
   checkpoint: 65_536,
   append: 4096,

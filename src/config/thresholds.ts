@@ -23,6 +23,8 @@ export interface Thresholds {
   readonly connectionResponses: number;
   /** Units of work in a slice of the work budget. Otherwise only time ends a slice. */
   readonly workSlice: number;
+  /** Idle replicas that are assigned in one background slice. A change to no more than these is not deferred. */
+  readonly assignmentSlice: number;
   /** The metadata leader announces a commit of so many records before it applies it. */
   readonly largeCommit: number;
 }

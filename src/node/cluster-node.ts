@@ -356,6 +356,11 @@ export class ClusterNode implements NodeServices {
       incarnation,
       store,
       budget: WorkBudget.of(ports.clock),
+      deferral: {
+        clock: ports.clock,
+        headStart: millis(config.timing.brokerSession / 2),
+        sliceReplicas: config.thresholds?.assignmentSlice,
+      },
       sink: ports.log,
       hooks: {
         wallNow: () => ports.clock.wallNow(),
@@ -581,7 +586,10 @@ export class ClusterNode implements NodeServices {
 
   #peerEvents(): PeerEvents {
     return {
-      onMessage: (from, group, message, attachment) => this.replicas.onMessage(from.node, group, message, attachment),
+      onMessage: (from, group, message, attachment) => {
+        this.hosting.beforeMessage(group);
+        this.replicas.onMessage(from.node, group, message, attachment);
+      },
       onConnected: (peer) => {
         this.options.ports.clock.onConnected(peer.node);
         this.#bootstrap.onConnected(peer);

@@ -10,7 +10,7 @@
  * applied metadata *removed* its topic or assignment: an image that includes the own registration is never so old
  * that it does not know a partition which this directory learned of earlier.
  */
-import { assert, groupId, term } from '../../raft/index.ts';
+import { assert, groupId, present, term } from '../../raft/index.ts';
 import type { Assignment, GroupId, Incarnation, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
@@ -18,6 +18,8 @@ import { replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts'
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
+import { DeferredAssignments } from './deferred-assignments.ts';
+import type { DeferralOptions } from './deferred-assignments.ts';
 import { quarantineRecords } from './orphan-logs.ts';
 import { Partition } from './partition.ts';
 import type { PartitionHooks } from './partition.ts';
@@ -37,6 +39,7 @@ export interface HostingOptions {
   readonly incarnation: Incarnation;
   readonly store: Store;
   readonly budget: Pick<WorkBudget, 'exhausted' | 'later'>;
+  readonly deferral: DeferralOptions;
   readonly sink: LogSink;
   readonly hooks: PartitionHooks;
   readonly settingsOf: (topic: Topic, image: MetadataImage, index: number) => PartitionSettings;
@@ -96,6 +99,7 @@ export class Hosting {
   readonly #quorum = new Set<Entry>();
   /** Openings and deletions of each group's log under way: one after the other, since a partition may leave and come back. */
   readonly #work = new Map<GroupId, Promise<void>>();
+  readonly #deferred: DeferredAssignments;
   #image: MetadataImage | null = null;
   /** What `all` answers; null: to be gathered anew. */
   #hosted: readonly Partition[] | null = null;
@@ -104,11 +108,46 @@ export class Hosting {
 
   constructor(options: HostingOptions) {
     this.#options = options;
+    this.#deferred = new DeferredAssignments(options.deferral, (group) => {
+      this.#assign(present(this.#entries.get(group), 'a deferred replica'), present(this.#image, 'an image'));
+    });
   }
 
-  /** The hosted partition, or null when it is not hosted or its log is still being opened. */
+  /** The hosted partition, or null when it is not hosted or its log is still being opened. Its role may be outdated: see `use`. */
   partition(topicId: string, index: number): Partition | null {
     return this.#entries.get(partitionGroup(topicId, index))?.partition ?? null;
+  }
+
+  /** Like `partition`, for serving a request: its role is that of the applied metadata, and its producer state is loaded or loading. */
+  use(topicId: string, index: number): Partition | null {
+    const group = partitionGroup(topicId, index);
+    this.#deferred.run(group);
+    const partition = this.#entries.get(group)?.partition ?? null;
+    partition?.producers.load();
+    return partition;
+  }
+
+  /** The hosted partitions of one topic or of all, in the roles of the applied metadata. */
+  useAll(topic: string | null = null): readonly Partition[] {
+    const partitions = this.all().filter(({ id }) => topic === null || id.topic === topic);
+    for (const { replica } of partitions) this.#deferred.run(replica.group);
+    return partitions;
+  }
+
+  /** Whether its deferred assignment makes it the leader. For reports that are polled, and must not end the deferral. */
+  willLead({ replica: { group }, failed }: Partition): boolean {
+    if (failed !== null || !this.#deferred.has(group)) return false;
+    return this.#entries.get(group)?.record.leader === this.#options.self;
+  }
+
+  /** Call before the replica receives a message from a peer. */
+  beforeMessage(group: GroupId): void {
+    this.#deferred.run(group);
+  }
+
+  /** Idle replicas that have yet to be given their newest assignment. */
+  get deferred(): number {
+    return this.#deferred.size;
   }
 
   all(): readonly Partition[] {
@@ -147,14 +186,18 @@ export class Hosting {
       previous.brokers !== image.brokers ||
       previous.clusterConfigs !== image.clusterConfigs ||
       previous.brokerConfigs !== image.brokerConfigs;
+    const idle: Entry[] = [];
     for (const topic of everything ? image.topicsById.values() : changes.flatMap(({ after }) => after ?? [])) {
       const before = previous?.topicsById.get(topic.id);
       const known = previous === null ? Infinity : (before?.partitions.length ?? 0);
       const hasSameSettings = before?.configs === topic.configs && before.importing === topic.importing;
       const settled = !everything && hasSameSettings ? before.partitions : [];
       for (const record of topic.partitions)
-        if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known);
+        if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known, idle);
     }
+    if (previous?.brokers !== image.brokers) this.#deferred.giveHeadStart();
+    if (idle.length > this.#deferred.sliceReplicas) for (const { group } of idle) this.#deferred.add(group);
+    else for (const entry of idle) this.#assign(entry, image);
     for (const change of changes) this.#removeUnassigned(change);
     if (previous === null) this.#deleteOrphans(image);
   }
@@ -165,6 +208,7 @@ export class Hosting {
    */
   close(): void {
     this.#closed = true;
+    this.#deferred.close();
     for (const entry of this.#entries.values()) {
       entry.removed = true;
       entry.partition?.close();
@@ -175,8 +219,8 @@ export class Hosting {
     this.#hosted = null;
   }
 
-  /** `created`: it came into being while this life of the node watched. */
-  #follow(topic: Topic, record: PartitionRecord, image: MetadataImage, created: boolean): void {
+  /** `created`: it came into being while this life of the node watched. If its assignment can wait, it is added to `idle`. */
+  #follow(topic: Topic, record: PartitionRecord, image: MetadataImage, created: boolean, idle: Entry[]): void {
     const group = partitionGroup(topic.id, record.index);
     const entry = this.#entries.get(group);
     const mine = record.replicas.includes(this.#options.self);
@@ -184,7 +228,12 @@ export class Hosting {
     if (entry === undefined) return this.#open(group, topic, record, image, created);
     entry.topic = topic;
     entry.record = record;
-    if (entry.partition !== null) this.#update(entry, image);
+    const { partition } = entry;
+    if (partition === null || partition.failed !== null) return;
+    const { minInsyncReplicas } = partition.settings;
+    this.#configure(entry, partition, image);
+    if (partition.settings.minInsyncReplicas === minInsyncReplicas && isIdle(entry, partition)) idle.push(entry);
+    else this.#assign(entry, image);
   }
 
   #open(group: GroupId, topic: Topic, record: PartitionRecord, image: MetadataImage, created: boolean): void {
@@ -316,9 +365,15 @@ export class Hosting {
     partition.attach(replica);
     entry.partition = partition;
     this.#hosted = null;
-    if (failure === null) return this.#update(entry, image);
-    this.#options.stopReplica(entry.group);
-    this.#options.onUnusable(partition);
+    if (failure !== null) {
+      this.#options.stopReplica(entry.group);
+      return this.#options.onUnusable(partition);
+    }
+    this.#configure(entry, partition, image);
+    const isOneOfMany = !created && this.#entries.size > this.#deferred.sliceReplicas;
+    if (isOneOfMany && isIdle(entry, partition)) return this.#deferred.addOpened(entry.group, partition.producers);
+    partition.producers.load();
+    this.#assign(entry, image);
   }
 
   /** Neighbours in a topic share one object. Deriving it takes some twenty config lookups. */
@@ -330,18 +385,21 @@ export class Hosting {
     return settings;
   }
 
-  #update(entry: Entry, image: MetadataImage): void {
-    const { partition, topic, record } = entry;
-    if (partition === null || partition.failed !== null) return;
+  #configure({ topic, record }: Entry, partition: Partition, image: MetadataImage): void {
     const settings = this.#settingsOf(topic, record, image);
     partition.configure(settings);
     if (!sameSettings(partition.replica.log.settings, settings.log)) void partition.replica.log.configure(settings.log);
     // Whoever is in the ISR of metadata that knows this life of the node has caught up in this life, or was elected with loss.
     if (partition.replica.log.lossy && record.isr.includes(this.#options.self)) partition.replica.log.noteCaughtUp();
+  }
+
+  #assign({ group, partition, record }: Entry, image: MetadataImage): void {
+    this.#deferred.delete(group);
+    if (partition === null || partition.failed !== null) return;
     if (record.reportedVoters !== undefined)
       partition.replica.input({ kind: 'election-floor', position: record.reportedVoters.position });
     if (record.replication === 'isr') {
-      const assignment = assignmentOf(record, image, settings.minInsyncReplicas ?? 1);
+      const assignment = assignmentOf(record, image, partition.settings.minInsyncReplicas ?? 1);
       partition.replica.input({
         kind: 'assign',
         // The controller may have compared the wrong replicas if it lacked metadata that this node had.
@@ -360,6 +418,7 @@ export class Hosting {
       this.#entries.delete(entry.group);
       this.#opening.delete(entry);
       this.#quorum.delete(entry);
+      this.#deferred.delete(entry.group);
       this.#hosted = null;
       entry.removed = true;
       this.#options.sink.log('info', 'partition removed', { topic: entry.topic.name, partition: entry.record.index });
@@ -387,6 +446,17 @@ export class Hosting {
       this.#delete(group);
     }
   }
+}
+
+/**
+ * Whether nobody waits for the replica's next assignment. Coordinators and imports act on leadership without a request. A leader with
+ * a timer has unreplicated records or an open ISR proposal, and a deposed one must turn its clients away. A queue's clients keep their
+ * streams to its leader, and do not look it up again.
+ */
+function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partition): boolean {
+  if (record.replication !== 'isr' || topic.internal || topic.importing !== undefined) return false;
+  if (leading === null) return true;
+  return leading.term === record.leaderTerm && replica.nextDue() === null && settings.queue === undefined;
 }
 
 /**

@@ -134,13 +134,13 @@ export class Partition {
     this.#import = new PartitionImport(this, this.#writes, hooks);
   }
 
-  /** Called once, right after the replica was made with `notify: (n) => partition.notice(n)`. */
+  /** Called once, right after the replica was made with `notify: (n) => partition.notice(n)`. The owner calls `producers.load()`. */
   attach(replica: Replica): void {
     this.#replica = replica;
     this.#highWatermark = replica.highWatermark;
-    if (this.#failed !== null) return;
-    this.#producers.rebuild();
-    if (this.#settings.queue !== undefined) this.#hooks.onQueuePartition?.(this);
+    if (this.#failed !== null || this.#settings.queue === undefined) return;
+    this.#producers.load();
+    this.#hooks.onQueuePartition?.(this);
   }
 
   /**

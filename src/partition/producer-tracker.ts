@@ -97,6 +97,11 @@ export class ProducerTracker {
     log.saveState(STATE_NAME, last.position.end, this.state.encode());
   }
 
+  /** Starts the first rebuild, unless there has been one or the tracker is closed. */
+  load(): void {
+    if (this.#rebuild === 0) this.rebuild();
+  }
+
   /** The log was opened, cut or reset: begin anew. */
   rebuild(): void {
     this.#rebuild += 1;

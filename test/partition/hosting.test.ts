@@ -31,7 +31,7 @@ class HostingRig {
   );
   readonly hosting: Hosting;
 
-  constructor(found: readonly string[] = []) {
+  constructor(found: readonly string[] = [], sliceReplicas?: number) {
     const { clock, work } = this;
     const { sink } = keepingSink();
     const network = new FakeNetwork(clock);
@@ -59,6 +59,7 @@ class HostingRig {
       incarnation: identityOf(1).incarnation,
       store: store as Store,
       budget: { exhausted: () => this.isBusy, later: (callback) => void this.postponed.push(callback) },
+      deferral: { clock, headStart: millis(400), sliceReplicas },
       sink,
       hooks: {
         wallNow: () => clock.wallNow(),
@@ -137,6 +138,98 @@ function quorum(leaderTerm: number): readonly MetadataRecord[] {
       : record,
   );
 }
+
+const INDEXES = [0, 1, 2, 3, 4];
+
+function elected(leader: number, leaderTerm: number, indexes: readonly number[] = INDEXES): readonly MetadataRecord[] {
+  const leaderIncarnation = identityOf(leader).incarnation;
+  const leadership = { leader: nodeId(leader), leaderIncarnation, leaderTerm: term(leaderTerm), unclean: false };
+  const unchanged = { replicas: null, isr: null, elr: null, lossy: null };
+  return indexes.map((partition) => ({
+    kind: 'partition-changed',
+    topicId: topicIdOf(1),
+    partition,
+    version: leaderTerm - 1,
+    leadership,
+    ...unchanged,
+  }));
+}
+
+/** Five partitions of `leader`, in slices of two. */
+async function slicedRig(leader: number, internal = false): Promise<HostingRig> {
+  const rig = new HostingRig([], 2);
+  rig.apply();
+  rig.apply(
+    ...created(
+      1,
+      'orders',
+      INDEXES.map(() => leader),
+      internal,
+    ),
+  );
+  await rig.clock.advance(1000);
+  return rig;
+}
+
+function termsOf({ hosting }: HostingRig): readonly number[] {
+  return hosting.all().map(({ replica }) => replica.term);
+}
+
+describe('assignments of idle replicas', () => {
+  it('go first to those that a client or a peer uses, and after the head start to the others in slices', async () => {
+    const rig = await slicedRig(2);
+    rig.apply(...registered(4), ...elected(1, 2));
+    expect(rig.hosting.use(topicIdOf(1), 4)?.leading?.term).toBe(2);
+    rig.hosting.beforeMessage(groupId(GROUP));
+    await rig.clock.advance(395);
+    expect(termsOf(rig)).toEqual([2, 1, 1, 1, 2]);
+    await rig.clock.advance(10);
+    expect(termsOf(rig)).toEqual([2, 2, 2, 1, 2]);
+    await rig.clock.advance(10);
+    expect(termsOf(rig)).toEqual([2, 2, 2, 2, 2]);
+  });
+
+  it('are the newest ones, and status reports do not wait for them', async () => {
+    const rig = await slicedRig(2);
+    rig.apply(...elected(3, 2));
+    expect(rig.hosting.all().some((each) => rig.hosting.willLead(each))).toBe(false);
+    rig.apply(...elected(1, 3));
+    expect(rig.hosting.all().filter((each) => rig.hosting.willLead(each))).toHaveLength(5);
+    expect(rig.hosting.useAll('other')).toEqual([]);
+    expect(rig.hosting.deferred).toBe(5);
+    expect(rig.hosting.useAll().map(({ leading }) => leading?.term)).toEqual([3, 3, 3, 3, 3]);
+  });
+
+  it.each([
+    { what: 'a small change', from: 2, internal: false, records: elected(1, 2, [0, 1]) },
+    { what: 'deposed leaders', from: 1, internal: false, records: elected(2, 2) },
+    { what: 'internal topics', from: 2, internal: true, records: elected(1, 2) },
+    { what: 'leaders that wait for followers', from: 1, internal: false, records: registered(4) },
+  ])('are not deferred for $what', async ({ from, internal, records }) => {
+    const rig = await slicedRig(from, internal);
+    rig.apply(...records);
+    expect(rig.hosting.deferred).toBe(0);
+    expect(termsOf(rig)).toEqual(rig.image.topicsByName.get('orders')?.partitions.map(({ leaderTerm }) => leaderTerm));
+  });
+
+  it('are dropped with their topic', async () => {
+    const rig = await slicedRig(2);
+    rig.apply(...elected(1, 2));
+    rig.apply({ kind: 'topic-removed', topicId: topicIdOf(1) });
+    expect(rig.hosting.deferred).toBe(0);
+  });
+
+  it('do not delay readiness after a restart, and neither does their producer state', async () => {
+    const rig = new HostingRig([], 2);
+    const loaded = (): readonly boolean[] => rig.hosting.all().map(({ producers }) => producers.covers);
+    rig.apply(...created(1, 'orders', [1, 1, 1]));
+    await rig.clock.advance(10);
+    rig.hosting.use(topicIdOf(1), 1);
+    expect([rig.hosting.opening, loaded()]).toEqual([0, [false, true, false]]);
+    await rig.clock.advance(1000);
+    expect(loaded()).toEqual([true, true, true]);
+  });
+});
 
 describe('hosting', () => {
   it('starts replicas in a later turn when this one is long, by the metadata of then', async () => {

@@ -115,6 +115,7 @@ export class PartitionRig extends ReplicaRig {
     this.partitions = this.numbers().map((node) => {
       const partition = partitionOf(node);
       partition.attach(this.at(node).replica);
+      partition.producers.load();
       return partition;
     });
   }

@@ -63,7 +63,7 @@ export interface ParticipantOptions {
   readonly incarnation: string;
   readonly clock: Clock;
   readonly rpc: Pick<Rpc, 'serve'>;
-  readonly hosting: Pick<Hosting, 'all' | 'quorumPartitions'>;
+  readonly hosting: Pick<Hosting, 'useAll' | 'quorumPartitions'>;
   readonly replicas: Pick<Replicas, 'pauseCommits'>;
   readonly image: () => MetadataImage;
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
@@ -115,7 +115,7 @@ export class CutParticipant {
     const { topicsById } = image();
     const led: LedPartition[] = [];
     const unready: [string, number][] = [];
-    for (const partition of hosting.all()) {
+    for (const partition of hosting.useAll()) {
       const { topicId, index } = partition.id;
       if (typeof partition.latest() === 'number') led.push(describe(partition));
       else if (topicsById.get(topicId)?.partitions[index]?.version === 0) unready.push([topicId, index]);

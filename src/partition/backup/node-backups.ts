@@ -31,7 +31,7 @@ export interface NodeBackupsOptions extends Omit<ParticipantOptions, 'clock'> {
   readonly self: NodeId;
   readonly ports: Pick<Ports, 'clock' | 'log'>;
   readonly rpc: Pick<Rpc, 'serve' | 'call'>;
-  readonly hosting: Pick<Hosting, 'all' | 'quorumPartitions' | 'partition'>;
+  readonly hosting: Pick<Hosting, 'all' | 'quorumPartitions' | 'use' | 'useAll'>;
   readonly commands: CommandPort;
   readonly isLowOnSpace: () => boolean;
 }
@@ -77,7 +77,7 @@ export class NodeBackups {
 
   read(request: CutRead): Promise<CutReadResult> {
     const { image, hosting } = this.#options;
-    return readCut(request, image, () => hosting.partition(request.topicId, request.index));
+    return readCut(request, image, () => hosting.use(request.topicId, request.index));
   }
 
   /** Null: renewed. A node that misses `needed` holds more until the next renewal. */

@@ -38,7 +38,7 @@ export function nodeMetrics(
 ): readonly MetricSample[] {
   const { ports, store } = node.options;
   const storage = store.status();
-  const led = node.hosting.all().filter((partition) => partition.leading !== null);
+  const led = node.hosting.all().filter((partition) => partition.leading !== null || node.hosting.willLead(partition));
   const bytes = node.hosting.all().reduce((sum, partition) => sum + partition.replica.log.sizeBytes, 0);
   return [
     gauge('up', '1 while the node is running.', 1),

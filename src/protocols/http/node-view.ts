@@ -259,7 +259,7 @@ export class NodeView implements AdminView {
     const topic = image.topicsByName.get(topicName);
     const record = topic?.partitions[index];
     if (topic === undefined || record === undefined) return null;
-    const hosted = this.#node.hosting.partition(topic.id, index);
+    const hosted = this.#node.hosting.use(topic.id, index);
     // Offline it has no role, and makes no progress.
     const status = hosted === null || hosted.failed !== null ? null : hosted.replica.status();
     return {
@@ -283,22 +283,19 @@ export class NodeView implements AdminView {
   }
 
   hosted(topic: string | null): readonly HostedReplica[] {
-    return this.#node.hosting
-      .all()
-      .filter((partition) => topic === null || partition.id.topic === topic)
-      .map((partition) => {
-        const { replica } = partition;
-        return {
-          topic: partition.id.topic,
-          partition: partition.id.index,
-          role: partition.failed === null ? replica.core.role.kind : 'offline',
-          term: replica.term,
-          highWatermark: partition.highWatermark,
-          logStart: partition.logStart,
-          logEnd: partition.logEnd,
-          bytes: replica.log.sizeBytes,
-        };
-      });
+    return this.#node.hosting.useAll(topic).map((partition) => {
+      const { replica } = partition;
+      return {
+        topic: partition.id.topic,
+        partition: partition.id.index,
+        role: partition.failed === null ? replica.core.role.kind : 'offline',
+        term: replica.term,
+        highWatermark: partition.highWatermark,
+        logStart: partition.logStart,
+        logEnd: partition.logEnd,
+        bytes: replica.log.sizeBytes,
+      };
+    });
   }
 
   #progress(status: Status, record: PartitionRecord): readonly ReplicaStatus[] {

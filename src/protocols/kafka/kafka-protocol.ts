@@ -17,7 +17,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
       clock: ports.clock,
       image: () => node.image(),
       isImpaired: () => !node.health.hasSession || node.health.isSidelined,
-      partition: (topicId, index) => node.hosting.partition(topicId, index),
+      partition: (topicId, index) => node.hosting.use(topicId, index),
     },
     commands: node.commands(),
     backups: node.backups,

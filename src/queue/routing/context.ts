@@ -16,7 +16,7 @@ export interface RoutingContext {
   readonly incarnation: string;
   readonly ports: Pick<Ports, 'clock' | 'log' | 'crypto'>;
   readonly security: Security;
-  readonly hosting: Pick<Hosting, 'partition'>;
+  readonly hosting: Pick<Hosting, 'use'>;
   readonly engine: QueueEngine;
   readonly streams: Streams;
   readonly queues: NodeQueues;

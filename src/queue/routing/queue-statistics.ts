@@ -36,7 +36,7 @@ const NEEDS_UPGRADE = queueError(
 export function serveStatistics({ context, keepers, streams, temporaries }: NodeParts): void {
   const read = async (target: Target): Promise<QueueStatistics | null> => {
     if (typeof target === 'string') return temporaries.statistics(target);
-    const partition = context.hosting.partition(...target);
+    const partition = context.hosting.use(...target);
     if (partition?.leading == null) return null;
     return (isStreamTopic(context.image().routing, partition.id.topic) ? streams : keepers).statisticsAt(partition);
   };

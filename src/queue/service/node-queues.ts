@@ -34,7 +34,7 @@ export interface NodeQueuesOptions
   readonly incarnation: string;
   readonly ports: Pick<Ports, 'clock' | 'log'>;
   readonly streams: Streams;
-  readonly hosting: Pick<Hosting, 'partition'>;
+  readonly hosting: Pick<Hosting, 'use'>;
   readonly security: Security;
   readonly engine: () => QueueEngine;
   readonly transactions: () => TransactionPort;

@@ -115,7 +115,7 @@ function usage(node: ObservedNode, only: string | null, rates: ReadonlyMap<strin
       rates: rates.get(topic) ?? NO_RATE,
     };
     topics.set(topic, row);
-    if (!leads(partition)) continue;
+    if (!leads(partition) && !node.hosting.willLead(partition)) continue;
     const { sizeBytes } = partition.replica.log;
     row.records += Math.max(0, partition.highWatermark - partition.logStart);
     row.bytes += sizeBytes;

@@ -59,7 +59,7 @@ interface RouterContext {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly streams: Streams;
-  readonly hosting: Pick<Hosting, 'partition'>;
+  readonly hosting: Pick<Hosting, 'use'>;
   readonly image: () => MetadataImage;
 }
 
@@ -192,7 +192,7 @@ export class Router implements LeaderCalls {
     const { self, streams, hosting } = this.context;
     streams.serve(method, (request, stream, target) => {
       const { topicId, partition: index } = target as PartitionRef;
-      const partition = hosting.partition(topicId, index);
+      const partition = hosting.use(topicId, index);
       if (partition === null || partition.leading === null)
         return queueError('unavailable', `node ${self} is not the leader`);
       return handler(partition, request, stream);

@@ -1,0 +1,94 @@
+/**
+ * Idle replicas that have yet to be given their newest assignment.
+ *
+ * A failover or restart changes every partition. A new term costs each replica a journal record and a round trip, and busy partitions
+ * would wait behind thousands of idle ones. So an idle replica is assigned when it is used, or else in a background slice.
+ * To the replication protocol that is metadata arriving late, which it must tolerate anyway.
+ */
+import { millis } from '../../raft/index.ts';
+import type { GroupId, Millis } from '../../raft/index.ts';
+import type { Clock, Timer } from '../../storage/index.ts';
+import type { ProducerTracker } from './producer-tracker.ts';
+
+const SLICE_REPLICAS = 100;
+const SLICE_PAUSE = millis(10);
+
+export interface DeferralOptions {
+  readonly clock: Clock;
+  /** How long background slices wait after a change to the brokers, while clients find their new leaders. */
+  readonly headStart: Millis;
+  readonly sliceReplicas?: number | undefined;
+}
+
+export class DeferredAssignments {
+  readonly sliceReplicas: number;
+  readonly #options: DeferralOptions;
+  readonly #assign: (group: GroupId) => void;
+  /** Oldest first. */
+  readonly #groups = new Set<GroupId>();
+  readonly #unloaded: ProducerTracker[] = [];
+  #timer: Timer | null = null;
+  #notBefore = Number.NEGATIVE_INFINITY;
+
+  constructor(options: DeferralOptions, assign: (group: GroupId) => void) {
+    this.sliceReplicas = options.sliceReplicas ?? SLICE_REPLICAS;
+    this.#options = options;
+    this.#assign = assign;
+  }
+
+  get size(): number {
+    return this.#groups.size;
+  }
+
+  has(group: GroupId): boolean {
+    return this.#groups.has(group);
+  }
+
+  add(group: GroupId): void {
+    this.#groups.add(group);
+    this.#schedule();
+  }
+
+  /** Its producer state waits for all assignments: loading it reads the log, and busy partitions would queue behind those reads. */
+  addOpened(group: GroupId, producers: ProducerTracker): void {
+    this.#unloaded.push(producers);
+    this.add(group);
+  }
+
+  delete(group: GroupId): void {
+    this.#groups.delete(group);
+  }
+
+  /** Assigns the replica now, if it is waiting. */
+  run(group: GroupId): void {
+    if (this.#groups.size > 0 && this.#groups.delete(group)) this.#assign(group);
+  }
+
+  giveHeadStart(): void {
+    this.#notBefore = this.#options.clock.now() + this.#options.headStart;
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#groups.clear();
+    this.#unloaded.length = 0;
+  }
+
+  #schedule(): void {
+    this.#timer ??= this.#options.clock.setTimer(SLICE_PAUSE, () => {
+      if (this.#options.clock.now() >= this.#notBefore) this.#runSlice();
+      this.#timer = null;
+      if (this.#groups.size > 0 || this.#unloaded.length > 0) this.#schedule();
+    });
+  }
+
+  #runSlice(): void {
+    let left = this.sliceReplicas;
+    for (const group of this.#groups) {
+      this.run(group);
+      left -= 1;
+      if (left === 0) return;
+    }
+    for (const producers of this.#unloaded.splice(0, left)) producers.load();
+  }
+}
