@@ -26,7 +26,7 @@ export const SLOW_SYNC_MS = 32_000;
 export function drawDead(cluster: SimCluster, voters: number, random: Random): readonly number[] {
   if (cluster.numbers().length === 1) return [];
   const most = 1 + random.below(cluster.numbers().length - 1);
-  let whole = cluster.numbers().filter((node) => node <= voters && !hasLost(cluster, node));
+  let whole = cluster.numbers().filter((node) => node <= voters && !isSpoiled(cluster, node));
   const dead: number[] = [];
   for (const node of shuffled({ random }, cluster.numbers())) {
     const left = whole.filter((voter) => voter !== node);
@@ -35,11 +35,6 @@ export function drawDead(cluster: SimCluster, voters: number, random: Random): r
     whole = left;
   }
   return dead;
-}
-
-/** Something that was on its disk, or its name to another process. */
-function hasLost(cluster: SimCluster, node: number): boolean {
-  return cluster.existingTwin(node) !== null || isSpoiled(cluster, node);
 }
 
 /** The others are healed and started, and nobody works on the cluster. */
@@ -57,7 +52,7 @@ export async function comesBackWithout(
     if (image === null || topic === undefined) return false;
     const { replicas, isr, elr, replication } = partition;
     const alive = replicas.filter((node) => !dead.includes(node));
-    const whole = alive.filter((node) => !hasLost(cluster, node));
+    const whole = alive.filter((node) => !isSpoiled(cluster, node));
     if (replication === 'quorum') return 2 * (replicas.length - whole.length) >= fewestVoters(partition);
     const least = minInsyncReplicas(image, topic, partition);
     if (alive.length < least) return true;

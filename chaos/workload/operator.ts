@@ -52,8 +52,8 @@ function nobodyIsWhole({ leader, isr, elr, lossy, replication }: Partition): boo
   return replication === 'isr' && leader === null && isr.length + elr.length === 0 && lossy.length > 0;
 }
 
-/** Whether a fault took something from the node's disk, or may have, at any time. */
+/** Whether a fault took something from the node's disk, or may have, at any time. What a twin stored in its name ends with the twin. */
 export function isSpoiled(cluster: SimCluster, node: number): boolean {
   const { wipes, damages, refusals, restores } = cluster.machine(node).disk;
-  return wipes + damages + refusals + restores > 0;
+  return wipes + damages + refusals + restores > 0 || cluster.existingTwin(node) !== null;
 }
