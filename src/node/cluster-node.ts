@@ -356,11 +356,7 @@ export class ClusterNode implements NodeServices {
       incarnation,
       store,
       budget: WorkBudget.of(ports.clock),
-      deferral: {
-        clock: ports.clock,
-        headStart: millis(config.timing.brokerSession / 2),
-        sliceReplicas: config.thresholds?.assignmentSlice,
-      },
+      deferral: { clock: ports.clock, sliceReplicas: config.thresholds?.assignmentSlice },
       sink: ports.log,
       hooks: {
         wallNow: () => ports.clock.wallNow(),

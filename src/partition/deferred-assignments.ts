@@ -6,17 +6,19 @@
  * To the replication protocol that is metadata arriving late, which it must tolerate anyway.
  */
 import { millis } from '../../raft/index.ts';
-import type { GroupId, Millis } from '../../raft/index.ts';
+import type { GroupId } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import type { ProducerTracker } from './producer-tracker.ts';
 
 const SLICE_REPLICAS = 100;
 const SLICE_PAUSE = millis(10);
+/** How long background slices wait after a change to the brokers, while clients find their new leaders. */
+const HEAD_START_MS = 1000;
+/** Further changes extend the wait to at most this. A flapping broker must not postpone the slices for ever. */
+const WAIT_MS_MAX = 3000;
 
 export interface DeferralOptions {
   readonly clock: Clock;
-  /** How long background slices wait after a change to the brokers, while clients find their new leaders. */
-  readonly headStart: Millis;
   readonly sliceReplicas?: number | undefined;
 }
 
@@ -29,6 +31,7 @@ export class DeferredAssignments {
   readonly #unloaded: ProducerTracker[] = [];
   #timer: Timer | null = null;
   #notBefore = Number.NEGATIVE_INFINITY;
+  #waitingSince = 0;
 
   constructor(options: DeferralOptions, assign: (group: GroupId) => void) {
     this.sliceReplicas = options.sliceReplicas ?? SLICE_REPLICAS;
@@ -45,6 +48,7 @@ export class DeferredAssignments {
   }
 
   add(group: GroupId): void {
+    if (this.#timer === null) this.#waitingSince = this.#options.clock.now();
     this.#groups.add(group);
     this.#schedule();
   }
@@ -65,7 +69,7 @@ export class DeferredAssignments {
   }
 
   giveHeadStart(): void {
-    this.#notBefore = this.#options.clock.now() + this.#options.headStart;
+    this.#notBefore = this.#options.clock.now() + HEAD_START_MS;
   }
 
   close(): void {
@@ -76,7 +80,7 @@ export class DeferredAssignments {
 
   #schedule(): void {
     this.#timer ??= this.#options.clock.setTimer(SLICE_PAUSE, () => {
-      if (this.#options.clock.now() >= this.#notBefore) this.#runSlice();
+      if (this.#options.clock.now() >= Math.min(this.#notBefore, this.#waitingSince + WAIT_MS_MAX)) this.#runSlice();
       this.#timer = null;
       if (this.#groups.size > 0 || this.#unloaded.length > 0) this.#schedule();
     });

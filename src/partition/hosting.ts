@@ -232,7 +232,8 @@ export class Hosting {
     if (partition === null || partition.failed !== null) return;
     const { minInsyncReplicas } = partition.settings;
     this.#configure(entry, partition, image);
-    if (partition.settings.minInsyncReplicas === minInsyncReplicas && isIdle(entry, partition)) idle.push(entry);
+    if (partition.settings.minInsyncReplicas === minInsyncReplicas && this.#mayDefer(entry, partition, image))
+      idle.push(entry);
     else this.#assign(entry, image);
   }
 
@@ -371,9 +372,15 @@ export class Hosting {
     }
     this.#configure(entry, partition, image);
     const isOneOfMany = !created && this.#entries.size > this.#deferred.sliceReplicas;
-    if (isOneOfMany && isIdle(entry, partition)) return this.#deferred.addOpened(entry.group, partition.producers);
+    if (isOneOfMany && this.#mayDefer(entry, partition, image))
+      return this.#deferred.addOpened(entry.group, partition.producers);
     partition.producers.load();
     this.#assign(entry, image);
+  }
+
+  #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
+    if (entry.record.leader === this.#options.self && needsRepair(entry.record, partition.logEnd, image)) return false;
+    return isIdle(entry, partition);
   }
 
   /** Neighbours in a topic share one object. Deriving it takes some twenty config lookups. */
@@ -457,6 +464,14 @@ function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partit
   if (record.replication !== 'isr' || topic.internal || topic.importing !== undefined) return false;
   if (leading === null) return true;
   return leading.term === record.leaderTerm && replica.nextDue() === null && settings.queue === undefined;
+}
+
+/** Whether a live replica outside the ISR may lack records, or would be the only one that can succeed the leader. */
+function needsRepair({ replicas, isr, elr, lossy }: PartitionRecord, logEnd: number, image: MetadataImage): boolean {
+  return replicas.some((node) => {
+    if (isr.includes(node) || image.brokers.get(node)?.fenced !== false) return false;
+    return isr.length + elr.length < 2 || !lossy.some((report) => report.node === node && report.end === logEnd);
+  });
 }
 
 /**

@@ -59,7 +59,7 @@ class HostingRig {
       incarnation: identityOf(1).incarnation,
       store: store as Store,
       budget: { exhausted: () => this.isBusy, later: (callback) => void this.postponed.push(callback) },
-      deferral: { clock, headStart: millis(400), sliceReplicas },
+      deferral: { clock, sliceReplicas },
       sink,
       hooks: {
         wallNow: () => clock.wallNow(),
@@ -181,7 +181,7 @@ describe('assignments of idle replicas', () => {
     rig.apply(...registered(4), ...elected(1, 2));
     expect(rig.hosting.use(topicIdOf(1), 4)?.leading?.term).toBe(2);
     rig.hosting.beforeMessage(groupId(GROUP));
-    await rig.clock.advance(395);
+    await rig.clock.advance(995);
     expect(termsOf(rig)).toEqual([2, 1, 1, 1, 2]);
     await rig.clock.advance(10);
     expect(termsOf(rig)).toEqual([2, 2, 2, 1, 2]);
@@ -212,6 +212,32 @@ describe('assignments of idle replicas', () => {
     expect(termsOf(rig)).toEqual(rig.image.topicsByName.get('orders')?.partitions.map(({ leaderTerm }) => leaderTerm));
   });
 
+  it('wait at most three seconds, however often the brokers change', async () => {
+    const rig = await slicedRig(2);
+    rig.apply(...elected(1, 2));
+    for (let node = 4; node < 14; node += 1) {
+      rig.apply(...registered(node));
+      await rig.clock.advance(305);
+    }
+    expect(termsOf(rig)).toEqual([2, 2, 2, 2, 2]);
+  });
+
+  it.each([
+    { what: 'has restarted with the same log', isr: [1, 2], ends: [0], deferred: 5 },
+    { what: 'has restarted with another log', isr: [1, 2], ends: [7], deferred: 0 },
+    { what: 'has not reported its log', isr: [1, 2], ends: [], deferred: 0 },
+    { what: 'is needed as a successor', isr: [1], ends: [0], deferred: 0 },
+  ])('number $deferred if a replica outside the ISR $what', async ({ isr, ends, deferred }) => {
+    const rig = await slicedRig(2);
+    const lossy = [2, 3]
+      .filter((node) => !isr.includes(node))
+      .flatMap((node) =>
+        ends.map((end) => ({ node: nodeId(node), lastTerm: term(0), end: offset(end), failed: false })),
+      );
+    rig.apply(...elected(1, 2).map((record) => ({ ...record, isr: isr.map(nodeId), lossy })));
+    expect(rig.hosting.deferred).toBe(deferred);
+  });
+
   it('are dropped with their topic', async () => {
     const rig = await slicedRig(2);
     rig.apply(...elected(1, 2));
@@ -226,7 +252,7 @@ describe('assignments of idle replicas', () => {
     await rig.clock.advance(10);
     rig.hosting.use(topicIdOf(1), 1);
     expect([rig.hosting.opening, loaded()]).toEqual([0, [false, true, false]]);
-    await rig.clock.advance(1000);
+    await rig.clock.advance(1100);
     expect(loaded()).toEqual([true, true, true]);
   });
 });
