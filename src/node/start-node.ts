@@ -128,7 +128,8 @@ async function startOn(config: NodeConfig, ports: ClusterPorts, opened: Store | 
     await running.node.start();
   } catch (error) {
     if (!(error instanceof ListenError)) throw error;
-    await opened.close();
+    // The peer port may be open, and a peer's handshake can write to the store.
+    await running.stop();
     return {
       kind: 'refused',
       exitCode: 78,
