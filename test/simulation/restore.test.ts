@@ -265,6 +265,36 @@ it('counts the half and delayed messages that --topics or --exclude separates fr
     expect((await new Rig(target).stats('__half.shop')).counts).toMatchObject({ ready: 2, delayed: 0, buried: 0 });
   }));
 
+it("brings a topic's delay queue along, and counts its messages where the two are separated", () =>
+  tell(ONE, async (stage) => {
+    const [rig, holder] = [new Rig(stage), '__delay.t'];
+    await rig.topic('t');
+    await rig.ok(rig.queues.declare(holder, { internal: true, configs: { 'queue.forward.topic': 't' } }));
+    for (const delay of [1, 30_000, 30_000]) await rig.ok(rig.send(holder, 'x', { delay }));
+    await stage.cluster.run(1000);
+    const without = (name: string) => Backup.of(stage, clientOf(stage), { isExcluded: (topic) => topic === name });
+    const [whole, noTopic, noHolder] = [await Backup.of(stage), await without('t'), await without(holder)];
+    const target = await whole.replacement(ONE);
+    const separated = (missing: string) => ({
+      stranded: [{ holder, topic: 't', messages: 2, missing }],
+      warnings: expect.arrayContaining([expect.stringMatching(/^__delay.t: 2 messages for t will/)]),
+    });
+    expect(await noTopic.restore(target, { dryRun: true })).toMatchObject(separated('topic'));
+    expect((await noHolder.restore(target, { dryRun: true })).warnings).toContainEqual(
+      expect.stringMatching(/^__delay.t .* cannot all be counted/),
+    );
+    expect((await whole.restore(target, { topics: ['t'], dryRun: true })).stranded).toEqual([]);
+    expect((await whole.restore(target, { topics: ['t'], renameTo: 'copy' })).stranded).toEqual([]);
+    for (const dryRun of [true, false])
+      expect(await whole.restore(target, { topics: [holder], dryRun })).toMatchObject(separated('topic'));
+    await target.cluster.run(45_000);
+    expect(await new Rig(target).read('copy')).toHaveLength(3);
+
+    for (const dryRun of [true, false])
+      expect(await whole.restore(target, { topics: ['t'], dryRun })).toMatchObject(separated('holder'));
+    expect((await new Rig(target).stats(holder)).counts).toMatchObject({ buried: 2 });
+  }));
+
 it('restores all routing, or the part that the chosen queues use', () =>
   routingStory(ONE, async ({ rig, connect, table }) => {
     const client = connect();

@@ -57,8 +57,10 @@ export async function* unfinishedRecords(
   if (byLocation.size === 0) return;
   for await (const { batches } of source.read(log))
     for (const { bytes, header } of batchesIn(batches, log.topic)) {
+      const ranges = byLocation.get(header.baseOffset);
+      if (ranges === undefined) continue;
       const location = new Location(bytes, false, () => undefined);
-      for (const { first, last } of byLocation.get(header.baseOffset) ?? [])
+      for (const { first, last } of ranges)
         for (let offset = first; offset <= last; offset += 1) yield location.message(offset).record;
     }
 }
