@@ -192,6 +192,7 @@ export async function configureSchemas(
 export async function importSchemas(context: CliContext, options: SourceOptions & ImportOptions): Promise<void> {
   if (!options.config && (options.modes === true || options.include !== undefined))
     throw new CliError(EXIT.usage, '--no-config cannot be combined with --modes or --include');
+  const warnings: string[] = [];
   const value = await importRegistry(
     await sourceRegistry(options, context.timeoutMs),
     overKafka(context.access.kafka),
@@ -201,7 +202,10 @@ export async function importSchemas(context: CliContext, options: SourceOptions 
       include: options.include,
       modes: options.modes,
       merge: options.merge,
-      onWarning: (text) => context.note(printable(`flotilla: ${text}`)),
+      onWarning: (text) => {
+        warnings.push(text);
+        context.note(printable(`flotilla: ${text}`));
+      },
       onProgress: (done, total, what) => context.progress?.(`${done} of ${total} ${what}`),
     },
   )
@@ -210,7 +214,7 @@ export async function importSchemas(context: CliContext, options: SourceOptions 
   if (value.mode === 'IMPORT')
     context.note('flotilla: the registry stays in import mode; end it with `flotilla schema config --mode readwrite`');
   await show(context, {
-    value,
+    value: { ...value, warnings },
     table: () =>
       `imported ${counted(value.schemas, 'schema')} in ${counted(value.versions, 'version')} of ${counted(value.subjects, 'subject')}`,
   });

@@ -77,7 +77,7 @@ export function isRegistryDump(value: unknown): value is RegistryDump {
 
 /** Null for status 404. */
 function getIfFound<Result>(from: RegistryTransport, target: string): Promise<Result | null> {
-  return callRegistry<Result>(from, 'GET', target).then(undefined, (error: unknown) => {
+  return callRegistry<Result>(from, 'GET', target).catch((error: unknown) => {
     if (error instanceof RegistryError && error.status === 404) return null;
     throw error;
   });
@@ -86,6 +86,23 @@ function getIfFound<Result>(from: RegistryTransport, target: string): Promise<Re
 function listOf<Item>(value: unknown, type: 'string' | 'number'): readonly Item[] {
   if (Array.isArray(value) && value.every((each) => typeof each === type)) return value as Item[];
   throw new RegistryError(422, `it is no schema registry: expected a list of ${type}s`);
+}
+
+/** A registry may limit its lists without saying so, or ignore the offset. Null for status 404. */
+async function readList<Item>(
+  from: RegistryTransport,
+  target: string,
+  type: 'string' | 'number',
+): Promise<readonly Item[] | null> {
+  const first = await getIfFound(from, target);
+  if (first === null) return null;
+  const found = new Set(listOf<Item>(first, type));
+  for (let offset = 0; offset < found.size;) {
+    offset = found.size;
+    const page = await getIfFound(from, `${target}${target.includes('?') ? '&' : '?'}offset=${offset}`);
+    for (const each of listOf<Item>(page ?? [], type)) found.add(each);
+  }
+  return [...found];
 }
 
 /** Ends at a page with nothing new, because a registry may lower the limit or ignore the offset. */
@@ -112,9 +129,9 @@ async function readHiddenVersions(from: RegistryTransport, subject: string): Pro
 
 async function readVersions(from: RegistryTransport, subject: string): Promise<readonly VersionEntity[]> {
   const path = `${subjectPath('subjects', subject)}/versions`;
-  const all = listOf<number>((await getIfFound(from, `${path}?deleted=true`)) ?? [], 'number');
+  const all = (await readList<number>(from, `${path}?deleted=true`, 'number')) ?? [];
   if (all.length === 0) return readHiddenVersions(from, subject);
-  const live = new Set(listOf<number>((await getIfFound(from, path)) ?? [], 'number'));
+  const live = new Set(await readList<number>(from, path, 'number'));
   const versions: VersionEntity[] = [];
   for (const version of all) {
     const entity = await callRegistry<VersionEntity | null>(from, 'GET', `${path}/${version}?deleted=true`);
@@ -144,7 +161,7 @@ function orWarning<Item>(
   read: Promise<readonly Item[]>,
   { onWarning }: DumpOptions,
 ): Promise<readonly Item[]> {
-  return read.then(undefined, (error: unknown) => {
+  return read.catch((error: unknown) => {
     if (!(error instanceof RegistryError)) throw error;
     onWarning?.(`cannot read the source's ${what}: ${error.message}`);
     return [];
@@ -158,7 +175,7 @@ async function findScopes(
   options: DumpOptions,
 ): Promise<readonly string[]> {
   const list = async (target: string): Promise<readonly string[]> =>
-    listOf((await getIfFound(from, target)) ?? [], 'string');
+    (await readList<string>(from, target, 'string')) ?? [];
   const contexts = await orWarning('contexts', list('/contexts'), options);
   const configured = await orWarning('subjects without versions', list('/subjects?configured=true'), options);
   const latest = await orWarning(
@@ -200,8 +217,14 @@ async function readModes(from: RegistryTransport, scopes: readonly string[]): Pr
   return modes;
 }
 
+/** Each data encryption key belongs to a key encryption key, and outlives the rules that named it. */
+export async function holdsKeys(from: RegistryTransport): Promise<boolean> {
+  return listOf((await getIfFound(from, '/dek-registry/v1/keks?deleted=true')) ?? [], 'string').length > 0;
+}
+
 export async function dumpRegistry(from: RegistryTransport, options: DumpOptions): Promise<RegistryDump> {
-  const subjects = listOf<string>(await callRegistry(from, 'GET', '/subjects?deleted=true'), 'string');
+  const subjects = await readList<string>(from, '/subjects?deleted=true', 'string');
+  if (subjects === null) throw new RegistryError(404, 'it is no schema registry: GET /subjects returned status 404');
   const versions: VersionEntity[] = [];
   for (const [at, subject] of subjects.entries()) {
     versions.push(...(await readVersions(from, subject)));

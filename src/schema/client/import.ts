@@ -1,6 +1,6 @@
 /** Copies another registry into this one, with the original ids, GUIDs and versions. Repeating it copies what has changed since. */
 import { contextOf, isContext, qualified, REGISTRY_MODES, schemaKey } from '../../cluster/metadata/schemas/index.ts';
-import { dumpRegistry, versionName } from './dump.ts';
+import { dumpRegistry, holdsKeys, versionName } from './dump.ts';
 import type { DumpOptions, RegistryDump } from './dump.ts';
 import { mergedInto } from './merge.ts';
 import { RegistryError } from './messages.ts';
@@ -26,6 +26,14 @@ const INVALID_SCHEMA = 42_201;
 const UNSUPPORTED = 422;
 const INVALID_RULES = 42_210;
 const SENT_CONFIG = /^(compatibility(Level|Group)?|normalize|(default|override)(Metadata|RuleSet))$/;
+/** Configs that Flotilla lacks, with the value at which Confluent's registry behaves as without them. */
+const NEUTRAL_CONFIG = new Map<string, unknown>([
+  ['validateFields', false],
+  ['validateRules', false],
+  ['validateNewSchemas', true],
+  ['compatibilityPolicy', 'STRICT'],
+]);
+const KEEP_SOURCE = 'keep the source registry: encrypted records cannot be read without it';
 
 /**
  * The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure.
@@ -44,6 +52,7 @@ export async function importRegistry(
       ? mergedInto(await dumpRegistry(to, { config: options.config }), read, options.onWarning)
       : read;
   warnOfKeys(source, options);
+  const keyWarning = typeof from === 'function' ? await storedKeysWarning(from) : null;
   const versions = referencesFirst(source.versions);
   const modes = modesToCopy(source, options);
   const used = new Set([null, ...versions.flatMap(({ subject }) => [subject, contextOf(subject)])]);
@@ -77,6 +86,8 @@ export async function importRegistry(
         importConfig(to, subject, config, options),
       ).catch(used.has(subject) ? keepRefusal : warn);
   } finally {
+    // Last, so that other warnings do not bury it.
+    if (keyWarning !== null) options.onWarning?.(keyWarning);
     await callRegistry(to, 'PUT', '/mode', { mode });
     for (const each of modes) await setMode(each.subject, each.mode);
   }
@@ -100,6 +111,15 @@ function modesToCopy({ modes = [] }: RegistryDump, options: ImportOptions): NonN
   });
 }
 
+async function storedKeysWarning(from: RegistryTransport): Promise<string | null> {
+  try {
+    return (await holdsKeys(from)) ? `the source holds encryption keys, which were not copied; ${KEEP_SOURCE}` : null;
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error;
+    return `cannot list the source's encryption keys (${error.message}); if it has any, ${KEEP_SOURCE}`;
+  }
+}
+
 function warnOfKeys({ versions, configs }: RegistryDump, { onWarning }: ImportOptions): void {
   const encrypts = (rules: object | undefined): boolean => JSON.stringify(rules ?? {}).includes('"type":"ENCRYPT');
   const found = [
@@ -107,9 +127,7 @@ function warnOfKeys({ versions, configs }: RegistryDump, { onWarning }: ImportOp
     ...configs.filter(({ config }) => encrypts(config)),
   ];
   for (const name of new Set(found.map(({ subject }) => (subject === null ? 'the registry' : JSON.stringify(subject)))))
-    onWarning?.(
-      `${name} has encryption rules, but Flotilla stores no encryption keys; keep the source registry for its clients`,
-    );
+    onWarning?.(`${name} has encryption rules, but Flotilla stores no encryption keys; ${KEEP_SOURCE}`);
 }
 
 /** Clients parse schemas themselves, so one that only the source's parser accepts is still worth serving. */
@@ -141,12 +159,14 @@ async function importConfig(
   const sent = fields.filter(([key]) => isSent(key));
   if (sent.length > 0) await callRegistry(to, 'PUT', subjectPath('config', subject), Object.fromEntries(sent));
   for (const [key, value] of fields)
-    if (!isSent(key) && value !== false)
-      onWarning?.(`the config ${key} of ${subject ?? 'the registry'} is not supported and was left out`);
+    if (!isSent(key) && value !== NEUTRAL_CONFIG.get(key))
+      onWarning?.(
+        `the config ${key}=${JSON.stringify(value)} of ${subject ?? 'the registry'} is not supported and was left out`,
+      );
 }
 
 function explained<Result>(context: string, work: Promise<Result>): Promise<Result> {
-  return work.then(undefined, (error: unknown) => {
+  return work.catch((error: unknown) => {
     throw error instanceof RegistryError ? new RegistryError(error.code, `${context}: ${error.message}`) : error;
   });
 }

@@ -79,6 +79,45 @@ it("finds aliases in Confluent's list of schemas, and other settings without ver
   expect(await registry.ok('GET /config/unlisted')).toEqual({ compatibilityLevel: 'NONE' });
 });
 
+const answering =
+  (path: string, body: unknown, status = 200): RegistryTransport =>
+  async (request) =>
+    request.target.split('?')[0] === path ? { status, body: JSON.stringify(body) } : source(request);
+
+it('warns of encryption keys that no imported rule names, and if it cannot look for them', async () => {
+  const [path, options] = ['/dek-registry/v1/keks', { config: false, exclude: ['secret', 'dangling'] }];
+  expect(await importInto(registry, options)).toEqual([]);
+  for (const from of [answering(path, ['payments']), answering(path, { error_code: 40_301, message: 'denied' }, 403)])
+    expect(await importInto(registry, options, from)).toEqual([
+      expect.stringMatching(/encryption keys.*keep the source/),
+    ]);
+});
+
+it('names each setting that is left out, unless it has its default value', async () => {
+  const warningsOf = (path: string, body: object) =>
+    importInto(registry, { exclude: ['secret', 'dangling'] }, answering(path, body));
+  const defaults = { validateFields: false, validateNewSchemas: true, compatibilityPolicy: 'STRICT' };
+  expect(await warningsOf('/config', defaults)).toEqual([]);
+  const changed = { validateFields: true, validateNewSchemas: false, compatibilityPolicy: 'LENIENT', future: false };
+  expect(await warningsOf('/config', changed)).toEqual(
+    Object.entries(changed).map(([key, value]) => expect.stringContaining(`${key}=${JSON.stringify(value)}`)),
+  );
+  expect(await warningsOf('/mode/base', { mode: 'FORWARD' })).toEqual([expect.stringContaining('FORWARD of base')]);
+});
+
+it('reads every subject and version of a source that limits its lists', async () => {
+  const origin = await startRegistry();
+  for (const subject of ['a', 'b', 'c'])
+    for (const fields of [[], ['x?'], ['x?', 'y?']]) await origin.register(subject, record(subject, ...fields));
+  const cluster = origin.cluster.neighbor('copy', { nodes: 1 });
+  await cluster.startAll();
+  const [copy, from] = [{ cluster, ...serveRegistry(cluster) }, overKafka(clientOf(origin))];
+  await importInto(copy, {}, ({ target, ...rest }) =>
+    from({ ...rest, target: `${target}${target.includes('?') ? '&' : '?'}limit=2` }),
+  );
+  expect(await copy.ok('GET /schemas')).toEqual(await origin.ok('GET /schemas'));
+});
+
 it('gives each context its own ids, subjects and config', async () => {
   const { ok, code } = registry;
   expect(await ok('GET /contexts')).toEqual(['.', '.eu']);
