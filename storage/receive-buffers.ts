@@ -18,8 +18,8 @@ export interface ReceiveBufferLimits {
   readonly poisons: boolean;
 }
 
-/** Sizes between two powers of two. A buffer is at most an eighth larger than was asked for. */
-const SIZE_STEPS = 8;
+/** Sizes between two powers of two. A buffer is at most a quarter larger than was asked for. */
+const SIZE_STEPS = 4;
 const POISON = 0xdb;
 
 const POOLS = new WeakMap<Clock, ReceiveBuffers>();
@@ -102,12 +102,20 @@ export class ReceiveBuffers {
     const size = shared.bytes.length;
     shared.isFree = true;
     if (this.limits.poisons) shared.bytes.fill(POISON);
-    // Sizes that nobody asks for any more must not fill the pool for good.
-    if (this.#freeBytes + size > this.limits.freeBytesMax) this.clear();
     const free = this.#free.get(size);
     if (free === undefined) this.#free.set(size, [shared]);
     else free.push(shared);
     this.#freeBytes += size;
+    while (this.#freeBytes > this.limits.freeBytesMax) this.#dropOne();
+  }
+
+  /** Of the size with the most free bytes, so that sizes which nobody asks for any more do not fill the pool. */
+  #dropOne(): void {
+    let fullest = 0;
+    let most = 0;
+    for (const [size, { length }] of this.#free) if (size * length > most) [fullest, most] = [size, size * length];
+    this.#free.get(fullest)?.pop();
+    this.#freeBytes -= fullest;
   }
 
   /** Leaves the free buffers to the collector. */

@@ -99,7 +99,7 @@ export async function startNode(config: NodeConfig, machine: Ports): Promise<Sta
   const options = storeOptions(config, ports);
   ReceiveBuffers.of(ports.clock).limits = {
     bufferBytesMin: config.thresholds?.reusedBuffer ?? REUSED_BUFFER_BYTES_MIN,
-    freeBytesMax: options.limits.tailBytesMax / 2,
+    freeBytesMax: options.limits.tailBytesMax,
     poisons: config.thresholds?.reusedBuffer !== undefined,
   };
   const opened = await openStore(options);

@@ -35,7 +35,15 @@ it('keeps no more free memory than its limit', () => {
   const takeAll = () => Array.from({ length: 40 }, () => hold(pool.take(1 << 16)));
   const first = takeAll();
   for (const each of first) each.release();
-  expect(takeAll().filter((each) => first.includes(each)).length).toBeLessThanOrEqual(16);
+  expect(takeAll().filter((each) => first.includes(each)).length).toBe(16);
+});
+
+it('makes room for a new size in a full pool', () => {
+  const pool = poisoningPool();
+  for (const each of Array.from({ length: 16 }, () => hold(pool.take(1 << 16)))) each.release();
+  const small = pool.take(1000);
+  hold(small).release();
+  expect(pool.take(1000).buffer).toBe(small.buffer);
 });
 
 it('keeps an evicted batch until each read of it is released', () => {
