@@ -131,6 +131,17 @@ it('names a full or deleted target while the job is still locked', async () => {
   expect(await run(job.ack())).toBe(true);
 });
 
+it.each(['in', 'out'])('fails within seconds if its first queue, %s, is deleted', async (name) => {
+  const { cluster, client, output, run, move, take, failure, sleep } = await start();
+  const job = await take('a');
+  await run(cluster.admin.deleteTopic(name));
+  const commit = name === 'in' ? move(job) : client.atomically((tx) => tx.send(output, 'a'));
+  expect(await failure(Promise.race([commit, sleep(5000)]))).toMatchObject({
+    outcome: 'aborted',
+    code: 'UNKNOWN_TOPIC_OR_PARTITION',
+  });
+});
+
 it('refuses bad calls whole, and leaves the job to its caller', async () => {
   const { cluster, client, input, output, run, move, texts, take, failure } = await start();
   const other = cluster.connect();

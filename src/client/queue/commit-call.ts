@@ -74,7 +74,21 @@ export class CommitCall {
 
   /** An error that it returns is not retried. */
   async #attempt(): Promise<CommitResponse | ClientError> {
-    const [kafka, { sends, acks, topics }] = [this.#kafka, this.#request];
+    const [kafka, { topics }] = [this.#kafka, this.#request];
+    for (const topic of topics) await kafka.topic(topic, { create: true });
+    try {
+      return await this.#send();
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error;
+      const now = kafka.ports.clock.now();
+      if (now - (this.#missingSince ??= now) >= MISSING_MS) return error;
+      if (topics.size > 0) await kafka.refresh([...topics]);
+      throw error;
+    }
+  }
+
+  async #send(): Promise<CommitResponse> {
+    const [kafka, { sends, acks }] = [this.#kafka, this.#request];
     const node = await this.#nextNode();
     const link = await kafka.link(node);
     if (link.version(API) === null) throw new ClientError('refused', NEEDS_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
@@ -106,17 +120,12 @@ export class CommitCall {
     if (response.errorCode === 0) return { node, messages: response.messages };
     const error = refusal(response.errorCode, 'commit', response.errorMessage);
     if (response.errorCode === UNKNOWN_OUTCOME) this.#failInDoubt(error);
-    if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error;
-    const now = kafka.ports.clock.now();
-    if (now - (this.#missingSince ??= now) >= MISSING_MS) return error;
-    if (topics.size > 0) await kafka.refresh([...topics]);
     throw error;
   }
 
   /** First the node of a worker's consumer. */
   async #nextNode(): Promise<number> {
-    const [kafka, { sends, acks, topics }] = [this.#kafka, this.#request];
-    for (const topic of topics) await kafka.topic(topic, { create: true });
+    const [kafka, { sends, acks }] = [this.#kafka, this.#request];
     const leader = await queueNode(kafka, (acks[0]?.source ?? sends[0])?.topic ?? '', this.#node);
     return (this.#node = this.#node === null ? (acks[0]?.session?.node ?? leader) : leader);
   }
