@@ -319,7 +319,30 @@ describe('message groups', () => {
     expect(rig.turn()).toEqual({ other: [1, 2] });
   });
 
-  it('keeps each group in order and with one holder, and delivers everything', () => {
+  it('lets only a consumer that looks ahead pass a scheduled message, and none pass a retry', () => {
+    const rig = new Rig({ ...GROUPS, 'queue.retry.schedule': '50ms' });
+    rig.machine.attach({ holder: 'strict', credit: 9 });
+    rig.publish('x', { state: 'delayed', mark: 2000 });
+    rig.publish('x');
+    expect(rig.turn()).toEqual({});
+    const jms = rig.machine.attach({ holder: 'jms', credit: 9, looksAhead: true });
+    expect(rig.turn()).toEqual({ jms: [1] });
+    rig.machine.settle(rig.machine.held(jms), { kind: 'retry' });
+    rig.publish('x');
+    expect([rig.turn(), rig.turn(100), rig.turn(1000)]).toEqual([{}, { jms: [1, 2] }, { jms: [0] }]);
+  });
+
+  it('looks past a long backlog over several turns', () => {
+    const rig = new Rig(GROUPS);
+    rig.publish('x'.repeat(1001));
+    rig.machine.attach({ holder: 'a', credit: 9, looksAhead: true, selector: ([offset]) => offset === 1000 });
+    expect([rig.turn(), rig.machine.nextTickMs(), rig.turn()]).toEqual([{}, 0, { a: [1000] }]);
+  });
+
+  it.each(['nothing', 'scheduled', 'unselected'])('keeps groups in order and with one holder, passing %s', (passes) => {
+    const looksAhead = passes !== 'nothing';
+    const isPassed = (offset) => looksAhead && offset % 4 === 1;
+    const selector = passes === 'unselected' ? ([offset]) => !isPassed(offset) : undefined;
     const holder = fc.constantFrom('a', 'b', 'c');
     const kind = fc.constantFrom('ack', 'ack', 'release', 'retry', 'return', 'end');
     const step = fc.oneof(
@@ -335,21 +358,26 @@ describe('message groups', () => {
       const attached = new Map();
       const holders = new Map();
       const consumer = (name) =>
-        attached.get(name) ?? attached.set(name, rig.machine.attach({ holder: name })).get(name);
+        attached.get(name) ?? attached.set(name, rig.machine.attach({ holder: name, looksAhead, selector })).get(name);
       const take = (name, count) => {
         const taken = offsetsOf(rig.take(consumer(name), count));
         for (const offset of taken) {
           holders.set(offset, name);
           const others = rig.machine
             .list(null, 0, Infinity)
-            .filter((each) => rig.keys[each.offset] === rig.keys[offset]);
+            .filter((each) => rig.keys[each.offset] === rig.keys[offset] && !isPassed(each.offset));
           for (const other of rig.keys[offset] === '.' ? [] : others)
             if (other.offset < offset || (other.state === 'acquired' && !taken.includes(other.offset)))
               expect([other.state, holders.get(other.offset)]).toEqual(['acquired', name]);
         }
       };
       for (const [action, name, value, how] of steps) {
-        if (action === 'publish') rig.publish(name);
+        if (action === 'publish')
+          for (const key of name)
+            rig.publish(
+              key,
+              passes === 'scheduled' && isPassed(rig.keys.length) ? { state: 'delayed', mark: 1e9 } : {},
+            );
         else if (action === 'take') take(name, value);
         else if (action === 'settle') {
           const receipts = rig.machine.held(consumer(name)).slice(value, value + 2);
@@ -370,7 +398,7 @@ describe('message groups', () => {
           rig.machine.settle(rig.machine.held(consumer(name)), ACK);
         }
       }
-      expect(rig.inState(null)).toEqual([]);
+      expect(rig.inState(null)).toEqual([...rig.keys.keys()].filter(isPassed));
     });
     fc.assert(property, { seed: 1, numRuns: Number(process.env.QUEUE_RUNS ?? 100) });
   });

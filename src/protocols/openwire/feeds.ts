@@ -131,6 +131,7 @@ export class Feeds {
       lockMs: LOCK_MS,
       exclusive: subscriptionName !== null,
       singleActive: exclusive ? 'exclusive' : undefined,
+      looksAhead: true,
       keepsGroups: destination.kind === 'temp-queue',
       boundTo: virtualTopicOf(queue) === null ? exchangeOf(destination) || undefined : TOPIC_EXCHANGE,
       // A topic's selector has been applied before its messages were queued.

@@ -261,13 +261,17 @@ type SharedOption =
   | 'requeueOnExpiry'
   | 'priority'
   | 'singleActive'
+  | 'looksAhead'
   | 'onDeliveries'
   | 'onRevoked';
 
 export type Settling = Pick<QueueConsumer, 'settle' | 'enlist'>;
 
 export interface RoutedTransaction {
-  /** In a cluster that cannot have a transaction coordinator, it sends and then settles instead of failing. */
+  /**
+   * It must succeed wherever separate sends would. In a cluster that cannot have a transaction coordinator, it sends and then settles.
+   * While a consumer is waiting, it may exceed a length limit.
+   */
   readonly mayBeSplit?: boolean;
   /** `mustRoute`: the commit fails if the message has no target. */
   readonly sends: readonly (RoutedMessage & { readonly mustRoute?: boolean })[];

@@ -39,6 +39,7 @@ export interface ConsumeRequest
       | 'delaysLost'
       | 'isolation'
       | 'singleActive'
+      | 'looksAhead'
       | 'unsettled'
       | 'waitedMs'
     > {

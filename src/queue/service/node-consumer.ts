@@ -281,6 +281,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
       requeueOnExpiry,
       delaysLost,
       singleActive,
+      looksAhead: this.#options.looksAhead,
       isolation,
       holder,
     } as const;

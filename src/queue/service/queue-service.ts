@@ -111,6 +111,8 @@ export interface ConsumerOptions {
    * cancelled one's messages. `exclusive` (feature level 4): on any queue, only one such consumer gets messages.
    */
   readonly singleActive?: 'exempt' | 'eager' | 'exclusive' | undefined;
+  /** With `queue.order=group`, a message that is scheduled or that its selector refuses does not hold back its group. */
+  readonly looksAhead?: boolean | undefined;
   /** An expired lock does not count towards the delivery limit. Needs feature level 3. */
   readonly requeueOnExpiry?: boolean | undefined;
   /** From their second attempt on, messages that it loses by a disconnect or an expired lock wait for their retry delay. */

@@ -16,6 +16,8 @@ export interface MachineConsumerOptions {
   readonly priority?: number | undefined;
   /** Messages that do not match stay queued for other consumers. */
   readonly selector?: ((headers: readonly RecordHeader[]) => boolean) | undefined;
+  /** With `queue.order=group`, a message that is scheduled or that its selector refuses does not hold back its group. */
+  readonly looksAhead?: boolean | undefined;
   /** An expired lock does not count towards the delivery limit. */
   readonly requeueOnExpiry?: boolean | undefined;
   /** From their second attempt on, messages that it loses by a disconnect or an expired lock wait for their retry delay. */

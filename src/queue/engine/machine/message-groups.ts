@@ -23,7 +23,7 @@ interface Pin {
 export interface GroupHost {
   /** Whether this holder can get further messages. */
   isAvailable(owner: number): boolean;
-  /** Any consumer may now take this ready message. */
+  /** Any consumer may now take the group that starts with this message. */
   onUnpinned(head: Run): void;
 }
 
@@ -50,6 +50,12 @@ export class MessageGroups {
 
   ownerOf(key: number): number | undefined {
     return this.#pins.get(key)?.owner;
+  }
+
+  /** Whether this holder may get further messages of the group. */
+  isOpenTo(key: number, owner: number): boolean {
+    const pin = this.#pins.get(key);
+    return pin === undefined || (pin.owner === owner && !pin.isEnding);
   }
 
   /** Call it for every new or changed message with a key. */
@@ -104,7 +110,7 @@ export class MessageGroups {
     this.#idle.delete(key);
     this.#changed.delete(key);
     const head = this.#state.first('keys', key);
-    if (head?.key === key && head.state === 'ready') this.#host.onUnpinned(head);
+    if (head?.key === key) this.#host.onUnpinned(head);
   }
 
   #refresh(): void {

@@ -2,9 +2,11 @@
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { isSuspect } from './attempts.ts';
 import type { Consumers, MachineConsumer } from './consumers.ts';
+import { GroupLookahead } from './group-lookahead.ts';
 import { isBefore, MessageGroups } from './message-groups.ts';
 import type { Run } from './run.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
+import type { MessageState } from './types.ts';
 
 export interface MachineEnvironment extends MachineClock {
   /** The host calls `onSent` for each grant. Otherwise a grant counts as sent at once. */
@@ -20,6 +22,9 @@ export const STEPS_MAX = 2000;
 
 type Verdict = 'unknown' | 'filtered' | 'unwanted' | 'wanted';
 
+const earlier = (run: Run | null, other: Run | null): Run | null =>
+  other !== null && (run === null || isBefore(other, run)) ? other : run;
+
 export class Selection {
   filter: HeaderTest | null = null;
   /** What is left of the work that one turn may do. */
@@ -29,6 +34,7 @@ export class Selection {
   readonly #consumers: Consumers;
   /** The consumers that have passed over ready messages. */
   readonly #searching = new Set<MachineConsumer>();
+  readonly #lookaheads = new Map<MachineConsumer, GroupLookahead>();
   #groups: MessageGroups | null = null;
   /** The only consumer that groups may stay pinned to; null if any may keep them. */
   #active: MachineConsumer | null = null;
@@ -50,14 +56,18 @@ export class Selection {
   configure(): void {
     const { policy, state } = this.#transitions;
     for (const consumer of this.#searching) this.restart(consumer);
+    this.#lookaheads.clear();
     if (policy.order !== 'group') this.#groups = null;
     else
       this.#groups ??= new MessageGroups(state, {
         isAvailable: (owner) =>
           this.#consumers.get(owner)?.status.isCancelled === false && (this.#active?.owner ?? owner) === owner,
-        onUnpinned: (head) => this.#onReady(head),
+        onUnpinned: (head) => {
+          if (head.state === 'ready') this.#onReady(head);
+          for (const each of this.#lookaheads.values()) each.revisit(head.key, head.first, Infinity);
+        },
       });
-    state.onKeyed = this.#groups?.onChange.bind(this.#groups) ?? null;
+    state.onKeyed = this.#groups && this.#onKeyed.bind(this);
   }
 
   /** A consumer on standby gets no messages, so its groups go to the single active one. */
@@ -86,6 +96,7 @@ export class Selection {
   restart(consumer: MachineConsumer): void {
     consumer.searchFrom = [0, 0];
     this.#searching.delete(consumer);
+    this.#lookaheads.delete(consumer);
   }
 
   isSuspect(run: Run, { options: { isolation } }: MachineConsumer): boolean {
@@ -117,8 +128,11 @@ export class Selection {
       this.steps -= 1;
       this.#pass(consumer, run);
     }
-    const follower = this.#groups?.follower(consumer.owner, (each) => this.#isFor(each, consumer)) ?? null;
-    return follower !== null && (run === null || isBefore(follower, run)) ? follower : run;
+    const { looksAhead = false, selector } = consumer.options;
+    // A follower that the selector refuses would be found again and again.
+    if (looksAhead && selector !== undefined) return this.#lookAhead(consumer, run);
+    run = earlier(run, this.#groups?.follower(consumer.owner, (each) => this.#isFor(each, consumer)) ?? null);
+    return looksAhead && this.#transitions.state.count('delayed') > 0 ? this.#lookAhead(consumer, run) : run;
   }
 
   /** The next messages that `consumer` may get. Expired and filtered messages before them are finished on the way. */
@@ -136,7 +150,7 @@ export class Selection {
       this.steps -= expired ? 1 : run.last - run.first + 1;
       if (verdict === 'expired') this.#transitions.deadLetter(run, 'expired');
       else if (verdict === 'filtered') this.#transitions.force(run, 'done', 'filtered');
-      else if (this.#groups?.ownerOf(run.key) === consumer.owner) this.#leaveGroup(consumer, run);
+      else if (this.#groups !== null && run.key !== 0) this.#refuseInGroup(consumer, run);
       else this.#pass(consumer, run);
     }
   }
@@ -152,9 +166,26 @@ export class Selection {
     return (this.#groups?.ownerOf(run.key) ?? consumer.owner) === consumer.owner;
   }
 
-  /** The selector refuses a message of one of the consumer's groups, so the group has to move on. */
-  #leaveGroup(consumer: MachineConsumer, run: Run): void {
-    this.#groups?.end(run.key);
+  #lookAhead(consumer: MachineConsumer, next: Run | null): Run | null {
+    const { state } = this.#transitions;
+    if (this.#groups === null || state.count('ready') === 0 || state.lowest('keys') === Infinity) return next;
+    const lookahead = this.#lookaheads.get(consumer) ?? new GroupLookahead(state, this.#groups, consumer.owner);
+    if (this.#consumers.has(consumer)) this.#lookaheads.set(consumer, lookahead);
+    const found = lookahead.next(next?.first ?? Infinity, this);
+    return found !== null && this.#isFor(found, consumer) ? earlier(next, found) : next;
+  }
+
+  #onKeyed(run: Run, from: MessageState | null, to: MessageState | 'done'): void {
+    this.#groups?.onChange(run, from, to);
+    for (const each of this.#lookaheads.values())
+      if (to === 'acquired' || to === 'done') each.unblock(run.key);
+      else each.revisit(run.key, run.first, run.first);
+  }
+
+  /** The selector refuses a message of a group. Unless the consumer looks past it, the group has to move on. */
+  #refuseInGroup(consumer: MachineConsumer, run: Run): void {
+    if (consumer.options.looksAhead === true) this.#lookaheads.get(consumer)?.pass(run);
+    else this.#groups?.end(run.key);
     if (this.ready(consumer.searchFrom[0], consumer.searchFrom[1])?.first === run.first) this.#pass(consumer, run);
   }
 
