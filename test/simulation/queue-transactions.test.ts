@@ -29,7 +29,7 @@ function holdDecision() {
   return held;
 }
 
-function story(options, plot) {
+function story({ mayBeSplit = false, ...options }, plot) {
   return routingStory(options, async (tools) => {
     const { cluster, rig, ok } = tools;
     const leaderOf = (topic) => cluster.image().topicsByName.get(topic).partitions[0].leader;
@@ -40,7 +40,7 @@ function story(options, plot) {
       const consumer = await ok(client.session.get(queue, lock));
       return { consumer, receipt: consumer.delivery, settlement };
     };
-    const commit = (client, sends, ...settlements) => client.session.commit({ sends, settlements });
+    const commit = (client, sends, ...settlements) => client.session.commit({ sends, settlements, mayBeSplit });
     const prepare = async (...given) => {
       const held = holdDecision();
       const result = commit(...given);
@@ -193,8 +193,8 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
     expect(transactions.partitions().flatMap(({ image }) => image.transactions())).toHaveLength(1);
   }));
 
-it.each(['x-max-length', 'x-max-length-bytes'])('commits exceed %s only while a consumer keeps up', (limit) =>
-  story({ nodes: 1 }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
+it.each(['x-max-length', 'x-max-length-bytes'])('AMQP and STOMP exceed %s only while a consumer keeps up', (limit) =>
+  story({ nodes: 1, mayBeSplit: true }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
     const client = connect();
     const sends = (count) => Array.from({ length: count }, () => send('short', 'x'));
     await client.queue('short', { [limit]: 2, 'x-overflow': 'reject-publish' });
@@ -218,6 +218,23 @@ it.each(['x-max-length', 'x-max-length-bytes'])('commits exceed %s only while a 
     expect(await cluster.wait(commit(client, sends(2)))).toMatchObject(failure('full'));
     await ok(commit(client, sends(1)));
     expect(await counts('short')).toEqual({ acquired: 10, ready: 2 });
+  }),
+);
+
+it.each([
+  ['that was never split', false, {}, {}],
+  ['to a paused queue', true, { 'queue.paused': 'true' }, {}],
+  ['of delayed messages', true, {}, { headers: optionHeaders({ delay: 60_000 }) }],
+])('a commit %s must fit although a consumer waits', (_what, mayBeSplit, configs, fields) =>
+  story({ nodes: 1, mayBeSplit }, async ({ cluster, rig, connect, ok, commit, counts }) => {
+    const client = connect();
+    const sends = (count) => Array.from({ length: count }, () => send('short', 'x', fields));
+    await rig.queue('short', { 'queue.max.length': '2', ...configs });
+    await client.consume('short', { prefetch: 1 });
+    await cluster.run(100);
+    expect(await cluster.wait(commit(client, [...sends(9), send('out')]))).toMatchObject(failure('full'));
+    expect([await counts('short'), await counts('out')]).toEqual([{}, {}]);
+    await ok(commit(client, sends(2)));
   }),
 );
 

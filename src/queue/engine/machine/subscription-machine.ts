@@ -429,7 +429,7 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   get hasWaitingConsumer(): boolean {
-    return this.#consumers.waiting.size > 0;
+    return [...this.#consumers.waiting].some((consumer) => this.#roomFor(consumer) > 0);
   }
 
   /** Expires locks and makes due messages ready. It expires messages unless `dispatch` may find a consumer for them. */

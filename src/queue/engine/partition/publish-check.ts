@@ -99,6 +99,11 @@ export function batchFit(
   return { fits: true, count: count < 0 ? sizes.length - 1 : count };
 }
 
+export function delayedCount(bytes: Uint8Array, wallNow: number): number {
+  const { records } = new MessageBatch(bytes);
+  return records.filter(({ headers }) => (dueTime(readOptions(headers).options, wallNow) ?? 0) > wallNow).length;
+}
+
 export function valueSizes(bytes: Uint8Array): readonly number[] {
   return new MessageBatch(bytes).records.map(({ value }) => value?.length ?? 0);
 }

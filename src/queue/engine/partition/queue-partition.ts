@@ -28,7 +28,7 @@ import type { MessageCache } from './message-reader.ts';
 import { PartitionLeader } from './partition-leader.ts';
 import { PartitionState } from './partition-state.ts';
 import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './partition-state.ts';
-import { batchFit, refuseMessages, valueSizes } from './publish-check.ts';
+import { batchFit, delayedCount, refuseMessages, valueSizes } from './publish-check.ts';
 import { PublishGate } from './publish-gate.ts';
 import { Reclaimer } from './reclaimer.ts';
 import { endsUnsealed } from './seal.ts';
@@ -167,7 +167,7 @@ export class QueuePartition implements QueueHooks {
       refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel, origin.isQueueCommit) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
-      this.#refuseLength(batch, offsets, committer, origin.isQueueCommit === true) ??
+      this.#refuseLength(batch, offsets, committer, origin) ??
       this.#refuseUnserved()
     );
   }
@@ -234,21 +234,22 @@ export class QueuePartition implements QueueHooks {
     batch: Uint8Array,
     count: number,
     committer: number | null,
-    isCommit: boolean,
+    { isQueueCommit = false, mayOverfill = false }: BatchOrigin & { readonly internal: false },
   ): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
     const reserved = this.#reserved(committer, countsValues);
+    // A commit cannot be split to let a waiting consumer take a part. One that may overfill needs room only for what must wait.
+    const least = mayOverfill ? Math.max(1, delayedCount(batch, this.#options.clock.wallNow())) : count;
     // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
     const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
-        // A commit cannot be split to let a waiting consumer take a part, so it then needs room for one message and reserves none.
-        const { hasWaitingConsumer } = subscription;
-        const [open = 0, openBytes = 0] = hasWaitingConsumer ? [] : (reserved?.get(subscription) ?? []);
-        const counted = isCommit && hasWaitingConsumer ? 1 : added;
+        const isDraining = (isQueueCommit ? mayOverfill : reserved !== null) && subscription.hasWaitingConsumer;
+        const [open = 0, openBytes = 0] = isDraining ? [] : (reserved?.get(subscription) ?? []);
+        const counted = isDraining ? Math.min(least, added) : added;
         // Messages that wait for the verdict on their ids are about to be ready.
         const messages = counted + state.undecidedCount + open;
         const bytes = addedBytes * (counted / added) + state.undecidedBytes(countsValues) + openBytes;

@@ -76,7 +76,7 @@ export class SessionCommit {
   }
 
   async #commitReplicated(): Promise<Outcome | null> {
-    const plan = this.#parts.context.queues.committer.plan();
+    const plan = this.#parts.context.queues.committer.plan(this.#transaction.mayBeSplit);
     const enlisted: Enlistment[] = [];
     const failure = this.#enlist(plan, enlisted) ?? (await this.#route()) ?? (await this.#store(plan));
     for (const each of enlisted) each.end(failure === null);

@@ -30,6 +30,7 @@ export interface PlannedBatch {
 export interface PlannedPart {
   readonly participant: Participant;
   readonly batches: PlannedBatch[];
+  readonly mayOverfill: boolean;
   /** By group. */
   readonly settlements: Map<string, SettleRun[]>;
 }
@@ -40,11 +41,13 @@ export class CommitPlan {
   readonly time: number;
   bytes = 0;
   readonly #publisher: Publisher;
+  readonly #mayOverfill: boolean;
   /** By topic id and partition. */
   readonly #parts = new Map<string, Map<number, PlannedPart>>();
   #copies = 0;
 
-  constructor(publisher: Publisher, wallNow: number) {
+  constructor(publisher: Publisher, wallNow: number, mayOverfill: boolean) {
+    this.#mayOverfill = mayOverfill;
     this.#publisher = publisher;
     this.time = Math.floor(wallNow);
   }
@@ -95,7 +98,12 @@ export class CommitPlan {
     const partitions = this.#parts.get(topicId) ?? new Map<number, PlannedPart>();
     const known = partitions.get(index);
     if (known !== undefined) return known;
-    const part = { participant: { topicId, topic, index }, batches: [], settlements: new Map() };
+    const part = {
+      participant: { topicId, topic, index },
+      batches: [],
+      mayOverfill: this.#mayOverfill,
+      settlements: new Map(),
+    };
     this.#parts.set(topicId, partitions.set(index, part));
     this.parts.push(part);
     return part;

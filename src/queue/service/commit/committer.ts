@@ -75,8 +75,9 @@ export class Committer {
     this.#calls = defineCommitCalls(options.router, options.engine, options.transactions);
   }
 
-  plan(): CommitPlan {
-    return new CommitPlan(this.#options.publisher, this.#options.router.context.clock.wallNow());
+  /** @param mayOverfill its sends may exceed a length limit while a consumer is waiting */
+  plan(mayOverfill = false): CommitPlan {
+    return new CommitPlan(this.#options.publisher, this.#options.router.context.clock.wallNow(), mayOverfill);
   }
 
   /**
@@ -201,7 +202,8 @@ export class Committer {
       const result = await this.#options.publisher.copies.run(bytes, false, async () => {
         if (attempt.hasFailed) return INTERRUPTED;
         const batch = buildBatch({ records, producer: sequenced, transactional: transaction !== null });
-        return this.#calls.append(targetOf(part), { transaction, batch, settles }, REQUEST_TIMEOUT_MS, onRepeat);
+        const request = { mayOverfill: part.mayOverfill, transaction, batch, settles };
+        return this.#calls.append(targetOf(part), request, REQUEST_TIMEOUT_MS, onRepeat);
       });
       if (result.kind === 'error') return result;
       if (result.value === 'fenced') return INTERRUPTED;

@@ -17,6 +17,7 @@ export type TransactionRef = { readonly transactionalId: string; readonly produc
 interface AppendRequest {
   readonly transaction: TransactionRef;
   readonly batch: Uint8Array;
+  readonly mayOverfill: boolean;
   /** The rest of a commit in one partition, and the producer of the batch. */
   readonly settles: { readonly settlements: GroupSettlements; readonly producer: CommitProducer } | null;
 }
@@ -49,7 +50,7 @@ function refuseLate({ producers }: Partition, { id, epoch }: CommitProducer): Re
 function produce(
   partition: Partition,
   queues: QueueEngine,
-  { batch, settles }: AppendRequest,
+  { batch, settles, mayOverfill }: AppendRequest,
 ): Promise<ProduceOutcome | 'stale'> {
   return new Promise((resolve) => {
     let isStale = false;
@@ -59,7 +60,7 @@ function produce(
       isStale = result === 'stale';
       return typeof result === 'object' ? result : null;
     };
-    const origin = settles === null ? ORIGIN : { ...ORIGIN, propose };
+    const origin = { ...ORIGIN, mayOverfill, propose: settles === null ? undefined : propose };
     // The partition keeps and stamps its buffer, and this one may be sent again.
     partition.produce(Buffer.from(batch), 'all', origin, (outcome) => resolve(isStale ? 'stale' : outcome));
   });
