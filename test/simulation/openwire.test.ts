@@ -3,19 +3,21 @@ import { deflateSync } from 'node:zlib';
 import { afterEach, beforeAll, expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { jmsDestination, OPENWIRE_PORT, OpenWireClient, STOMP_PORT, StompClient } from '../../chaos/wire/index.ts';
+import { AdminClient } from '../../src/client/index.ts';
 import {
   ACK,
   decodeProperties,
   DESTINATION,
   encodeProperties,
   property,
+  TRANSACTION,
 } from '../../src/protocols/openwire/codec/index.ts';
 import { idKey } from '../../src/protocols/openwire/message-mapping.ts';
 
 const cluster = new SimCluster({
   seed: 1,
   nodes: 3,
-  settings: ['protocols=openwire,stomp', 'openwire.max.message.bytes=10000'],
+  settings: ['protocols=openwire,stomp', 'openwire.max.message.bytes=10000', 'connections.max.idle.ms=33000'],
 });
 const { network } = cluster.clientPorts('jms');
 const ADVISORIES = 'topic://ActiveMQ.Advisory.TempQueue,ActiveMQ.Advisory.TempTopic';
@@ -227,6 +229,43 @@ it.each([
   expect(await consumer.bodies(1000)).toBe('a');
 });
 
+it('refuses a send that a plain topic could store twice', async () => {
+  const [failover, direct] = [await connect(1, { faultTolerant: true }), await connect()];
+  await cluster.wait(
+    new AdminClient(cluster.client('admin')).createTopic({
+      name: 'plain',
+      partitions: 1,
+      replicationFactor: null,
+      configs: {},
+    }),
+  );
+  await cluster.run(200);
+  expect(await failover.call(failover.wire.message('beside,plain', 'a'))).toMatch('use a transacted session');
+  expect(await contents('beside')).toBe('');
+  const transactionId = failover.wire.begin();
+  await failover.send('plain', 'b', { transactionId });
+  expect(await failover.complete(transactionId)).toBeNull();
+  await direct.send('plain', 'c');
+});
+
+it.each([1000, 0])('lets a group pass its scheduled and unselected messages, with prefetch %i', async (prefetch) => {
+  const [client, queue] = [await connect(1, { faultTolerant: true }), `passing${prefetch}`];
+  const consumerId = await client.consume(queue, { prefetch, selector: 'other IS NULL' });
+  const next = async (body, fields = {}, milliseconds = 200) => {
+    client.wire.send({ kind: 'MessagePull', consumerId, timeout: 0 });
+    await client.send(queue, body, { groupId: 'g', ...fields });
+    return client.bodies(milliseconds);
+  };
+  const [late, other] = [properties(['AMQ_SCHEDULED_DELAY', 'long', 2000]), properties(['other', 'int', 1])];
+  expect([await next('late', late), await next('a'), await next('x', other), await next('b')]).toEqual([
+    '',
+    'a',
+    '',
+    'b',
+  ]);
+  expect(await next('y', other, 2000)).toBe('late');
+});
+
 it('skips what a durable no-local subscriber sent over an earlier connection that had subscribed', async () => {
   const [topic, durable] = ['topic://local', { subscriptionName: 's', noLocal: true }];
   const other = await connect(1, { clientId: 'remote' });
@@ -387,12 +426,42 @@ it.each([
   expect(await complete(transactionId)).toEqual(outcome);
 });
 
-it('keeps a connection that is not used yet, where no login is required', async () => {
-  const wire = await cluster.wait(new OpenWireClient('pooled').connect(network, 'node1', OPENWIRE_PORT));
-  open.push(wire);
-  wire.send({ kind: 'WireFormatInfo', version: 12, ...properties(['MaxInactivityDuration', 'long', 30_000]) });
-  await cluster.run(36_000);
-  expect(wire.closed).toBe(false);
+it.each([
+  ['commits', [101, 102, 103], null],
+  ['rolls back', [101, 102, 104], expect.stringMatching(ROLLED_BACK)],
+  ['rolls back', [101, 103, 104], expect.stringMatching(ROLLED_BACK)],
+  ['rolls back', [0, 1, 2], expect.stringMatching(ROLLED_BACK)],
+])('%s a first transaction that only sends, with the command ids %j', async (_how, [begin, send, commit], outcome) => {
+  const { wire, consume, commands } = await connect(2, RECONNECT);
+  await consume('quiet');
+  const queue = `sent${clients}`;
+  const transactionId = { kind: 'local', value: 1, connectionId: null };
+  wire.send({ kind: 'TransactionInfo', transactionId, operation: TRANSACTION.begin, commandId: begin });
+  wire.send(wire.message(queue, 'a', { transactionId, commandId: send }));
+  wire.send({ kind: 'KeepAliveInfo' });
+  wire.send({ kind: 'TransactionInfo', transactionId, operation: TRANSACTION.commit, commandId: commit });
+  await cluster.run(1000);
+  expect(commands[0]?.exception.className ?? null).toEqual(outcome);
+  expect(await contents(queue)).toBe(outcome === null ? 'a' : '');
+});
+
+it('keeps an unused connection where no login is required, unless it could stay silent', async () => {
+  for (const [inactivity, delay] of [
+    [9000, 0],
+    [0, 0],
+    [1e9, 0],
+    [9000, 1e9],
+  ]) {
+    const wire = await cluster.wait(new OpenWireClient('pooled').connect(network, 'node1', OPENWIRE_PORT));
+    open.push(wire);
+    const options = properties(
+      ['MaxInactivityDuration', 'long', inactivity],
+      ['MaxInactivityDurationInitalDelay', 'long', delay],
+    );
+    wire.send({ kind: 'WireFormatInfo', version: 12, ...options });
+  }
+  await cluster.run(40_000);
+  expect(open.map(({ closed }) => closed)).toEqual([false, true, true, true]);
 });
 
 it('after the loss of a node, stores a repeated send once and rolls back a transaction without its ack', async () => {

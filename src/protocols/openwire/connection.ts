@@ -217,7 +217,9 @@ export class OpenWireConnection implements Session<Frame> {
     const { greeting, inactivityMs, initialDelayMs } = negotiated;
     const checksFrom = clock.now() + initialDelayMs;
     // The Java client logs in at its first use, which pools and standby connections put off.
-    if (!requiresLogin(node)) connection.limits.loginMs = Infinity;
+    const { connectionIdleMs } = node.options.config.limits;
+    const noticesSilence = inactivityMs > 0 && initialDelayMs + 2 * inactivityMs <= connectionIdleMs;
+    if (!requiresLogin(node)) connection.limits.loginMs = noticesSilence ? Infinity : connectionIdleMs;
     greeting.forEach(this.#write);
     this.#keepAlive = startHeartbeat(connection, clock, {
       sendMs: inactivityMs / 3,

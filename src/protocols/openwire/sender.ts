@@ -1,4 +1,5 @@
 /** Producers and their sends: finds the targets of a message, creates missing queues, and publishes. */
+import { queueMode } from '../../cluster/metadata/index.ts';
 import { HEADERS, needsVerdict, textHeader } from '../../message/index.ts';
 import { hasWildcard } from '../../queue/activemq/index.ts';
 import type { RoutedMessage } from '../../queue/routing/index.ts';
@@ -22,6 +23,11 @@ export interface Outgoing extends RoutedMessage {
 
 const missing = (destination: Destination): Refusal =>
   refusal('destination', `the destination ${describe(destination)} has been deleted`);
+const unrepeatable = (destination: Destination): Refusal =>
+  refusal(
+    'unsupported',
+    `${describe(destination)} is a plain topic, where failover: could store a send twice; use a transacted session or a tcp: URL`,
+  );
 
 export class Sender {
   readonly #context: SessionContext;
@@ -89,13 +95,17 @@ export class Sender {
 
   /** A send that may have to create its queue runs alone, so that no later one overtakes it. */
   send(message: Message): Step {
-    const { node, queues } = this.#context;
+    const { node, queues, client } = this.#context;
     const copies = this.prepare(message);
     if ('kind' in copies) return copies;
     const { topicsByName } = node.image();
-    const isNew = copies.some(
-      ({ destination: { kind, name } }) => kind === 'queue' && !topicsByName.has(queues.topicOf(name)),
-    );
+    let isNew = false;
+    for (const { destination } of copies) {
+      if (destination.kind !== 'queue') continue;
+      const topic = topicsByName.get(queues.topicOf(destination.name));
+      if (topic === undefined) isNew = true;
+      else if (client.faultTolerant && queueMode(topic) === null) return unrepeatable(destination);
+    }
     const outcome = firstRefusal(copies.map((copy) => this.#publish(copy)));
     return isNew ? outcome : overlapping(outcome);
   }

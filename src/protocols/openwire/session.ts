@@ -37,6 +37,8 @@ export class OpenWireSession {
   readonly #owner: Owner;
   readonly #transactions = new Map<number, Transaction>();
   readonly #temporaries = new Set<string>();
+  /** The latest command ids that arrived without a gap. The client numbers its commands, and a repeat keeps its number. */
+  readonly #received = { first: 1, last: 0 };
 
   constructor(client: ClientContext, routing: Routing, owner: Owner) {
     const session = owner.session();
@@ -58,6 +60,10 @@ export class OpenWireSession {
 
   execute(command: Command): Step {
     this.isRestoring &&= isRestored(command);
+    if ('commandId' in command && command.commandId > 0) {
+      if (command.commandId !== this.#received.last + 1) this.#received.first = command.commandId;
+      this.#received.last = command.commandId;
+    }
     if ('content' in command) return this.#send(command);
     switch (command.kind) {
       case 'MessageAck':
@@ -130,13 +136,13 @@ export class OpenWireSession {
     return subscriber.acknowledge?.(ack, transaction) ?? DONE;
   }
 
-  #transact({ transactionId: id, operation }: CommandOf<'TransactionInfo'>): Step {
+  #transact({ transactionId: id, operation, commandId }: CommandOf<'TransactionInfo'>): Step {
     if (id?.kind !== 'local' || !Object.values<number>(TRANSACTION).includes(operation)) return NO_XA;
     const transaction = this.#transactions.get(id.value);
     if (operation === TRANSACTION.begin) {
       if (this.#transactions.size >= LIMITS.transactions)
         return refusal('full', `a connection can have at most ${LIMITS.transactions} open transactions`);
-      this.#transactions.set(id.value, transaction ?? new Transaction(this.context, this.isRestoring));
+      this.#transactions.set(id.value, transaction ?? new Transaction(this.context, this.isRestoring, commandId));
       return DONE;
     }
     this.#transactions.delete(id.value);
@@ -145,9 +151,11 @@ export class OpenWireSession {
       return DONE;
     }
     if (transaction === undefined) return NOT_BEGUN;
-    const { mayBeReplayed, session } = transaction;
-    if (mayBeReplayed && (transaction.hasAcks || session === null || this.subscribers.list(session).length > 0))
-      transaction.fail(INTERRUPTED);
+    const { mayBeReplayed, session, beginId } = transaction;
+    // A lost acknowledgement leaves a gap between the begin and the commit.
+    const isComplete = this.#received.first <= beginId && beginId < commandId;
+    const mayLackAcks = session === null || (!isComplete && this.subscribers.list(session).length > 0);
+    if (mayBeReplayed && (transaction.hasAcks || mayLackAcks)) transaction.fail(INTERRUPTED);
     return overlapping(transaction.commit());
   }
 

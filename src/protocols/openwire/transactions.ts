@@ -24,6 +24,8 @@ export const rolledBack = (reason: string): Refusal =>
 export class Transaction {
   /** The `failover:` transport may have begun it on another connection. It repeats the sends, but not the acknowledgements. */
   mayBeReplayed: boolean;
+  /** The id of the command that began it. */
+  readonly beginId: number;
   /** The JMS session of its sends. */
   session: number | null = null;
   readonly #context: SessionContext;
@@ -34,7 +36,8 @@ export class Transaction {
   #bytes = 0;
   #memory = 0;
 
-  constructor(context: SessionContext, mayBeReplayed: boolean) {
+  constructor(context: SessionContext, mayBeReplayed: boolean, beginId: number) {
+    this.beginId = beginId;
     this.#context = context;
     this.mayBeReplayed = mayBeReplayed;
     this.#charge(TRANSACTION_BYTES);
