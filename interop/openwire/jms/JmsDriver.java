@@ -252,6 +252,17 @@ public class JmsDriver {
       for (String group : "x y y x x y".split(" ")) send(s, "groups", group, "JMSXGroupID", group);
       return new TreeSet<>(List.of(take(a, 3).toString(), take(b, 3).toString()));
     });
+    step("scheduled and unselected messages in a group", () -> {
+      MessageConsumer consumer = session(CLIENT_ACKNOWLEDGE, "").createConsumer(to("passing"), "other IS NULL");
+      Session s = session();
+      send(s, "passing", "late", "JMSXGroupID", "g", "AMQ_SCHEDULED_DELAY", 600_000L);
+      send(s, "passing", "a", "JMSXGroupID", "g");
+      List<String> first = take(consumer, 1);
+      MessageConsumer other = consumer("passing");
+      send(s, "passing", "other", "JMSXGroupID", "g", "other", 1);
+      send(s, "passing", "b", "JMSXGroupID", "g");
+      return List.of(first, take(consumer, 1), take(other, 0));
+    });
     step("wildcards and composites", () -> {
       Session s = session();
       send(s, "wild.a", "before");
