@@ -123,6 +123,8 @@ export const MARKERS = {
   'died-twice-in-recovery': 'a process died while it was starting, and the next one too',
   'whole-cluster-down': 'no process of the cluster ran',
   'majority-down': 'fewer than a majority of the voters ran',
+  'zero-copy-read': 'a fetch was sent straight from the page cache',
+  'direct-write': 'a follower wrote batches past the page cache',
   'disk-full': 'a disk was full, and produce refused',
   'disk-full-over': 'a disk that had been full took records again',
   'disk-failure-ended-process': 'a process ended itself because its disk had failed',

@@ -70,6 +70,8 @@ export class MachineWatch {
       const name = STANDINGS[running.store.standing.kind] ?? null;
       if (name !== null) this.#markers.reach(name);
     }
+    if (machine.disk.sentBytes > 0) this.#markers.reach('zero-copy-read');
+    if (machine.disk.directWrites > 0) this.#markers.reach('direct-write');
     this.#lookAtPause(number, seen);
   }
 

@@ -10,6 +10,8 @@ import type { DiskDesk, DiskWork } from './disk-work.ts';
 import { SimFilePages } from './sim-file-pages.ts';
 import { fingerprint, sameBytes } from './trace.ts';
 
+const BLOCK_BYTES = 4096;
+
 interface Range {
   readonly from: number;
   readonly to: number;
@@ -33,7 +35,7 @@ export class SimDiskFile implements DiskFile {
     port.disk.openFiles += 1;
   }
 
-  write(buffers: readonly Uint8Array[], position: number): Pending {
+  write(buffers: readonly Uint8Array[], position: number, isUncached = false): Pending {
     const { life, disk } = this.#port;
     if (!life.alive) return never();
     this.#assertOpen();
@@ -44,9 +46,13 @@ export class SimDiskFile implements DiskFile {
     life.note('disk-write', data.length, fingerprint(data));
     const range = { from: position, to: position + data.length };
     this.#assertFree(range);
-    this.pages.onWrite(position, data.length);
-    const work = this.#writeWork(data, position);
+    this.pages.onWrite(position, data.length, isUncached);
+    const isDirect = isUncached && data.length >= disk.sendBytesMin;
+    if (isDirect) disk.directWrites += 1;
+    const ends = isDirect ? directParts(range, Math.min(BLOCK_BYTES, Math.ceil(disk.sendBytesMin / 4))) : [data.length];
+    const work = this.#writeWork(data, position, ends);
     if (
+      isDirect ||
       data.length > disk.smallWriteBytes ||
       (disk.lateWriteOneIn > 0 && disk.chance.below(disk.lateWriteOneIn) === 0)
     ) {
@@ -147,11 +153,17 @@ export class SimDiskFile implements DiskFile {
     return this.#port.run(work);
   }
 
-  #writeWork(data: Uint8Array, position: number): DiskWork<void> {
+  /** A power loss keeps, loses or tears each part on its own. `ends` count from `position`. */
+  #writeWork(data: Uint8Array, position: number, ends: readonly number[]): DiskWork<void> {
     const put = (length: number): void => {
       if (length === 0) return;
       const before = this.#file.cache.size;
-      this.#file.write(position, data.subarray(0, length));
+      let from = 0;
+      for (const end of ends) {
+        const to = Math.min(end, length);
+        if (to > from) this.#file.write(position + from, data.subarray(from, to));
+        from = to;
+      }
       this.#port.disk.grew(Math.max(0, this.#file.cache.size - before));
     };
     return {
@@ -186,6 +198,11 @@ export class SimDiskFile implements DiskFile {
       this.#writes.delete(range);
     }
   }
+}
+
+/** Where the head, the whole blocks and the rest of a direct write end; see `storage/node-disk-direct.ts`. */
+function directParts({ from, to }: Range, blockBytes: number): number[] {
+  return [Math.ceil(from / blockBytes) * blockBytes, to - (to % blockBytes), to].map((end) => end - from);
 }
 
 /** A fresh copy of all buffers, one after the other. */

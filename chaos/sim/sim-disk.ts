@@ -48,12 +48,14 @@ export class SimDisk {
   lateWriteOneIn = 10;
   /** Writes of at most so many bytes may finish at once. */
   readonly smallWriteBytes = 128 * 1024;
-  /** The smallest zero-copy read of files that are opened from now on. */
+  /** The smallest zero-copy read of files that are opened from now on, and the smallest direct write. */
   sendBytesMin = 256 * 1024;
   /** One in so many checks for a zero-copy read finds a page evicted; 0: none does. */
   evictionOneIn = 20;
   /** Ghost: bytes of zero-copy reads. */
   sentBytes = 0;
+  /** Ghost: writes that bypassed the page cache. */
+  directWrites = 0;
   latencies: { write: Latency; read: Latency; sync: Latency; entry: Latency } = {
     write: { least: 0.05, tail: 0.1 },
     read: { least: 0.03, tail: 0.05 },

@@ -58,9 +58,10 @@ export class SimFilePages implements FilePages {
     }
   }
 
-  onWrite(position: number, length: number): void {
+  onWrite(position: number, length: number, isUncached: boolean): void {
     if (position !== this.#end) this.#from = position;
     this.#end = position + length;
+    if (isUncached) this.#from = this.#end;
   }
 
   onTruncate(): void {

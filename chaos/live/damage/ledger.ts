@@ -15,6 +15,9 @@ const PARTITIONS = 3;
 const RECORDS_PER_BATCH = 4;
 const FETCH_BYTES = 8 << 20;
 const SEGMENT_MS = 100;
+/** One record is enough for a direct write or a zero-copy read. */
+const BULK_VALUE_BYTES = 270_000;
+const BULK_SEGMENT_MS = 600_000;
 
 export interface Entry {
   readonly offset: number | null;
@@ -49,7 +52,12 @@ export class Ledger {
   /** Each commit has its own group, so that a later commit cannot hide the loss of an earlier one. */
   readonly #commits = new Map<string, number>();
   readonly #producers = new Map<KafkaClient, Producer>();
+  readonly #bulkTopic: string | null;
   #writes = 0;
+
+  constructor(isBulk: boolean) {
+    this.#bulkTopic = isBulk ? 'isr' : null;
+  }
 
   /** Records and offset commits. */
   get acknowledged(): number {
@@ -60,7 +68,8 @@ export class Ledger {
     const admin = new AdminClient(client);
     await admin.alterConfigs({ kind: 'broker', node: null }, [{ key: 'log.cleaner.backoff.ms', value: '200' }]);
     for (const [name, own] of Object.entries(TOPICS)) {
-      const configs = { ...own, 'segment.ms': String(SEGMENT_MS), 'index.interval.bytes': '64' };
+      const segmentMs = name === this.#bulkTopic ? BULK_SEGMENT_MS : SEGMENT_MS;
+      const configs = { ...own, 'segment.ms': String(segmentMs), 'index.interval.bytes': '64' };
       await admin.createTopic({ name, partitions: PARTITIONS, replicationFactor, configs });
     }
   }
@@ -75,7 +84,9 @@ export class Ledger {
       Array.from({ length: RECORDS_PER_BATCH }, async (_, index) => {
         // Compaction removes the whole batch in even steps and half of it in odd ones.
         const key = step % 2 === 1 && index % 2 === 1 ? `once-${step}-${index}` : `repeated-${index}`;
-        const value = `${topic}-${partition} ${step}.${index}`.padEnd(valueBytes);
+        const value = `${topic}-${partition} ${step}.${index}`.padEnd(
+          topic === this.#bulkTopic ? BULK_VALUE_BYTES : valueBytes,
+        );
         const { offset } = await producer.send({ topic, partition, key: Buffer.from(key), value: Buffer.from(value) });
         acknowledged.push({ offset, key, value });
       }),

@@ -24,6 +24,8 @@ export interface DamagePlan {
   readonly cleanRestart: boolean;
   /** Enough is written to recycle the journal, so that older records exist only in segments. */
   readonly recyclesJournal: boolean;
+  /** Batches and segments are large enough for direct writes and zero-copy reads. */
+  readonly isBulk: boolean;
   /** Milliseconds between the start of the last writes and kill -9. */
   readonly killAfterMs: number;
 }
@@ -50,6 +52,7 @@ export function drawPlan(random: Random, { nodes, damage, files }: PlanOptions):
     files: files ?? oneOf<FileGroup>('files', ['store', 'segment', ...FILE_GROUPS]),
     cleanRestart: random.fork('restart').below(3) === 0,
     recyclesJournal: random.fork('journal').below(2) === 0,
+    isBulk: random.fork('bulk').below(4) === 0,
     killAfterMs: random.fork('kill').below(30),
   };
 }

@@ -100,7 +100,7 @@ class DamageRound {
   readonly #options: RoundOptions;
   readonly #cluster: LiveCluster;
   readonly #home: LiveHome;
-  readonly #ledger = new Ledger();
+  readonly #ledger: Ledger;
   #victim: 'intact' | 'damaged' | 'replaced' = 'intact';
   /** Resolves when the exit of a node decides the round. */
   readonly #exited: Promise<Verdict>;
@@ -108,6 +108,7 @@ class DamageRound {
 
   constructor(options: RoundOptions, cluster: LiveCluster, home: LiveHome) {
     this.#options = options;
+    this.#ledger = new Ledger(options.plan.isBulk);
     this.#cluster = cluster;
     this.#home = home;
     this.#exited = new Promise((resolve) => (this.#decide = resolve));
