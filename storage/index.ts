@@ -61,4 +61,4 @@ export { WorkBudget } from './work-budget.ts';
 export { LATENCY_BOUNDS_MS, LatencyHistogram } from './latency-histogram.ts';
 export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.ts';
 export { batchesOf } from './batches-of.ts';
-export type { FilePages, FileRegion, Sendable, SocketSink } from './zero-copy.ts';
+export type { FilePages, FileRegion, RegionLoss, Sendable, SocketSink } from './zero-copy.ts';

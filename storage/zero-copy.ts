@@ -28,6 +28,9 @@ export interface FilePages {
   send(sink: SocketSink, position: number, length: number): Promise<number | null>;
 }
 
+/** `log-changed`: the batches may no longer be in the log. `log-failed`: the log is damaged or unreadable. */
+export type RegionLoss = 'log-changed' | 'log-failed';
+
 /** Whole batches in a segment file. It holds neither memory nor a descriptor. `from` and `to` count from its start, and nothing rejects. */
 export interface FileRegion {
   readonly length: number;
@@ -36,8 +39,8 @@ export interface FileRegion {
   send(sink: SocketSink, from: number, to: number): Promise<{ readonly sent: number; readonly isIntact: boolean }>;
   /** Null if the bytes are no longer intact. */
   copy(from: number, to: number): Promise<Uint8Array | null>;
-  /** Reads and checks all of it. Null if it is damaged, or may no longer be in the log. */
-  load(): Promise<Uint8Array | null>;
+  /** Reads and checks all of it. */
+  load(): Promise<Uint8Array | RegionLoss>;
 }
 
 export type Sendable = Uint8Array | FileRegion;

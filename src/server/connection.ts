@@ -156,7 +156,7 @@ export class ClientConnection implements ConnectionInfo {
       responses,
       unsentBytesMax: options.limits.unsentBytesMax,
       onCongestion: (isCongested, mayAdvance) => this.#onCongestion(isCongested, mayAdvance),
-      onBroken: () => this.abort(error('records of a partly sent response were removed or are damaged')),
+      onBroken: (kind) => this.abort({ kind, message: 'a partly sent response cannot be completed' }),
     });
     this.account = requests.open({
       resume: () => this.advance(),
@@ -562,6 +562,13 @@ export class ClientConnection implements ConnectionInfo {
     else if (kind === 'idle') log.log('debug', 'connection closed: idle', { protocol, remote });
     else if (kind === 'operator')
       log.log('info', 'connection closed by an operator', { protocol, remote, reason: message });
+    else if (kind === 'log-changed')
+      log.log('info', 'connection closed: retention, truncation or deletion changed the log during a fetch', {
+        protocol,
+        remote,
+      });
+    else if (kind === 'log-failed')
+      log.log('warn', 'connection closed: the fetched log is damaged or unreadable', { protocol, remote });
     else if (kind === 'stuck')
       log.log('warn', 'connection closed: client is not reading responses', {
         protocol,

@@ -1,5 +1,5 @@
 /** The writing side of a connection: counts what the client has not taken against the node's response memory. */
-import type { Sendable } from '../../storage/index.ts';
+import type { RegionLoss, Sendable } from '../../storage/index.ts';
 import type { Clock, Connection } from '../platform/ports/index.ts';
 import { RegionQueue } from './region-queue.ts';
 import type { ResponseMemory } from './response-memory.ts';
@@ -11,7 +11,7 @@ export interface OutputOptions {
   /** Congestion has begun or ended, or the backlog has ended. */
   readonly onCongestion: (isCongested: boolean, mayAdvance: boolean) => void;
   /** A response cannot be completed. */
-  readonly onBroken: () => void;
+  readonly onBroken: (loss: RegionLoss) => void;
 }
 
 /** So much of an unfinished write shows that the client reads. */

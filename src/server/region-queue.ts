@@ -5,7 +5,7 @@
  * that write shows that there is room again.
  */
 import { millis, present } from '../../raft/index.ts';
-import type { FileRegion, Sendable } from '../../storage/index.ts';
+import type { FileRegion, RegionLoss, Sendable } from '../../storage/index.ts';
 import type { Clock, Connection, Timer } from '../platform/ports/index.ts';
 
 const PIECE_BYTES = 16 << 10;
@@ -21,7 +21,7 @@ export interface RegionQueueHooks {
   /** `bytes` has fallen. */
   readonly onProgress: () => void;
   /** A response cannot be completed, so the connection must close. */
-  readonly onBroken: () => void;
+  readonly onBroken: (loss: RegionLoss) => void;
 }
 
 export class RegionQueue {
@@ -104,8 +104,8 @@ export class RegionQueue {
 
   async #sendChecked(region: FileRegion, from: number): Promise<boolean> {
     const bytes = await region.load();
-    if (bytes !== null) return from === bytes.length || this.#sendBuffers([bytes.subarray(from)]);
-    this.#hooks.onBroken();
+    if (typeof bytes !== 'string') return from === bytes.length || this.#sendBuffers([bytes.subarray(from)]);
+    this.#hooks.onBroken(bytes);
     return false;
   }
 

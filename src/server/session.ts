@@ -14,6 +14,9 @@ export interface CloseCause {
     | 'error'
     | 'login-timeout'
     | 'idle'
+    /** The rest of a partly sent response may have left the log, or cannot be read. */
+    | 'log-changed'
+    | 'log-failed'
     /** The client does not read, and others need the response memory. */
     | 'stuck';
   readonly message: string;

@@ -206,7 +206,9 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   region(from: Offset, limit: ReadLimit): FileRegion | null {
-    return this.#reader.region(from, limit, () => !this.#closed && !this.health.offline);
+    return this.#reader.region(from, limit, () =>
+      this.health.offline ? 'log-failed' : this.#closed ? 'log-changed' : null,
+    );
   }
 
   findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null> {

@@ -11,7 +11,7 @@ import type { BatchRun, ReadLimit, TimestampedOffset } from '../replica-log.ts';
 import { EMPTY_RUN, readSegments, segmentFor } from '../segment/segment-read.ts';
 import type { KnownTerms, ReadHint, SegmentRun } from '../segment/segment-read.ts';
 import { findRegion } from '../segment/segment-region.ts';
-import type { FileRegion } from '../zero-copy.ts';
+import type { FileRegion, RegionLoss } from '../zero-copy.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import { LogFailed } from './log-failed.ts';
 import type { ReadAhead } from './read-ahead.ts';
@@ -73,20 +73,23 @@ export class LogReader {
   }
 
   /** See {@link findRegion}. */
-  region(from: Offset, limit: ReadLimit, isOnline: () => boolean): FileRegion | null {
+  region(from: Offset, limit: ReadLimit, whyOffline: () => RegionLoss | null): FileRegion | null {
     const { cuts, moving, logStart, logEnd } = this.#view;
     const end = offset(Math.min(limit.end, logEnd, this.#tail.begin));
-    if (from >= end || from < logStart || moving !== null || !isOnline()) return null;
+    if (from >= end || from < logStart || moving !== null || whyOffline() !== null) return null;
     const hint = cuts === this.#hintCuts ? this.#hints.find((each) => each.offset === from) : undefined;
     return findRegion(this.#set, from, { ...limit, end }, hint ?? null, async (start, exact) => {
-      if (!isOnline()) return null;
+      const loss = whyOffline();
+      if (loss !== null) return loss;
       try {
         const { run } = await this.#readInTurn(from, exact, start, cuts);
-        if (cuts === this.#view.cuts && run.bytes === exact.bytesMax) return run.buffers[0] ?? null;
+        const [bytes] = run.buffers;
+        if (cuts === this.#view.cuts && run.bytes === exact.bytesMax && bytes !== undefined) return bytes;
       } catch (error) {
         if (cuts === this.#view.cuts && !(this.#onFault(error) instanceof LogFailed)) throw error;
       }
-      return null;
+      // Without a cut, a short read has stopped at a damaged batch.
+      return whyOffline() ?? (cuts === this.#view.cuts ? 'log-failed' : 'log-changed');
     });
   }
 

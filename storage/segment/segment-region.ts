@@ -7,7 +7,7 @@ import { byteCount } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { DiskFile } from '../disk.ts';
 import type { ReadLimit } from '../replica-log.ts';
-import type { FilePages, FileRegion, SocketSink } from '../zero-copy.ts';
+import type { FilePages, FileRegion, RegionLoss, SocketSink } from '../zero-copy.ts';
 import type { Boundary } from './batch-boundaries.ts';
 import type { FileCache, OpenFile } from './file-cache.ts';
 import { segmentFor } from './segment-read.ts';
@@ -15,7 +15,7 @@ import type { ReadHint } from './segment-read.ts';
 import type { SegmentSet } from './segment-set.ts';
 
 /** A checked read of exactly `limit.bytesMax` bytes. */
-export type LoadRegion = (start: ReadHint, limit: ReadLimit) => Promise<Uint8Array | null>;
+export type LoadRegion = (start: ReadHint, limit: ReadLimit) => Promise<Uint8Array | RegionLoss>;
 
 /** Null: the batches must be read. A reader that is at no known boundary has a `hint` after its first read. */
 export function findRegion(
@@ -77,7 +77,7 @@ class SegmentRegion implements FileRegion {
     return read.status === 'fulfilled' && read.value === bytes.length && this.#isIntact(from, to) ? bytes : null;
   }
 
-  load(): Promise<Uint8Array | null> {
+  load(): Promise<Uint8Array | RegionLoss> {
     return this.#load(this.#start, { end: this.#end, bytesMax: byteCount(this.length), atLeastOne: false });
   }
 

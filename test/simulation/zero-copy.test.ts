@@ -1,7 +1,8 @@
 /** Fetches that are sent from the page cache, to a client that reads late. */
 import { expect, it } from 'vitest';
-import { batchOf, produceTo } from '../../bench/bench-cluster.ts';
+import { batchOf, fetchFrom, produceTo } from '../../bench/bench-cluster.ts';
 import { startCluster } from '../../chaos/testing.ts';
+import { deleteRecords, QuotaAdmin } from '../../src/client/index.ts';
 import { API_TABLE, requestFrame, WireCodec } from '../../src/kafka-wire/index.ts';
 import type { Connection } from '../../src/platform/ports/index.ts';
 
@@ -61,7 +62,8 @@ async function slowConsumer(settings = {}, count = 1) {
     expect(clients.responses.queued).toBe(0);
     return { responses, isClosed };
   };
-  return { cluster, client, clients, disk, path, finish };
+  const closings = () => simulation.machine(1).log.lines.filter((line) => line.includes('connection closed'));
+  return { cluster, client, clients, disk, path, finish, closings };
 }
 
 it('sends pipelined responses in order, and counts them', async () => {
@@ -83,9 +85,32 @@ it.each(['an eviction', 'a failed send'])('reads the rest after %s', async (caus
 });
 
 it('sends no damaged byte', async () => {
-  const { disk, path, finish } = await slowConsumer();
+  const { disk, path, finish, closings } = await slowConsumer();
   disk.flipBit(path, (FETCHED + 1000) * 8);
   expect(await finish()).toEqual({ responses: 0, isClosed: true });
+  expect(closings()).toEqual([expect.stringMatching(/warn connection closed: .*damaged or unreadable/)]);
+});
+
+it('blames neither the client nor the disk when the log start moves during a response', async () => {
+  const { cluster, client, disk, finish, closings } = await slowConsumer();
+  // As after another process has opened the segment.
+  disk.evictionOneIn = 1;
+  await cluster.until(deleteRecords(client, [{ topic: 'events', partition: 0, offset: 12 }]));
+  expect(await finish()).toEqual({ responses: 0, isClosed: true });
+  expect(closings()).toEqual([expect.stringMatching(/info connection closed: .*retention/)]);
+});
+
+it('counts against a fetch quota', async () => {
+  const { cluster, client, disk, finish } = await slowConsumer();
+  await finish();
+  await cluster.until(new QuotaAdmin(client).alter({ 'client-id': null }, { consumer_byte_rate: FETCHED }));
+  await cluster.pass(100);
+  const [startedAt, sentBefore] = [cluster.now(), disk.sentBytes];
+  const limits = { maxWaitMs: 0, partitionBytes: 1 << 20, bytes: 1 << 20 };
+  for (let bytes = 0; bytes < 8 * FETCHED;)
+    bytes += (await cluster.until(fetchFrom(client, 1, 'events', 0, 3, limits))).records.length;
+  expect(disk.sentBytes - sentBefore).toBeGreaterThan(4 * FETCHED);
+  expect(cluster.now() - startedAt).toBeGreaterThan(5000);
 });
 
 it('sends nothing more of a deleted topic', async () => {
