@@ -16,6 +16,7 @@ export class WorkerMachine {
   log = '';
   /** The exit code, once the supervisor and all workers are gone. */
   closed: Promise<number | null> = Promise.resolve(null);
+  environment: Readonly<Record<string, string>> = {};
   #child: ChildProcess | null = null;
 
   static async create(): Promise<WorkerMachine> {
@@ -45,7 +46,9 @@ export class WorkerMachine {
   spawn(workers: number, settings: readonly string[] = []): void {
     const ports = Object.entries(this.ports).map(([name, port]) => `${name}.port=${port}`);
     const all = ['node.id=1', `data.dir=${this.directory}`, ...ports, ...settings];
-    const child = startCommand(['node', '--workers', String(workers), ...all.flatMap((each) => ['-X', each])]);
+    const child = startCommand(['node', '--workers', String(workers), ...all.flatMap((each) => ['-X', each])], {
+      environment: this.environment,
+    });
     this.log = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (this.log += text));
     // The workers share the supervisor's pipes, so these close with the last of them.
