@@ -9,11 +9,17 @@ const ARRAY_TAG = 997;
 /** A number is passed in 64 bits, and a buffer as a pointer to its bytes. */
 type Argument = number | Buffer;
 
+export interface CallResult {
+  readonly value: number;
+  readonly errnoCode: number;
+}
+
 /** Results are read as `int`. */
 export interface Libc {
   call(name: string, ...values: Argument[]): number;
+  callWithErrno(name: string, ...values: Argument[]): CallResult;
   /** Runs in libuv's thread pool. Keep a reference to each buffer until it ends. */
-  callInPool(name: string, ...values: Argument[]): Promise<{ readonly value: number; readonly errnoCode: number }>;
+  callInPool(name: string, ...values: Argument[]): Promise<CallResult>;
 }
 
 /** Throws without Linux, glibc or the addon. */
@@ -25,19 +31,25 @@ export function loadLibc(): Libc {
   const [int, long, bytes] = [DataType.I32, DataType.I64, DataType.U8Array] as const;
   const typeOf = (value: Argument): Ffi.FieldType =>
     typeof value === 'number' ? long : { type: bytes, length: value.length, ffiTypeTag: ARRAY_TAG };
-  const call = <InPool extends true | undefined>(funcName: string, paramsValue: Argument[], inPool: InPool) =>
-    load<typeof int, InPool, InPool>({
+  const call = <Errno extends true | undefined, InPool extends true | undefined>(
+    funcName: string,
+    paramsValue: Argument[],
+    errno: Errno,
+    inPool: InPool,
+  ) =>
+    load<typeof int, Errno, InPool>({
       library: LIBC,
       funcName,
       retType: int,
       paramsType: paramsValue.map(typeOf),
       paramsValue,
       freeResultMemory: false,
-      errno: inPool,
+      errno,
       runInNewThread: inPool,
     });
   return {
-    call: (name, ...values) => call(name, values, undefined),
-    callInPool: (name, ...values) => call(name, values, true),
+    call: (name, ...values) => call(name, values, undefined, undefined),
+    callWithErrno: (name, ...values) => call(name, values, true, undefined),
+    callInPool: (name, ...values) => call(name, values, true, true),
   };
 }

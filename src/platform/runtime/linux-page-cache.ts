@@ -4,6 +4,7 @@ import { open, readFile, stat, statfs } from 'node:fs/promises';
 import type { SocketSink } from '../../../storage/index.ts';
 import { alignedMemory, descriptorPath, DIRECT_BLOCK_BYTES, DIRECT_FILE_SYSTEMS } from '../../../storage/node-disk.ts';
 import { loadLibc } from './libc.ts';
+import type { CallResult } from './libc.ts';
 
 const SYS_CACHESTAT = 451;
 const F_DUPFD_CLOEXEC = 1030;
@@ -54,6 +55,11 @@ export async function detachPage(descriptor: number, position: number): Promise<
   } finally {
     await file.close();
   }
+}
+
+function bytesSent({ value, errnoCode }: CallResult): number | null {
+  if (value > 0) return value;
+  return value < 0 && errnoCode === EAGAIN ? 0 : null;
 }
 
 export class LinuxPageCache {
@@ -117,8 +123,12 @@ export class LinuxPageCache {
     this.#quiet.delete(watch);
   }
 
-  /** In the thread pool, because even a cached file can wait for its inode's lock or the file system's journal. */
-  async send(sink: SocketSink, descriptor: number, position: number, length: number): Promise<number | null> {
+  send(sink: SocketSink, descriptor: number, position: number, length: number): number | null {
+    this.#range.writeUIntLE(position, 0, 6);
+    return bytesSent(this.#libc.callWithErrno('sendfile', sink.descriptor(), descriptor, this.#range, length));
+  }
+
+  async sendInPool(sink: SocketSink, descriptor: number, position: number, length: number): Promise<number | null> {
     // Node may close its descriptor, and give the number to another client, before the thread runs.
     const socket = this.#libc.call('fcntl', sink.descriptor(), F_DUPFD_CLOEXEC, 0);
     if (socket < 0) return null;
@@ -127,12 +137,11 @@ export class LinuxPageCache {
     const offset = Buffer.allocUnsafe(8);
     offset.writeBigInt64LE(BigInt(position));
     this.#offsets.add(offset);
-    const { value, errnoCode } = await this.#libc.callInPool('sendfile', socket, descriptor, offset, length);
+    const result = await this.#libc.callInPool('sendfile', socket, descriptor, offset, length);
     this.#offsets.delete(offset);
     sink.onClose = null;
     closeSync(socket);
-    if (value > 0) return value;
-    return value < 0 && errnoCode === EAGAIN ? 0 : null;
+    return bytesSent(result);
   }
 
   #cachedPages(descriptor: number, position: number, length: number): number {

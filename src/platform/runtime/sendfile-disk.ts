@@ -52,6 +52,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   #from = 0;
   #end = 0;
   #writtenAt = 0;
+  #writesInPool = 0;
   /** Chunks that it may have read back from the disk. */
   readonly #suspect = new Set<number>();
   #readAheadBytes = 0;
@@ -79,7 +80,12 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   async send(sink: SocketSink, position: number, length: number): Promise<number | null> {
     const cache = this.#watched?.cache;
     if (cache === undefined) return null;
-    const sending = this.#reading(position, length, () => cache.send(sink, this.#descriptor, position, length));
+    // On XFS a send waits for the inode's lock, which a throttled write holds.
+    const sending = this.#reading(position, length, () =>
+      this.#writesInPool > 0
+        ? cache.sendInPool(sink, this.#descriptor, position, length)
+        : cache.send(sink, this.#descriptor, position, length),
+    );
     this.#sends.add(sending);
     const sent = await sending;
     this.#sends.delete(sending);
@@ -95,7 +101,10 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     for (const buffer of buffers) this.#end += buffer.length;
     if (isUncached) this.#from = this.#end;
     if (this.#state === 'small' && this.#end - this.#from >= WATCH_AFTER_BYTES) void this.#watch();
-    return super.write(buffers, position, isUncached);
+    const pending = super.write(buffers, position, isUncached);
+    if (pending === undefined) return undefined;
+    this.#writesInPool += 1;
+    return pending.finally(() => (this.#writesInPool -= 1));
   }
 
   override read(target: Uint8Array, position: number): Promise<number> {
@@ -162,7 +171,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     return this.#writtenAt - before >= PAUSE_MS && !this.#watched.cache.isCached(this.#descriptor, this.#end - 1, 1);
   }
 
-  async #reading<T>(position: number, length: number, read: () => Promise<T>): Promise<T> {
+  async #reading<T>(position: number, length: number, read: () => T | Promise<T>): Promise<T> {
     // The kernel reads up to two windows ahead, and widens the window to a larger request. The third allows for alignment.
     const reach = { from: position, to: position + length + 3 * Math.max(length, this.#readAheadBytes) };
     this.#noteDiskReads();

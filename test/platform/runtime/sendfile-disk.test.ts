@@ -76,6 +76,16 @@ withSegment('a send ends when the socket is full', async ({ file, at }) => {
   expect((await received()).equals(Buffer.concat(counts.map((count) => DATA.subarray(0, count))))).toBe(true);
 });
 
+withSegment('a send during a write reaches an open socket, and no closed one', async ({ file, at }) => {
+  const [open, closed] = [await sockets(), await sockets()];
+  await closed.received();
+  const writing = file.write([DATA], at + DATA.length);
+  const sends = [open, closed].map(({ server }) => file.pages.send(server.sink, at, 1000));
+  expect(await Promise.all(sends)).toEqual([1000, null]);
+  await writing;
+  expect(await open.received()).toEqual(DATA.subarray(0, 1000));
+});
+
 withSegment('a closed socket gets nothing, nor does the next one', async ({ file, at }) => {
   const { server, received } = await sockets();
   await received();
