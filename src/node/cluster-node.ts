@@ -583,7 +583,7 @@ export class ClusterNode implements NodeServices {
   #peerEvents(): PeerEvents {
     return {
       onMessage: (from, group, message, attachment) => {
-        this.hosting.beforeMessage(group);
+        this.hosting.beforeMessage(group, message.kind);
         this.replicas.onMessage(from.node, group, message, attachment);
       },
       onConnected: (peer) => {

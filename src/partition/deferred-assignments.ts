@@ -16,6 +16,9 @@ const SLICE_PAUSE = millis(10);
 const HEAD_START_MS = 1000;
 /** Further changes extend the wait to at most this. A flapping broker must not postpone the slices for ever. */
 const WAIT_MS_MAX = 3000;
+/** Most of a slice's cost comes later, with syncs and replies. Full slices on a saturated node would pile that up before requests. */
+const BUSY_UTILIZATION = 0.75;
+const BUSY_SLICE_SHARE = 1 / 20;
 
 export interface DeferralOptions {
   readonly clock: Clock;
@@ -72,6 +75,12 @@ export class DeferredAssignments {
     this.#notBefore = this.#options.clock.now() + HEAD_START_MS;
   }
 
+  /** A starting node serves nobody until its last log is open, so the wait counts from then. */
+  restartWait(): void {
+    this.#waitingSince = this.#options.clock.now();
+    this.giveHeadStart();
+  }
+
   close(): void {
     this.#timer?.cancel();
     this.#groups.clear();
@@ -87,7 +96,8 @@ export class DeferredAssignments {
   }
 
   #runSlice(): void {
-    let left = this.sliceReplicas;
+    const isBusy = (this.#options.clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
+    let left = Math.ceil(this.sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));
     for (const group of this.#groups) {
       this.run(group);
       left -= 1;

@@ -11,7 +11,7 @@
  * that it does not know a partition which this directory learned of earlier.
  */
 import { assert, groupId, present, term } from '../../raft/index.ts';
-import type { Assignment, GroupId, Incarnation, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
+import type { Assignment, GroupId, Incarnation, Message, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
 import { replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
@@ -140,9 +140,9 @@ export class Hosting {
     return this.#entries.get(group)?.record.leader === this.#options.self;
   }
 
-  /** Call before the replica receives a message from a peer. */
-  beforeMessage(group: GroupId): void {
-    this.#deferred.run(group);
+  /** Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one. */
+  beforeMessage(group: GroupId, kind: Message['kind']): void {
+    if (kind !== 'append-reply') this.#deferred.run(group);
   }
 
   /** Idle replicas that have yet to be given their newest assignment. */
@@ -371,6 +371,7 @@ export class Hosting {
       return this.#options.onUnusable(partition);
     }
     this.#configure(entry, partition, image);
+    if (!created && image.brokers.get(this.#options.self)?.fenced === true) this.#deferred.restartWait();
     const isOneOfMany = !created && this.#entries.size > this.#deferred.sliceReplicas;
     if (isOneOfMany && this.#mayDefer(entry, partition, image))
       return this.#deferred.addOpened(entry.group, partition.producers);

@@ -176,11 +176,12 @@ function termsOf({ hosting }: HostingRig): readonly number[] {
 }
 
 describe('assignments of idle replicas', () => {
-  it('go first to those that a client or a peer uses, and after the head start to the others in slices', async () => {
+  it('go first to those that a client or a leader uses, and after the head start to the others in slices', async () => {
     const rig = await slicedRig(2);
     rig.apply(...registered(4), ...elected(1, 2));
     expect(rig.hosting.use(topicIdOf(1), 4)?.leading?.term).toBe(2);
-    rig.hosting.beforeMessage(groupId(GROUP));
+    rig.hosting.beforeMessage(groupId(GROUP), 'append');
+    rig.hosting.beforeMessage(groupId(`${topicIdOf(1)}:1`), 'append-reply');
     await rig.clock.advance(995);
     expect(termsOf(rig)).toEqual([2, 1, 1, 1, 2]);
     await rig.clock.advance(10);
@@ -210,6 +211,14 @@ describe('assignments of idle replicas', () => {
     rig.apply(...records);
     expect(rig.hosting.deferred).toBe(0);
     expect(termsOf(rig)).toEqual(rig.image.topicsByName.get('orders')?.partitions.map(({ leaderTerm }) => leaderTerm));
+  });
+
+  it('continue in smaller slices on a saturated node', async () => {
+    const rig = await slicedRig(2);
+    Object.assign(rig.clock, { utilization: () => 1 });
+    rig.apply(...elected(1, 2));
+    await rig.clock.advance(25);
+    expect(termsOf(rig)).toEqual([2, 2, 1, 1, 1]);
   });
 
   it('wait at most three seconds, however often the brokers change', async () => {
