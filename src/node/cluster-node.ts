@@ -375,6 +375,7 @@ export class ClusterNode implements NodeServices {
         onViolation: (partition, reason) => this.failed.onViolation(partition, reason),
         onQueuePartition: (partition) => this.queueEngine.host(partition),
         onPinned: (partition) => this.#forwarding.onPinned(partition),
+        featureLevel: () => this.image().featureLevel,
         isHeld: (id) => this.backups.holds.covers(id),
         hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(this.image(), topicId, index),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),

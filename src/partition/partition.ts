@@ -66,6 +66,7 @@ export interface PartitionHooks {
   readonly onQueuePartition?: (partition: Partition) => void;
   /** A forwarded batch pins the log until `settleForward` is called for it. */
   readonly onPinned?: (partition: Partition) => void;
+  readonly featureLevel?: () => number;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether another replica may lack committed records. */
@@ -121,6 +122,7 @@ export class Partition {
       log: () => this.replica.log,
       now: hooks.now,
       sink: hooks.sink,
+      featureLevel: hooks.featureLevel,
       expirationMs: () => this.#settings.producerExpirationMs,
       highWatermark: () => this.#highWatermark,
       onReady: () => {

@@ -4,11 +4,13 @@
  * ```
  *  { "version": 2, "producers": [[id, epoch, batches, lastTimestamp, coordinatorTerm, openFrom, end] …], "aborted": [entry …] }
  *  without `end`                    written by 0.3.0 or earlier
+ *  with `true` after `end`          its sequence is unknown; from feature level 4
  *  with "forwards": [mark …]       if forwarded batches are unsettled
  *  [[id, epoch, batches] …]         before transactions: nothing was open, nothing aborted
  * ```
  */
 import { assert, offset as toOffset } from '../../raft/index.ts';
+import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { AbortedEntry } from './aborted-index.ts';
 import type { ForwardMark } from './forward-marks.ts';
 import type { Producer, ProducerBatch } from './producer.ts';
@@ -24,6 +26,7 @@ type Row = readonly [
   coordinatorTerm: number | null,
   openFrom: number | null,
   end?: number | undefined,
+  isSequenceUnknown?: true,
 ];
 interface Saved {
   readonly version: number;
@@ -44,18 +47,17 @@ export interface ProducerSnapshot {
   readonly forwards?: readonly ForwardMark[];
 }
 
-export function encodeProducers({ producers, aborted, forwards = [] }: ProducerSnapshot): Uint8Array {
+export function encodeProducers(
+  { producers, aborted, forwards = [] }: ProducerSnapshot,
+  featureLevel: number = FeatureLevel.V4,
+): Uint8Array {
   const saved: Saved = {
     version: VERSION,
-    producers: [...producers].map(([id, { producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end }]) => [
-      id,
-      producerEpoch,
-      batches,
-      lastTimestamp,
-      coordinatorTerm,
-      openFrom,
-      end,
-    ]),
+    producers: [...producers].map(([id, producer]): Row => {
+      const { producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end } = producer;
+      const row = [id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end] as const;
+      return producer.isSequenceUnknown === true && featureLevel >= FeatureLevel.V4 ? [...row, true] : row;
+    }),
     aborted,
     ...(forwards.length === 0 ? {} : { forwards }),
   };
@@ -68,7 +70,10 @@ export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
   if (isFirst(saved)) return { producers: new Map(saved.map(fromFirst)), aborted: [] };
   assert(saved.version === VERSION, () => `saved producer state of version ${saved.version}`);
   const producers = saved.producers.map(
-    ([id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end]): [number, SavedProducer] => [
+    ([id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end, isSequenceUnknown]): [
+      number,
+      SavedProducer,
+    ] => [
       id,
       {
         producerEpoch,
@@ -77,6 +82,7 @@ export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
         coordinatorTerm,
         openFrom: openFrom === null ? null : toOffset(openFrom),
         ...(typeof end === 'number' ? { end } : {}),
+        ...(isSequenceUnknown && { isSequenceUnknown }),
       },
     ],
   );

@@ -161,7 +161,8 @@ export class ProducerState {
       if (seenAt >= since && oldest !== undefined && oldest.base < offset && !oldest.transactional)
         windows.push({ kind: 'window', producerId, producerEpoch, batches });
     }
-    return windows;
+    // A replay meets a window after newer batches of other producers.
+    return windows.sort((a, b) => (a.batches.at(-1)?.end ?? 0) - (b.batches.at(-1)?.end ?? 0));
   }
 
   /** A window is no activity of its producer: it does not delay the expiry of one that is known. */
@@ -204,6 +205,8 @@ export class ProducerState {
       openFrom: committed === null ? open : null,
       seenAt: now,
       end: marker.markerOffset + 1,
+      isSequenceUnknown:
+        known === undefined || (known.producerEpoch === producerEpoch && known.isSequenceUnknown === true),
     });
     if (open === null || committed === null) return;
     const markerOffset = toOffset(marker.markerOffset);
@@ -273,12 +276,15 @@ export class ProducerState {
   }
 
   /** All producers and aborted transactions, for `ReplicaLog.saveState`. */
-  encode(): Uint8Array {
-    return encodeProducers({
-      producers: this.#producers,
-      aborted: this.#aborted.entries,
-      forwards: [...this.forwards.unsettled],
-    });
+  encode(featureLevel?: number): Uint8Array {
+    return encodeProducers(
+      {
+        producers: this.#producers,
+        aborted: this.#aborted.entries,
+        forwards: [...this.forwards.unsettled],
+      },
+      featureLevel,
+    );
   }
 
   /** Replaces everything by what `encode` gave; all count as seen `now`. `savedAt` is the offset that the state covers. */
@@ -298,7 +304,7 @@ export class ProducerState {
   /** For requests, status and comparison in tests; ascending by producer id. */
   describe(): readonly DescribedProducer[] {
     return [...this.#producers]
-      .map(([producerId, { seenAt: _seenAt, end: _end, ...producer }]) => ({
+      .map(([producerId, { seenAt: _seenAt, end: _end, isSequenceUnknown: _unknown, ...producer }]) => ({
         producerId,
         lastSequence: producer.batches.at(-1)?.lastSequence ?? -1,
         ...producer,
@@ -312,6 +318,7 @@ function checkSequence(batch: SequencedBatch, known: Producer): SequenceCheck {
   if (batch.firstSequence < 0) return NEXT;
   if (batch.producerEpoch > known.producerEpoch)
     return batch.firstSequence === 0 ? NEXT : { kind: 'out-of-order', expected: 0 };
+  if (known.isSequenceUnknown === true) return NEXT;
   const original = known.batches.find(
     ({ firstSequence, lastSequence }) => firstSequence === batch.firstSequence && lastSequence === batch.lastSequence,
   );

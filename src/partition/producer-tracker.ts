@@ -33,6 +33,7 @@ export interface TrackerOptions {
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly sink: LogSink;
+  readonly featureLevel: (() => number) | undefined;
   /** Producers of which nothing was seen for so long are forgotten (Kafka: producer.id.expiration.ms). */
   readonly expirationMs: () => number;
   readonly highWatermark: () => Offset;
@@ -94,7 +95,7 @@ export class ProducerTracker {
     // As often as segments are closed, where they are small: as Kafka.
     if (this.#bytesSinceSave < Math.min(SAVE_EVERY_BYTES, log.settings.segmentBytesMax) || last === undefined) return;
     this.#bytesSinceSave = 0;
-    log.saveState(STATE_NAME, last.position.end, this.state.encode());
+    log.saveState(STATE_NAME, last.position.end, this.state.encode(this.#options.featureLevel?.()));
   }
 
   /** Starts the first rebuild, unless there has been one or the tracker is closed. */

@@ -69,4 +69,6 @@ export interface Producer {
   readonly coordinatorTerm: number | null;
   /** First offset of its open transaction; null: none is open. */
   readonly openFrom: Offset | null;
+  /** Only markers of this epoch were seen. Its batches may have been removed, so its next one can have any sequence. */
+  readonly isSequenceUnknown?: boolean;
 }

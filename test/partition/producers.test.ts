@@ -57,6 +57,34 @@ describe('sequence check', () => {
     expect(state.check(batch(0, 1, 1))).toMatchObject({ kind: 'duplicate', original: { base: 12 } });
   });
 
+  it('accepts any sequence of a producer that is known only from markers, until its epoch changes', () => {
+    const marker = {
+      kind: 'marker',
+      producerId: 1,
+      committed: true,
+      coordinatorTerm: 1,
+      markerOffset: 9,
+      timestamp: 0,
+    };
+    const state = new ProducerState();
+    for (const producerEpoch of [2, 2]) state.apply({ ...marker, producerEpoch }, 0);
+    expect(JSON.parse(state.encode(3)).producers[0]).toHaveLength(7);
+    state.restore(state.encode(4), 0);
+    expect(state.check(batch(7, 1, 2))).toEqual({ kind: 'next' });
+    expect(state.check(batch(7, 1, 1))).toMatchObject({ kind: 'fenced' });
+    state.apply({ ...marker, producerEpoch: 3 }, 0);
+    state.restore(state.encode(4), 0);
+    expect(state.check(batch(7, 1, 3))).toEqual({ kind: 'out-of-order', expected: 0 });
+  });
+
+  it('orders windows by their last write, wherever they were repeated', () => {
+    const state = new ProducerState();
+    state.apply(logged(batch(0, 1), 10, 11), 0);
+    const older = { ...batch(0, 1), producerId: 2, base: 3, end: 4 };
+    state.apply({ kind: 'window', producerId: 2, producerEpoch: 0, batches: [older] }, 0);
+    expect(state.windowsBelow(20, 0).map(({ producerId }) => producerId)).toEqual([2, 1]);
+  });
+
   it('forgets who wrote longest ago when there are too many, but nobody with a transaction open', () => {
     const state = new ProducerState(3);
     const of = (producerId: number, transactional: boolean): ProducerEntry =>
