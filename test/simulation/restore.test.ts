@@ -245,6 +245,10 @@ it('counts the half and delayed messages that --topics or --exclude separates fr
     expect((await whole.restore(stage, { topics: ['a'], renameTo: 'copy' })).stranded).toEqual(
       inBoth('a', 2, 'holder'),
     );
+    const inPlace = await whole.restore(stage, { topics: ['a'], renameTo: 'again', dryRun: true });
+    expect(inPlace.warnings.filter((text) => text.includes('2 messages for a'))).toEqual(
+      holders.map((holder) => expect.stringContaining(`own ${holder} delivers`)),
+    );
 
     const target = await whole.replacement(ONE);
     const preview = (backup: Backup, topics?: string[]) => backup.restore(target, { topics, dryRun: true });
@@ -252,6 +256,7 @@ it('counts the half and delayed messages that --topics or --exclude separates fr
     expect((await preview(whole, ['a', ...holders])).stranded).toEqual(inBoth('b', 1, 'topic'));
     for (const topics of [['idle'], ['a', 'b', ...holders]])
       expect((await preview(whole, topics)).stranded).toEqual([]);
+    expect((await preview(whole, ['a', ...holders])).warnings.join()).not.toContain('forwards to __delayed');
     const uncounted = expect.stringMatching(/^__half.shop .* cannot all be counted/);
     expect((await preview(noHolder)).warnings).toContainEqual(uncounted);
     const [chunk] = whole.manifest.partitions.find(({ topic }) => topic === '__half.shop').chunks;

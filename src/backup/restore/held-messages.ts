@@ -77,8 +77,16 @@ function missedBy(holder: Topic, restored: ReadonlySet<string>, context: Context
     });
 }
 
-function describe({ holder, topic, messages, missing }: StrandedMessages, { target }: Context): string {
+function describe({ holder, topic, messages, missing }: StrandedMessages, { image, target }: Context): string {
   const what = `${holder}: ${messages} ${messages === 1 ? 'message' : 'messages'} for ${topic}`;
+  const survives = (name: string): boolean => target.topics.get(name)?.id === image.topicsByName.get(name)?.id;
+  // Delayed messages find their topic by name, half messages by id.
+  const isDelayed = holder === DELAYED_TOPIC || holder.startsWith(DELAY_TOPIC_PREFIX);
+  if (missing === 'holder' && survives(holder) && (isDelayed || survives(topic)))
+    return (
+      `${what} will not be restored: the cluster's own ${holder} delivers those that still wait, ` +
+      `but not those that fell due while ${topic} was missing`
+    );
   if (missing === 'holder')
     return target.topics.has(holder)
       ? `${what} will stay in the backup, because the cluster already has ${holder}; restore both into another cluster to get them`

@@ -104,7 +104,8 @@ function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circu
     const planned = restored.get(topic.name);
     const { name: own, configs } = planned ?? topic;
     const targets = [...forwardTargets(image, { ...topic, name: own, configs })].filter(
-      (name) => image.topicsByName.has(name) || newNames.has(name),
+      (name) =>
+        !(name === DELAYED_TOPIC && name === topic.name) && (image.topicsByName.has(name) || newNames.has(name)),
     );
     if (planned !== undefined) {
       if (targets.length > 0)
