@@ -1,13 +1,19 @@
 /** Reaches the registry that `flotilla schema import` copies, over HTTP or HTTPS, or reads its file. It follows no redirect. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { readTextFile } from '../../platform/runtime/index.ts';
 import { isRegistryDump, REGISTRY_CONTENT_TYPE } from '../../schema/client/index.ts';
-import type { RegistryDump, RegistryTransport } from '../../schema/client/index.ts';
+import type { RegistryDump, RegistryRequest, RegistryResponse, RegistryTransport } from '../../schema/client/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { printable } from '../output.ts';
 
 const RESPONSE_BYTES_MAX = 64 << 20;
 const FILE_BYTES_MAX = 1 << 20;
 const DUMP_BYTES_MAX = 256 << 20;
+const RETRY_DELAYS_MS = [1000, 2000, 4000, 8000, 16_000];
+const RETRY_AFTER_MS_MAX = 60_000;
+
+type Send = (request: RegistryRequest) => Promise<RegistryResponse & { readonly retryAfter: string }>;
+type Wait = (ms: number) => Promise<void>;
 
 export interface SourceOptions {
   readonly from: string;
@@ -53,6 +59,19 @@ async function readDump({ from, fromUser, fromPasswordFile, fromCa }: SourceOpti
   }
 }
 
+/** `Retry-After` holds seconds or a date (RFC 9110, section 10.2.3). */
+export function retrying(send: Send, wait: Wait): RegistryTransport {
+  return async (request) => {
+    for (const delayMs of RETRY_DELAYS_MS) {
+      const { retryAfter, ...response } = await send(request);
+      const askedMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - Date.now();
+      if (![429, 503].includes(response.status) || askedMs > RETRY_AFTER_MS_MAX) return response;
+      await wait(Math.max(delayMs, askedMs || 0));
+    }
+    return send(request);
+  };
+}
+
 export async function sourceRegistry(
   options: SourceOptions,
   timeoutMs: number,
@@ -68,7 +87,7 @@ export async function sourceRegistry(
     ...(password !== null && { auth: `${fromUser}:${password}` }),
     ...(fromCa !== undefined && { ca: await textOf(fromCa, 'CA file') }),
   };
-  return ({ method, target }) =>
+  const send: Send = ({ method, target }) =>
     new Promise((resolve, reject) => {
       const fail = (error: Error): void =>
         reject(new CliError(EXIT.unreachable, `cannot read the registry at ${url.origin}: ${error.message}`));
@@ -82,8 +101,15 @@ export async function sourceRegistry(
           else chunks.push(chunk);
         });
         response.on('error', fail);
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
+        response.on('end', () =>
+          resolve({
+            status: response.statusCode ?? 0,
+            body: Buffer.concat(chunks).toString(),
+            retryAfter: response.headers['retry-after'] ?? '',
+          }),
+        );
       });
       request.on('error', fail).end();
     });
+  return retrying(send, delay);
 }

@@ -23,7 +23,8 @@ export interface RegistryDump {
   readonly maxId: number;
   readonly versions: readonly VersionEntity[];
   readonly configs: readonly SubjectConfig[];
-  readonly modes?: readonly SubjectMode[];
+  /** Undefined if they were not read. */
+  readonly modes?: readonly SubjectMode[] | undefined;
 }
 
 export interface DumpOptions {
@@ -105,6 +106,12 @@ async function readList<Item>(
   return [...found];
 }
 
+async function listSubjects(from: RegistryTransport): Promise<readonly string[]> {
+  const subjects = await readList<string>(from, '/subjects?deleted=true', 'string');
+  if (subjects === null) throw new RegistryError(404, 'it is no schema registry: GET /subjects returned status 404');
+  return subjects;
+}
+
 /** Ends at a page with nothing new, because a registry may lower the limit or ignore the offset. */
 async function listSchemas(from: RegistryTransport, prefix: string, query: string): Promise<readonly Listed[]> {
   const found = new Map<string, Listed>();
@@ -122,21 +129,24 @@ async function listSchemas(from: RegistryTransport, prefix: string, query: strin
 async function readHiddenVersions(from: RegistryTransport, subject: string): Promise<readonly VersionEntity[]> {
   const all = (await listSchemas(from, subject, 'deleted=true')).filter((each) => each.subject === subject);
   const live = new Set((await listSchemas(from, subject, 'deleted=false')).map(versionName));
-  if (all.length === 0)
+  if (all.length === 0 && (await listSubjects(from)).includes(subject))
     throw new RegistryError(422, `it lists the subject ${JSON.stringify(subject)}, but none of its versions`);
   return all.map((each) => ({ ...each, deleted: !live.has(versionName(each)) }));
 }
 
 async function readVersions(from: RegistryTransport, subject: string): Promise<readonly VersionEntity[]> {
   const path = `${subjectPath('subjects', subject)}/versions`;
-  const all = (await readList<number>(from, `${path}?deleted=true`, 'number')) ?? [];
+  const list = async (): Promise<readonly number[]> =>
+    (await readList<number>(from, `${path}?deleted=true`, 'number')) ?? [];
+  const all = await list();
   if (all.length === 0) return readHiddenVersions(from, subject);
   const live = new Set(await readList<number>(from, path, 'number'));
   const versions: VersionEntity[] = [];
   for (const version of all) {
-    const entity = await callRegistry<VersionEntity | null>(from, 'GET', `${path}/${version}?deleted=true`);
+    const entity = await getIfFound<VersionEntity>(from, `${path}/${version}?deleted=true`);
+    if (entity === null && !(await list()).includes(version)) continue;
     if (entity === null || !(entity.id > 0))
-      throw new RegistryError(422, `${versionName({ subject, version })} has no id above 0`);
+      throw new RegistryError(422, `${versionName({ subject, version })} is missing or has no id above 0`);
     if (isName(entity.subject) && entity.subject !== subject) return readHiddenVersions(from, subject);
     versions.push({ ...entity, subject, version, deleted: !live.has(version) });
   }
@@ -160,11 +170,11 @@ function orWarning<Item>(
   what: string,
   read: Promise<readonly Item[]>,
   { onWarning }: DumpOptions,
-): Promise<readonly Item[]> {
+): Promise<readonly Item[] | undefined> {
   return read.catch((error: unknown) => {
     if (!(error instanceof RegistryError)) throw error;
     onWarning?.(`cannot read the source's ${what}: ${error.message}`);
-    return [];
+    return undefined;
   });
 }
 
@@ -184,16 +194,19 @@ async function findScopes(
     options,
   );
   const names = [
-    ...contexts.filter((name) => name !== '.' && name !== '.__GLOBAL').map((name) => `:${name}:`),
+    ...(contexts ?? []).filter((name) => name !== '.' && name !== '.__GLOBAL').map((name) => `:${name}:`),
     ...subjects,
-    ...configured,
-    ...latest.flatMap(({ aliases }) => (isListOf(aliases, isName) ? aliases : [])),
+    ...(configured ?? []),
+    ...(latest ?? []).flatMap(({ aliases }) => (isListOf(aliases, isName) ? aliases : [])),
     ...(options.include ?? []),
   ].filter((name) => !(options.exclude?.includes(name) && subjects.includes(name)));
   return [...new Set([...names.map(contextOf), ...names])].filter((name) => name !== '');
 }
 
-async function readConfigs(from: RegistryTransport, scopes: readonly string[]): Promise<readonly SubjectConfig[]> {
+export async function readConfigs(
+  from: RegistryTransport,
+  scopes: readonly string[],
+): Promise<readonly SubjectConfig[]> {
   const configs: SubjectConfig[] = [];
   for (const subject of [null, ...scopes]) {
     // Registries differ in what a context inherits, so the values in effect are copied.
@@ -204,7 +217,7 @@ async function readConfigs(from: RegistryTransport, scopes: readonly string[]): 
   return configs;
 }
 
-async function readModes(from: RegistryTransport, scopes: readonly string[]): Promise<readonly SubjectMode[]> {
+export async function readModes(from: RegistryTransport, scopes: readonly string[]): Promise<readonly SubjectMode[]> {
   const read = async (scope: string | null): Promise<unknown> =>
     (await getIfFound<{ readonly mode?: unknown }>(from, subjectPath('mode', scope)))?.mode;
   const [global, modes] = [await read(null), [] as SubjectMode[]];
@@ -223,8 +236,7 @@ export async function holdsKeys(from: RegistryTransport): Promise<boolean> {
 }
 
 export async function dumpRegistry(from: RegistryTransport, options: DumpOptions): Promise<RegistryDump> {
-  const subjects = await readList<string>(from, '/subjects?deleted=true', 'string');
-  if (subjects === null) throw new RegistryError(404, 'it is no schema registry: GET /subjects returned status 404');
+  const subjects = await listSubjects(from);
   const versions: VersionEntity[] = [];
   for (const [at, subject] of subjects.entries()) {
     versions.push(...(await readVersions(from, subject)));

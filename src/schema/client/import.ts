@@ -1,11 +1,12 @@
 /** Copies another registry into this one, with the original ids, GUIDs and versions. Repeating it copies what has changed since. */
 import { contextOf, isContext, qualified, REGISTRY_MODES, schemaKey } from '../../cluster/metadata/schemas/index.ts';
-import { dumpRegistry, holdsKeys, versionName } from './dump.ts';
+import { dumpRegistry, holdsKeys, readModes, versionName } from './dump.ts';
 import type { DumpOptions, RegistryDump } from './dump.ts';
 import { mergedInto } from './merge.ts';
 import { RegistryError } from './messages.ts';
 import type { RegistryTransport, VersionEntity } from './messages.ts';
 import { callRegistry, subjectPath } from './registry-client.ts';
+import { reviewStaleConfigs } from './stale-configs.ts';
 
 export interface ImportOptions extends DumpOptions {
   /** Keep what the target has, and renumber the versions whose numbers it has taken. */
@@ -23,6 +24,7 @@ export interface ImportReport {
 }
 
 const INVALID_SCHEMA = 42_201;
+const NOT_PERMITTED = 42_205;
 const UNSUPPORTED = 422;
 const INVALID_RULES = 42_210;
 const SENT_CONFIG = /^(compatibility(Level|Group)?|normalize|(default|override)(Metadata|RuleSet))$/;
@@ -34,6 +36,8 @@ const NEUTRAL_CONFIG = new Map<string, unknown>([
   ['compatibilityPolicy', 'STRICT'],
 ]);
 const KEEP_SOURCE = 'keep the source registry: encrypted records cannot be read without it';
+const VERSION_REMEDY =
+  'import with --merge to keep both schemas or, if no record uses the old one, delete it here permanently and import again';
 
 /**
  * The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure.
@@ -45,7 +49,7 @@ export async function importRegistry(
   options: ImportOptions,
 ): Promise<ImportReport> {
   const { mode } = await callRegistry<{ readonly mode: string }>(to, 'GET', '/mode');
-  if (mode.startsWith('READONLY')) throw new RegistryError(42_205, 'the registry is in read-only mode');
+  if (mode.startsWith('READONLY')) throw new RegistryError(NOT_PERMITTED, 'the registry is in read-only mode');
   const read = await explained('cannot read the source', readSource(from, options));
   const source =
     options.merge === true
@@ -56,6 +60,8 @@ export async function importRegistry(
   const versions = referencesFirst(source.versions);
   const modes = modesToCopy(source, options);
   const used = new Set([null, ...versions.flatMap(({ subject }) => [subject, contextOf(subject)])]);
+  let finalModes: ReadonlyMap<string, string | null> = new Map();
+  const conflicts: VersionEntity[] = [];
   const refusals: RegistryError[] = [];
   const keepRefusal = (error: unknown): void => {
     if (!(error instanceof RegistryError) || ![INVALID_SCHEMA, INVALID_RULES, UNSUPPORTED].includes(error.code))
@@ -67,17 +73,16 @@ export async function importRegistry(
     if (!(error instanceof RegistryError) || error.status >= 500) throw error;
     options.onWarning?.(error.message);
   };
-  const setMode = (subject: string, value: string): Promise<unknown> =>
-    explained(
-      `cannot set the mode of ${subject}`,
-      callRegistry(to, 'PUT', `${subjectPath('mode', subject)}?force=true`, { mode: value }),
-    );
   await callRegistry(to, 'PUT', '/mode?force=true', { mode: 'IMPORT', maxId: source.maxId });
   try {
+    if (options.modes === true) finalModes = await modesAfter(to, source, modes, options);
     // An earlier import may have made them read-only.
-    for (const { subject } of modes) await setMode(subject, 'IMPORT');
+    for (const subject of finalModes.keys()) await setMode(to, subject, 'IMPORT');
     for (const [at, entity] of versions.entries()) {
-      await explained(`cannot import ${versionName(entity)}`, importVersion(to, entity, options)).catch(keepRefusal);
+      await explained(
+        `cannot import ${versionName(entity)}`,
+        importUnlessConflicting(to, entity, conflicts, options),
+      ).catch(keepRefusal);
       options.onProgress?.(at + 1, versions.length, 'versions written');
     }
     for (const { subject, config } of source.configs)
@@ -85,12 +90,17 @@ export async function importRegistry(
         `cannot import the config of ${subject ?? 'the registry'}`,
         importConfig(to, subject, config, options),
       ).catch(used.has(subject) ? keepRefusal : warn);
+    if (options.config && options.merge !== true) await reviewStaleConfigs(to, source, scopesOf(source), options);
   } finally {
     // Last, so that other warnings do not bury it.
     if (keyWarning !== null) options.onWarning?.(keyWarning);
     await callRegistry(to, 'PUT', '/mode', { mode });
-    for (const each of modes) await setMode(each.subject, each.mode);
+    for (const [subject, value] of finalModes) await setMode(to, subject, value);
   }
+  return reportOf(versions, refusals, mode);
+}
+
+function reportOf(versions: readonly VersionEntity[], refusals: readonly RegistryError[], mode: string): ImportReport {
   const [first] = refusals;
   if (first !== undefined)
     throw new RegistryError(first.code, `${first.message}; ${refusals.length} refused, the rest imported`);
@@ -98,6 +108,34 @@ export async function importRegistry(
   const schemas = new Set(versions.map(({ subject, id }) => schemaKey(subject, id))).size;
   return { subjects, versions: versions.length, schemas, mode };
 }
+
+function scopesOf({ versions, configs }: RegistryDump): ReadonlySet<string> {
+  const names = [...versions, ...configs].map(({ subject }) => subject ?? '');
+  return new Set([...names.map(contextOf), ...names].filter((name) => name !== ''));
+}
+
+/** Null for a mode of the target that the source is known not to have. */
+async function modesAfter(
+  to: RegistryTransport,
+  source: RegistryDump,
+  copied: NonNullable<RegistryDump['modes']>,
+  { merge }: ImportOptions,
+): Promise<ReadonlyMap<string, string | null>> {
+  const isLifted = (scope: string): boolean =>
+    merge !== true && source.modes?.every(({ subject }) => subject !== scope) === true;
+  const held = await readModes(to, [...scopesOf(source)]);
+  const modes = new Map(held.map(({ subject, mode }) => [subject, isLifted(subject) ? null : mode]));
+  for (const { subject, mode } of copied) modes.set(subject, mode);
+  return modes;
+}
+
+const setMode = (to: RegistryTransport, subject: string, value: string | null): Promise<unknown> =>
+  explained(
+    `cannot set the mode of ${subject}`,
+    value === null
+      ? callRegistry(to, 'DELETE', subjectPath('mode', subject))
+      : callRegistry(to, 'PUT', `${subjectPath('mode', subject)}?force=true`, { mode: value }),
+  );
 
 function modesToCopy({ modes = [] }: RegistryDump, options: ImportOptions): NonNullable<RegistryDump['modes']> {
   return modes.filter(({ subject, mode }) => {
@@ -128,6 +166,31 @@ function warnOfKeys({ versions, configs }: RegistryDump, { onWarning }: ImportOp
   ];
   for (const name of new Set(found.map(({ subject }) => (subject === null ? 'the registry' : JSON.stringify(subject)))))
     onWarning?.(`${name} has encryption rules, but Flotilla stores no encryption keys; ${KEEP_SOURCE}`);
+}
+
+/** Adds to `conflicts` a version whose number is taken, and one that would refer to the wrong schema because of that. */
+async function importUnlessConflicting(
+  to: RegistryTransport,
+  entity: VersionEntity,
+  conflicts: VersionEntity[],
+  options: ImportOptions,
+): Promise<void> {
+  const conflict = (message: string): RegistryError => {
+    conflicts.push(entity);
+    return new RegistryError(UNSUPPORTED, message);
+  };
+  for (const { subject, version } of entity.references ?? []) {
+    const name = qualified(contextOf(entity.subject), subject);
+    const needed = conflicts.find((each) => each.subject === name && [each.version, -1].includes(version));
+    if (needed !== undefined) throw conflict(`it refers to ${versionName(needed)}, which was refused`);
+  }
+  await importVersion(to, entity, options).catch((error: unknown) => {
+    if (!(error instanceof RegistryError) || error.code !== NOT_PERMITTED) throw error;
+    // These refusals share one code with a taken id, which stops the import.
+    if (error.message.endsWith('has a different schema id')) throw conflict(`${error.message}; ${VERSION_REMEDY}`);
+    if (!error.message.endsWith(' mode') || options.modes === true) throw error;
+    throw new RegistryError(error.code, `${error.message}; change its mode, or import with --modes`);
+  });
 }
 
 /** Clients parse schemas themselves, so one that only the source's parser accepts is still worth serving. */
@@ -186,7 +249,7 @@ async function readSource(from: RegistryTransport | RegistryDump, options: Impor
     ...dump,
     versions: versions.filter(isIncluded),
     configs: config ? configs.filter(isIncluded) : [],
-    modes: config ? modes.filter(isIncluded) : [],
+    modes: config ? dump.modes?.filter(isIncluded) : undefined,
   };
 }
 
