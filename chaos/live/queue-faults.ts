@@ -156,7 +156,8 @@ class CallerFaults {
   }
 
   /** A commit counts as one publish and one ack, and fails whole. */
-  async #commit({ sends, settlements }: RoutedTransaction, commit: Session['commit']): ReturnType<Session['commit']> {
+  async #commit(transaction: RoutedTransaction, commit: Session['commit']): ReturnType<Session['commit']> {
+    const { sends, settlements } = transaction;
     const locked = new Set(settlements.filter(({ consumer }) => consumer.enlist !== undefined));
     if ([...locked].some(({ receipt }) => this.#isExpired(receipt))) return aborted(EXPIRED);
     const sources = [...locked].flatMap(({ receipt, settlement }) =>
@@ -172,7 +173,7 @@ class CallerFaults {
       };
     const execute: Step = () =>
       commit({
-        sends,
+        ...transaction,
         settlements: settlements.map((each) => (locked.has(each) ? this.#inCommit(each, sends) : each)),
       });
     return through('publish', targets, through('ack', sources, execute))();

@@ -59,6 +59,21 @@ describe('amqplib', () => {
     expect((await cluster.state()).faults).toEqual([]);
   });
 
+  it('a commit passes a length limit to a waiting consumer, as it does without fault injection', async () => {
+    const connection = (await connectAmqp(`amqp://${node.amqp}`)).on('error', () => undefined);
+    onTestFinished(() => connection.close());
+    const channel = (await connection.createChannel()).on('error', () => undefined);
+    await channel.assertQueue('short', { arguments: { 'x-max-length': 1, 'x-overflow': 'reject-publish' } });
+    const seen = [];
+    await channel.consume('short', ({ content }) => seen.push(String(content)), { noAck: true });
+    const [select, commit] = [(90 << 16) | 10, (90 << 16) | 20];
+    await channel.rpc(select, {}, select + 1);
+    for (const text of ['a', 'b', 'c']) channel.sendToQueue('short', Buffer.from(text));
+    await channel.rpc(commit, {}, commit + 1);
+    await arrived(seen, 3);
+    expect(seen).toEqual(['a', 'b', 'c']);
+  });
+
   it('with hang the confirm is missing until heal', async () => {
     const { send, isOpen } = await open('hang');
     await cluster.dropConfirms({ hang: true });
