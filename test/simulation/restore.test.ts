@@ -247,7 +247,7 @@ it('counts the half and delayed messages that --topics or --exclude separates fr
     );
     const inPlace = await whole.restore(stage, { topics: ['a'], renameTo: 'again', dryRun: true });
     expect(inPlace.warnings.filter((text) => text.includes('2 messages for a'))).toEqual(
-      holders.map((holder) => expect.stringContaining(`own ${holder} delivers`)),
+      holders.map((holder) => expect.stringMatching(`own ${holder} can still deliver.*into another cluster`)),
     );
 
     const target = await whole.replacement(ONE);

@@ -84,8 +84,9 @@ function describe({ holder, topic, messages, missing }: StrandedMessages, { imag
   const isDelayed = holder === DELAYED_TOPIC || holder.startsWith(DELAY_TOPIC_PREFIX);
   if (missing === 'holder' && survives(holder) && (isDelayed || survives(topic)))
     return (
-      `${what} will not be restored: the cluster's own ${holder} delivers those that still wait, ` +
-      `but not those that fell due while ${topic} was missing`
+      `${what} will not be restored: the cluster's own ${holder} can still deliver them, ` +
+      `but only to ${topic}, and not if ${topic} is missing when they are due or their exchange was deleted; ` +
+      'restore both into another cluster to get those that do not arrive'
     );
   if (missing === 'holder')
     return target.topics.has(holder)

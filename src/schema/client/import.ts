@@ -37,7 +37,8 @@ const NEUTRAL_CONFIG = new Map<string, unknown>([
 ]);
 const KEEP_SOURCE = 'keep the source registry: encrypted records cannot be read without it';
 const VERSION_REMEDY =
-  'import with --merge to keep both schemas or, if no record uses the old one, delete it here permanently and import again';
+  'import with --merge, soft-delete the old versions here and register the current schema; ' +
+  'or, if no record uses the old one, delete it here permanently and import again';
 
 /**
  * The source is read in full before anything is written. Rejects with a {@link RegistryError} that names the first failure.

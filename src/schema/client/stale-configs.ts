@@ -24,15 +24,20 @@ export async function reviewStaleConfigs(
   const live = new Set(source.versions.flatMap(({ subject, deleted }) => (deleted === true ? [] : subject)));
   for (const [scope, config] of held) {
     // The target reports inherited values too.
-    const inherited = held.get(isContext(scope) ? '' : contextOf(scope));
+    const inherited = scope === '' ? undefined : held.get(isContext(scope) ? '' : contextOf(scope));
     for (const [key, value] of Object.entries(config)) {
+      // A registry always has a global level.
+      if (scope === '' && key === 'compatibilityLevel') continue;
       const text = JSON.stringify(value);
       if ((wanted.get(scope)?.[key] ?? '') !== '' || text === JSON.stringify(inherited?.[key])) continue;
-      const [what, path] = [`the config ${key}=${text} of ${scope}`, subjectPath('config', scope)];
+      const [what, path] = [
+        `the config ${key}=${text} of ${scope || 'the registry'}`,
+        subjectPath('config', scope || null),
+      ];
       if (key === 'alias' && live.has(scope)) {
         await callRegistry(to, 'PUT', path, { alias: '' });
         onWarning?.(`${what} was removed, because the source serves that subject's own versions`);
-      } else if (key === 'alias' || imported.has(scope))
+      } else if (key === 'alias' || scope === '' || imported.has(scope))
         onWarning?.(
           `${what} was kept, but not found at the source; to remove it, send DELETE ${path} and import again`,
         );

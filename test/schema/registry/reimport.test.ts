@@ -62,6 +62,16 @@ it("removes an alias that hides the source's versions, and names other configs t
   expect(await target.ok('GET /config/lax')).toEqual({ compatibilityLevel: 'NONE' });
 });
 
+it('names a global config that the source has dropped', async () => {
+  const { source, target, copy } = await pair('a');
+  await source.ok('PUT /config', { normalize: true });
+  expect(await copy()).toEqual([]);
+  await source.ok('DELETE /config');
+  expect(await copy()).toEqual([expect.stringMatching(/normalize=true of the registry was kept.*DELETE \/config and/)]);
+  await target.ok('DELETE /config');
+  expect(await copy()).toEqual([]);
+});
+
 it.each(['merge', 'delete'])('leaves out only a recreated subject and its referrers, until a %s', async (remedy) => {
   const { source, target, copy } = await pair('a');
   await copy();
