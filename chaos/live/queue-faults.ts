@@ -5,7 +5,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import { PROTOCOL_NAMES } from '../../src/config/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import type { NodeServices } from '../../src/protocols/index.ts';
 import { isTemporaryQueue } from '../../src/queue/activemq/index.ts';
 import { topicOfQueue } from '../../src/queue/routing/index.ts';
@@ -146,10 +145,9 @@ class CallerFaults {
             () => publish(message),
           );
     const commit = session.commit.bind(session);
-    // Below level 4 a commit is made of the calls that are decorated already.
+    // A split commit is made of the calls that are decorated already.
     session.commit = (transaction) =>
-      this.#node.image().featureLevel < FeatureLevel.V4 ||
-      transaction.sends.some((send) => send.mustRoute === true && lacksQueue(send))
+      session.splits(transaction) || transaction.sends.some((send) => send.mustRoute === true && lacksQueue(send))
         ? commit(transaction)
         : this.#commit(transaction, commit);
     return session;

@@ -272,3 +272,15 @@ it('a cut holds back every port until heal', async () => {
   await Promise.all(attempts);
   expect(order).toEqual(['healed', 'served', 'served', 'served', 'served']);
 });
+
+it('without a coordinator, the send of a commit uses one turn of a fault', async () => {
+  const settings = { 'transaction.state.log.replication.factor': 3 };
+  const small = await startRealCluster({ nodes: 1, protocols: 'stomp', settings });
+  onTestFinished(() => small.stop());
+  const commit = async () => (await connectStomp(small.nodes[0].stomp)).sendInTransaction('/queue/split', 'a');
+  await commit();
+  await small.dropConfirms({ queue: 'split', times: 2 });
+  await expect(commit()).rejects.toThrow('closed');
+  await expect(commit()).rejects.toThrow('closed');
+  await commit();
+});

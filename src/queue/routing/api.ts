@@ -120,9 +120,11 @@ export interface Session {
   publish(message: RoutedMessage): Promise<RoutingResult<'routed' | 'unroutable'>>;
   /**
    * Applies all of it or nothing, and tells for each send whether it was routed. Temporary queues get their part after the decision.
-   * Below feature level 4 the sends go first, then the settlements. After an error, the consumers still hold their deliveries.
+   * After an error, the consumers still hold their deliveries.
    */
   commit(transaction: RoutedTransaction): Promise<CommitResult<readonly ('routed' | 'unroutable')[]>>;
+  /** Whether `commit` would publish and then settle instead: below feature level 4, or without a coordinator. */
+  splits(transaction: RoutedTransaction): boolean;
   /** The error that `publish` would give for this exchange now, if any. For transactions, and to close a channel without delay. */
   checkPublish(exchange: string, routingKey: string): RoutingError | null;
   /** Null while the node's publish buffers have room. Otherwise stop reading from the client until the promise resolves. */

@@ -112,6 +112,11 @@ export class OwnerSession extends SessionPublishes implements api.Session {
     return this.#parts.context.queues.committer.admit(() => commit.run(), true);
   }
 
+  splits({ mayBeSplit = false }: api.RoutedTransaction): boolean {
+    const { image, lacksCoordinator } = this.#parts.context;
+    return image().featureLevel < FeatureLevel.V4 || (mayBeSplit && lacksCoordinator());
+  }
+
   async flush(): Promise<void> {
     const settling = [...this.#settling];
     await Promise.all([this.flushPublishes(), ...settling.map(([, settled]) => settled)]);

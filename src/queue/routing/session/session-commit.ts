@@ -2,7 +2,6 @@
  * The commit of a session's transaction. Messages are routed at one instant, and all that is replicated is committed atomically.
  * Temporary queues have no log to prepare in, so they are checked for room first, and get their part after the decision.
  */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { aborted } from '../../service/index.ts';
 import type { CommitPlan, Enlistment } from '../../service/index.ts';
 import type { CommitResult, RoutedMessage, RoutedTransaction, Session } from '../api.ts';
@@ -23,7 +22,7 @@ interface Send {
   readonly route: Route;
 }
 
-export interface CommittingSession extends Pick<Session, 'publish' | 'backpressure' | 'flush'> {
+export interface CommittingSession extends Pick<Session, 'publish' | 'backpressure' | 'flush' | 'splits'> {
   routeOf(message: RoutedMessage): Route | RoutingError;
   withoutHiddenNames(route: Route, error: RoutingError): RoutingError;
 }
@@ -43,9 +42,8 @@ export class SessionCommit {
   }
 
   async run(): Promise<Outcome> {
-    const { settlements, mayBeSplit = false } = this.#transaction;
-    const { image, lacksCoordinator } = this.#parts.context;
-    if (image().featureLevel < FeatureLevel.V4 || (mayBeSplit && lacksCoordinator())) {
+    const { settlements } = this.#transaction;
+    if (this.#session.splits(this.#transaction)) {
       if (this.#transaction.sends.length > 0) await this.#room();
       return (await this.#route()) ?? this.#inTurn(({ message }) => this.#session.publish(message), settlements);
     }
