@@ -380,7 +380,9 @@ export class Hosting {
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
-    if (entry.record.leader === this.#options.self && needsRepair(entry.record, partition.logEnd, image)) return false;
+    const [{ leader, isr }, { self }] = [entry.record, this.#options];
+    const takesPart = leader === self || (leader !== null && !isr.includes(self));
+    if (takesPart && needsRepair(entry.record, partition.logEnd, image)) return false;
     return isIdle(entry, partition);
   }
 
@@ -463,6 +465,8 @@ export class Hosting {
  */
 function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partition): boolean {
   if (record.replication !== 'isr' || topic.internal || topic.importing !== undefined) return false;
+  // Until its new term commits, readers would miss the records above the high watermark.
+  if (replica.highWatermark < replica.log.logEnd) return false;
   if (leading === null) return true;
   return leading.term === record.leaderTerm && replica.nextDue() === null && settings.queue === undefined;
 }

@@ -12,7 +12,7 @@ import { created, registered, topicIdOf } from '../protocols/kafka/handlers/hand
 import { FakeNetwork, identityOf, keepingSink } from '../replication/replica/fake-transport.ts';
 import { MemoryReplicaLog } from '../replication/replica/memory-replica-log.ts';
 import { groupConfigOf } from '../replication/replica/replica-rig.ts';
-import { SETTINGS } from './partition-rig.ts';
+import { batchOf, SETTINGS } from './partition-rig.ts';
 
 class HostingRig {
   readonly clock = new TestClock();
@@ -245,6 +245,20 @@ describe('assignments of idle replicas', () => {
       );
     rig.apply(...elected(1, 2).map((record) => ({ ...record, isr: isr.map(nodeId), lossy })));
     expect(rig.hosting.deferred).toBe(deferred);
+  });
+
+  it('are not deferred for followers that have to rejoin the ISR', async () => {
+    const rig = await slicedRig(2);
+    rig.apply(...elected(2, 2).map((record) => ({ ...record, isr: [2, 3].map(nodeId) })));
+    expect(termsOf(rig)).toEqual([2, 2, 2, 2, 2]);
+  });
+
+  it('are not deferred for a log that ends above its high watermark', async () => {
+    const rig = await slicedRig(1);
+    rig.hosting.use(topicIdOf(1), 0).replica.propose([{ bytes: batchOf(1), offsets: 1 }]);
+    rig.apply(...elected(2, 2));
+    rig.apply(...elected(1, 3));
+    expect(termsOf(rig)).toEqual([3, 2, 2, 2, 2]);
   });
 
   it('are dropped with their topic', async () => {
