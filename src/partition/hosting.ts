@@ -380,9 +380,11 @@ export class Hosting {
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
-    const [{ leader, isr }, { self }] = [entry.record, this.#options];
-    const takesPart = leader === self || (leader !== null && !isr.includes(self));
-    if (takesPart && needsRepair(entry.record, partition.logEnd, image)) return false;
+    const [{ record }, { self }] = [entry, this.#options];
+    // A follower catches up while it is still fenced, so that it can rejoin as soon as it is ready.
+    const repairable =
+      record.leader === self ? record.replicas.filter((node) => image.brokers.get(node)?.fenced === false) : [self];
+    if (record.leader !== null && repairable.some((node) => needsRepair(record, node, partition.logEnd))) return false;
     return isIdle(entry, partition);
   }
 
@@ -471,12 +473,10 @@ function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partit
   return leading.term === record.leaderTerm && replica.nextDue() === null && settings.queue === undefined;
 }
 
-/** Whether a live replica outside the ISR may lack records, or would be the only one that can succeed the leader. */
-function needsRepair({ replicas, isr, elr, lossy }: PartitionRecord, logEnd: number, image: MetadataImage): boolean {
-  return replicas.some((node) => {
-    if (isr.includes(node) || image.brokers.get(node)?.fenced !== false) return false;
-    return isr.length + elr.length < 2 || !lossy.some((report) => report.node === node && report.end === logEnd);
-  });
+/** Whether the node's replica is outside the ISR and may lack records, or would be the only one that can succeed the leader. */
+function needsRepair({ isr, elr, lossy }: PartitionRecord, node: NodeId, logEnd: number): boolean {
+  if (isr.includes(node)) return false;
+  return isr.length + elr.length < 2 || !lossy.some((report) => report.node === node && report.end === logEnd);
 }
 
 /**
