@@ -373,18 +373,19 @@ export class Hosting {
     this.#configure(entry, partition, image);
     if (!created && image.brokers.get(this.#options.self)?.fenced === true) this.#deferred.restartWait();
     const isOneOfMany = !created && this.#entries.size > this.#deferred.sliceReplicas;
-    if (isOneOfMany && this.#mayDefer(entry, partition, image))
-      return this.#deferred.addOpened(entry.group, partition.producers);
-    partition.producers.load();
-    this.#assign(entry, image);
+    const isDeferred = isOneOfMany && this.#mayDefer(entry, partition, image);
+    if (isDeferred) this.#deferred.addOpened(entry.group, partition.producers);
+    else partition.producers.load();
+    // Where another node leads already, this one catches up while it is fenced, and rejoins as soon as it is ready.
+    const { leader } = entry.record;
+    if (!isDeferred || (leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
     const [{ record }, { self }] = [entry, this.#options];
-    // A follower catches up while it is still fenced, so that it can rejoin as soon as it is ready.
-    const repairable =
-      record.leader === self ? record.replicas.filter((node) => image.brokers.get(node)?.fenced === false) : [self];
-    if (record.leader !== null && repairable.some((node) => needsRepair(record, node, partition.logEnd))) return false;
+    const needs = (node: NodeId): boolean =>
+      image.brokers.get(node)?.fenced === false && needsRepair(record, node, partition);
+    if (record.leader === self ? record.replicas.some(needs) : record.leader !== null && needs(self)) return false;
     return isIdle(entry, partition);
   }
 
@@ -474,8 +475,10 @@ function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partit
 }
 
 /** Whether the node's replica is outside the ISR and may lack records, or would be the only one that can succeed the leader. */
-function needsRepair({ isr, elr, lossy }: PartitionRecord, node: NodeId, logEnd: number): boolean {
+function needsRepair({ isr, elr, lossy }: PartitionRecord, node: NodeId, { logEnd, leading }: Partition): boolean {
   if (isr.includes(node)) return false;
+  // In a rolling restart, the next node is about to stop.
+  if (leading !== null) return true;
   return isr.length + elr.length < 2 || !lossy.some((report) => report.node === node && report.end === logEnd);
 }
 

@@ -261,6 +261,13 @@ describe('assignments of idle replicas', () => {
     expect(termsOf(rig)).toEqual([3, 2, 2, 2, 2]);
   });
 
+  it('are not deferred after a restart where another node leads', async () => {
+    const rig = new HostingRig([], 2);
+    rig.apply(...created(1, 'orders', [2, 2, null]));
+    await rig.clock.advance(10);
+    expect([rig.hosting.deferred, termsOf(rig)]).toEqual([1, [1, 1, 0]]);
+  });
+
   it('are dropped with their topic', async () => {
     const rig = await slicedRig(2);
     rig.apply(...elected(1, 2));
