@@ -28,6 +28,15 @@ export function changesEnded(cluster: SimCluster, patience: number): Promise<voi
   return ended('L7', cluster, patience, openChange);
 }
 
+/** L7, for the nodes whose disk was replaced. */
+export function votesRegained(cluster: SimCluster, patience: number): Promise<void> {
+  return ended('L7', cluster, patience, (_cluster, number) => {
+    const running = cluster.node(number);
+    const group = running && missingVote(running);
+    return group && `node ${number} has no vote in ${group}`;
+  });
+}
+
 /** L6 */
 export function memoryGivenBack(cluster: SimCluster, patience: number): Promise<void> {
   return ended('L6', cluster, patience, heldMemory);

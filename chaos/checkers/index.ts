@@ -30,3 +30,4 @@ export { readWholeLog } from './replica-log.ts';
 export type { LoggedBatch, WholeLog } from './replica-log.ts';
 export { sameReplicas } from './whole-logs.ts';
 export { QueueStates } from './queue-states.ts';
+export { votesRegained } from './endings.ts';

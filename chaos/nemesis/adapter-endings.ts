@@ -1,7 +1,7 @@
 /** The faults that some adapter seeds add after the storms, when the cluster has recovered and the clients are still busy. */
 import type { Random } from '../../raft/index.ts';
 import type { AdapterWorkload } from '../adapters/index.ts';
-import { BOUNDS } from '../checkers/index.ts';
+import { BOUNDS, votesRegained } from '../checkers/index.ts';
 import type { DeclaredLoss } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/index.ts';
@@ -28,6 +28,8 @@ export async function endAdapters(
   if (fillsDisk || losesPower) await whole(stage);
   const declared = losesPower ? await blackout(stage, shape, clients, random) : null;
   if (fillsDisk) {
+    // A voter with a new disk and another with a full one leave no majority of three.
+    await votesRegained(stage.cluster, stage.patience);
     const node = pick(random, ledQueues(stage.cluster))?.leader ?? 1;
     const { disk } = stage.cluster.machine(node);
     // Below its reserve a node refuses writes. With no byte left it may also exit.
