@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminClient } from '../../src/client/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
+import { until } from '../../test/e2e/deadline.ts';
 import { batchOf, leaderOf, produceTo, startBenchCluster } from '../bench-cluster.ts';
 import type { BenchCluster } from '../bench-cluster.ts';
 import type { Figures } from '../figure.ts';
@@ -14,6 +15,7 @@ const BUSY_TOPIC = 'busy';
 const RECORD = batchOf(1, 100);
 const WARM_UP_ROUNDS = 20;
 const PAUSE_MS = 50;
+const IDLE_CORES = 0.25;
 
 async function writeOnce(client: KafkaClient, topic: string): Promise<void> {
   await client.refresh([topic]);
@@ -50,6 +52,14 @@ async function warmUp(client: KafkaClient): Promise<void> {
   }
 }
 
+function untilIdle(pids: readonly number[]): Promise<unknown> {
+  return until('idle nodes', TIMEOUT_MS, async () => {
+    const before = cpuSeconds(pids);
+    await sleep(1000);
+    return cpuSeconds(pids) - before < IDLE_CORES;
+  });
+}
+
 async function measure(bench: BenchCluster, figures: Figures, topics: readonly string[]): Promise<void> {
   const { cluster } = bench;
   const client = bench.client(PATIENCE);
@@ -81,6 +91,8 @@ async function measure(bench: BenchCluster, figures: Figures, topics: readonly s
   await Promise.all([cluster.start('all'), served]);
   await untilServed(client, topics, 3);
   report('restart of all nodes until all are in sync', restarted, cpuSeconds(bench.pids()));
+  await untilIdle(bench.pids());
+  report('restart of all nodes until their background work ends', restarted, cpuSeconds(bench.pids()));
   await cluster.kill('all');
 }
 

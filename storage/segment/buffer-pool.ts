@@ -20,8 +20,14 @@ export class BufferPool {
     this.#free = new Map([bufferBytes, largeBytes].map((size) => [size, []]));
   }
 
-  /** A buffer of at least `bytes`; of one of the pool's sizes when that is enough. Its content is anything. */
-  take(bytes: number): Buffer {
+  /**
+   * A buffer of at least `bytes`; of one of the pool's sizes when that is enough. Its content is anything.
+   *
+   * If the `remaining` bytes of the file are few, the buffer is just larger than those, so that a read does not fill it. Reads of thousands
+   * of small logs empty the pool, and V8 starts a full collection for every 64 MiB of new buffers.
+   */
+  take(bytes: number, remaining = Infinity): Buffer {
+    if (remaining < this.bufferBytes / 4) return Buffer.allocUnsafe(Math.max(bytes, remaining, 0) + 1);
     const size = bytes <= this.bufferBytes ? this.bufferBytes : Math.max(bytes, this.largeBytes);
     return this.#free.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size);
   }

@@ -64,6 +64,9 @@ export async function loadIndex(ports: IndexPorts, segment: Segment, indexInterv
   if (segment.indexedFrom === 0) return;
   await proveEnd(ports, segment);
   const upTo = segment.indexedFrom;
+  // Too short for an entry. A restart would otherwise open two more files for each small log.
+  if (upTo <= Math.min(indexIntervalBytes, UNINDEXED_BYTES_MAX))
+    return adopt(segment, new OffsetIndex(), new TimeIndex());
   const offsets = await readOr(
     ports.disk,
     indexPath(segment, 'index'),

@@ -96,7 +96,8 @@ async function collect(
 ): Promise<SegmentRun> {
   const { files, buffers } = set.ports;
   const open = await files.use(segment.path, 'write');
-  let buffer = buffers.take(Math.min(limit.bytesMax, segment.bytes - start.position, buffers.largeBytes));
+  const remaining = segment.bytes - start.position;
+  let buffer = buffers.take(Math.min(limit.bytesMax, remaining, buffers.largeBytes), remaining);
   try {
     let { position, end, isNext } = start;
     while (position < segment.bytes) {

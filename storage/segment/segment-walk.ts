@@ -46,7 +46,7 @@ export async function walkBatches(
 ): Promise<WalkEnd> {
   assert(from <= to, () => `a walk must not begin at ${from}, behind its end ${to}`);
   const open = await ports.files.use(path, 'write');
-  let buffer = ports.buffers.take(BATCH_HEADER_BYTES);
+  let buffer = ports.buffers.take(BATCH_HEADER_BYTES, to - from);
   let position = from;
   try {
     while (position < to) {
