@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { createCore, step } from '../../raft/index.ts';
 import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
+import { segments } from './damage.ts';
 import { tell } from './story.ts';
 
 const RATE = 'reassignment.throttled.rate';
@@ -149,5 +150,20 @@ it('elects a leader after an outage although one survivor missed the last voter 
     cluster.startDead([3]);
     await cluster.until(() => cluster.replica(1, 't', 0)?.replica.leads === true, 20_000, 'a leader');
     expect(cluster.node(3)).toBeNull();
+  });
+});
+
+it('an idle partition keeps its records when it shrinks to a replica that was damaged during a clean stop', async () => {
+  await tell({ sizes: { assignmentSlice: 1 } }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: Array(4).fill([1, 2, 3]) });
+    const { fill, move } = operator(stage);
+    await fill(0, 3);
+    for (const node of [3, 2, 1]) await cluster.wait(cluster.stop(node));
+    cluster.machine(1).disk.truncateAtRest(segments(stage, 1, 't')[0], 1000);
+    await cluster.startAll();
+    await move([1]);
+    await cluster.until(() => cluster.leader('t', 0) === 1, 10_000, 'node 1 leads');
+    expect(cluster.machine(1).disk.cachedBytes(segments(stage, 1, 't')[0]).length).toBeGreaterThan(30_000);
   });
 });
