@@ -7,6 +7,7 @@
  */
 import { millis } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
+import { forEachConcurrently } from '../../storage/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import type { ProducerTracker } from './producer-tracker.ts';
 
@@ -19,6 +20,8 @@ const WAIT_MS_MAX = 3000;
 /** Most of a slice's cost comes later, with syncs and replies. Full slices on a saturated node would pile that up before requests. */
 const BUSY_UTILIZATION = 0.75;
 const BUSY_SLICE_SHARE = 1 / 20;
+/** With their read-ahead, more would empty the store's buffer pool. Clients' reads would also queue behind them. */
+const LOADS_MAX = 4;
 
 export interface DeferralOptions {
   readonly clock: Clock;
@@ -32,6 +35,7 @@ export class DeferredAssignments {
   /** Oldest first. */
   readonly #groups = new Set<GroupId>();
   readonly #unloaded: ProducerTracker[] = [];
+  #isLoading = false;
   #timer: Timer | null = null;
   #notBefore = Number.NEGATIVE_INFINITY;
   #waitingSince = 0;
@@ -103,6 +107,15 @@ export class DeferredAssignments {
       left -= 1;
       if (left === 0) return;
     }
-    for (const producers of this.#unloaded.splice(0, left)) producers.load();
+    if (!this.#isLoading) void this.#load(this.#unloaded.splice(0, left));
+  }
+
+  async #load(trackers: readonly ProducerTracker[]): Promise<void> {
+    this.#isLoading = true;
+    await forEachConcurrently(trackers, LOADS_MAX, (producers) => {
+      producers.load();
+      return new Promise((resolve) => producers.whenReady(resolve));
+    });
+    this.#isLoading = false;
   }
 }
