@@ -7,10 +7,10 @@
  */
 import { millis } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
-import { forEachConcurrently } from '../../storage/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
-import type { ProducerTracker } from './producer-tracker.ts';
 
+/** Deferring fewer gains little, and a restarted cluster would be reported unhealthy for longer. */
+const AT_ONCE_MAX = 1000;
 const SLICE_REPLICAS = 100;
 const SLICE_PAUSE = millis(10);
 /** How long background slices wait after a change to the brokers, while clients find their new leaders. */
@@ -20,8 +20,6 @@ const WAIT_MS_MAX = 3000;
 /** Most of a slice's cost comes later, with syncs and replies. Full slices on a saturated node would pile that up before requests. */
 const BUSY_UTILIZATION = 0.75;
 const BUSY_SLICE_SHARE = 1 / 20;
-/** With their read-ahead, more would empty the store's buffer pool. Clients' reads would also queue behind them. */
-const LOADS_MAX = 4;
 
 export interface DeferralOptions {
   readonly clock: Clock;
@@ -29,19 +27,18 @@ export interface DeferralOptions {
 }
 
 export class DeferredAssignments {
-  readonly sliceReplicas: number;
+  /** A change to no more idle replicas than these is not deferred. */
+  readonly atOnceMax: number;
   readonly #options: DeferralOptions;
   readonly #assign: (group: GroupId) => void;
   /** Oldest first. */
   readonly #groups = new Set<GroupId>();
-  readonly #unloaded: ProducerTracker[] = [];
-  #isLoading = false;
   #timer: Timer | null = null;
   #notBefore = Number.NEGATIVE_INFINITY;
   #waitingSince = 0;
 
   constructor(options: DeferralOptions, assign: (group: GroupId) => void) {
-    this.sliceReplicas = options.sliceReplicas ?? SLICE_REPLICAS;
+    this.atOnceMax = options.sliceReplicas ?? AT_ONCE_MAX;
     this.#options = options;
     this.#assign = assign;
   }
@@ -58,12 +55,6 @@ export class DeferredAssignments {
     if (this.#timer === null) this.#waitingSince = this.#options.clock.now();
     this.#groups.add(group);
     this.#schedule();
-  }
-
-  /** Its producer state waits for all assignments: loading it reads the log, and busy partitions would queue behind those reads. */
-  addOpened(group: GroupId, producers: ProducerTracker): void {
-    this.#unloaded.push(producers);
-    this.add(group);
   }
 
   delete(group: GroupId): void {
@@ -88,34 +79,24 @@ export class DeferredAssignments {
   close(): void {
     this.#timer?.cancel();
     this.#groups.clear();
-    this.#unloaded.length = 0;
   }
 
   #schedule(): void {
     this.#timer ??= this.#options.clock.setTimer(SLICE_PAUSE, () => {
       if (this.#options.clock.now() >= Math.min(this.#notBefore, this.#waitingSince + WAIT_MS_MAX)) this.#runSlice();
       this.#timer = null;
-      if (this.#groups.size > 0 || this.#unloaded.length > 0) this.#schedule();
+      if (this.#groups.size > 0) this.#schedule();
     });
   }
 
   #runSlice(): void {
-    const isBusy = (this.#options.clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
-    let left = Math.ceil(this.sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));
+    const { clock, sliceReplicas = SLICE_REPLICAS } = this.#options;
+    const isBusy = (clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
+    let left = Math.ceil(sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));
     for (const group of this.#groups) {
       this.run(group);
       left -= 1;
       if (left === 0) return;
     }
-    if (!this.#isLoading) void this.#load(this.#unloaded.splice(0, left));
-  }
-
-  async #load(trackers: readonly ProducerTracker[]): Promise<void> {
-    this.#isLoading = true;
-    await forEachConcurrently(trackers, LOADS_MAX, (producers) => {
-      producers.load();
-      return new Promise((resolve) => producers.whenReady(resolve));
-    });
-    this.#isLoading = false;
   }
 }

@@ -18,6 +18,7 @@ import { replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts'
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
+import { BackgroundLoads } from './background-loads.ts';
 import { DeferredAssignments } from './deferred-assignments.ts';
 import type { DeferralOptions } from './deferred-assignments.ts';
 import { quarantineRecords } from './orphan-logs.ts';
@@ -100,6 +101,7 @@ export class Hosting {
   /** Openings and deletions of each group's log under way: one after the other, since a partition may leave and come back. */
   readonly #work = new Map<GroupId, Promise<void>>();
   readonly #deferred: DeferredAssignments;
+  readonly #loads = new BackgroundLoads();
   #image: MetadataImage | null = null;
   /** What `all` answers; null: to be gathered anew. */
   #hosted: readonly Partition[] | null = null;
@@ -196,7 +198,7 @@ export class Hosting {
         if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known, idle);
     }
     if (previous?.brokers !== image.brokers) this.#deferred.giveHeadStart();
-    if (idle.length > this.#deferred.sliceReplicas) for (const { group } of idle) this.#deferred.add(group);
+    if (idle.length > this.#deferred.atOnceMax) for (const { group } of idle) this.#deferred.add(group);
     else for (const entry of idle) this.#assign(entry, image);
     for (const change of changes) this.#removeUnassigned(change);
     if (previous === null) this.#deleteOrphans(image);
@@ -372,13 +374,14 @@ export class Hosting {
     }
     this.#configure(entry, partition, image);
     if (!created && image.brokers.get(this.#options.self)?.fenced === true) this.#deferred.restartWait();
-    const isOneOfMany = !created && this.#entries.size > this.#deferred.sliceReplicas;
+    const isOneOfMany = !created && this.#entries.size > this.#deferred.atOnceMax;
     const isDeferred = isOneOfMany && this.#mayDefer(entry, partition, image);
-    if (isDeferred) this.#deferred.addOpened(entry.group, partition.producers);
+    if (isDeferred) this.#loads.add(partition.producers);
     else partition.producers.load();
     // Where another node leads already, this one catches up while it is fenced, and rejoins as soon as it is ready.
     const { leader } = entry.record;
     if (!isDeferred || (leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
+    else this.#deferred.add(entry.group);
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {

@@ -275,15 +275,22 @@ describe('assignments of idle replicas', () => {
     expect(rig.hosting.deferred).toBe(0);
   });
 
-  it('do not delay readiness after a restart, and neither does their producer state', async () => {
+  it('do not delay readiness after a restart, and read their logs without waiting for their assignments', async () => {
     const rig = new HostingRig([], 2);
     const loaded = (): readonly boolean[] => rig.hosting.all().map(({ producers }) => producers.covers);
     rig.apply(...created(1, 'orders', [1, 1, 1]));
     await rig.clock.advance(10);
-    rig.hosting.use(topicIdOf(1), 1);
-    expect([rig.hosting.opening, loaded()]).toEqual([0, [false, true, false]]);
-    await rig.clock.advance(1100);
-    expect(loaded()).toEqual([true, true, true]);
+    expect([rig.hosting.opening, rig.hosting.deferred, loaded()]).toEqual([0, 3, [true, true, true]]);
+  });
+
+  it.each([
+    [1000, 0],
+    [1001, 1001],
+  ])('wait only on a node with many: of %i, %i', async (count, deferred) => {
+    const rig = new HostingRig();
+    rig.apply(...created(1, 'orders', Array(count).fill(1)));
+    await rig.clock.advance(10);
+    expect([rig.hosting.opening, rig.hosting.deferred]).toEqual([0, deferred]);
   });
 });
 

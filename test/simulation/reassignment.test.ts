@@ -153,17 +153,24 @@ it('elects a leader after an outage although one survivor missed the last voter 
   });
 });
 
-it('an idle partition keeps its records when it shrinks to a replica that was damaged during a clean stop', async () => {
+it.each([
+  ['was truncated', 0, (disk, path) => disk.truncateAtRest(path, 1000)],
+  ['got a bad first batch', 100, (disk, path) => disk.flipBit(path, 1000)],
+])('an idle partition keeps its records when it shrinks to a replica that %s at rest', async (_, delay, damage) => {
   await tell({ sizes: { assignmentSlice: 1 } }, async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: Array(4).fill([1, 2, 3]) });
     const { fill, move } = operator(stage);
     await fill(0, 3);
     for (const node of [3, 2, 1]) await cluster.wait(cluster.stop(node));
-    cluster.machine(1).disk.truncateAtRest(segments(stage, 1, 't')[0], 1000);
+    const { disk } = cluster.machine(1);
+    const [path] = segments(stage, 1, 't');
+    const written = Buffer.from(disk.cachedBytes(path));
+    damage(disk, path);
     await cluster.startAll();
+    await cluster.world.runFor(delay);
     await move([1]);
     await cluster.until(() => cluster.leader('t', 0) === 1, 10_000, 'node 1 leads');
-    expect(cluster.machine(1).disk.cachedBytes(segments(stage, 1, 't')[0]).length).toBeGreaterThan(30_000);
+    expect(written.equals(disk.cachedBytes(path))).toBe(true);
   });
 });
