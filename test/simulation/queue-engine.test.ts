@@ -1,6 +1,7 @@
 /** The queue engine in a simulated cluster: failover, power loss, index damage, transactions and disk reclaim. */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../raft/index.ts';
+import { readBatchHeader } from '../../storage/batch/index.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import { tell } from './story.ts';
 
@@ -62,6 +63,23 @@ it('gives up an unclaimed lock after the grace period and delivers a delayed mes
     const late = cluster.node(rig.leaderNode).node.options.ports.clock.wallNow() - got[1].record.timestamp - 6000;
     expect(late).toBeGreaterThanOrEqual(0);
     expect(await rig.settle([held], 'ack')).toEqual(['stale']);
+  });
+});
+
+it('dates a change no earlier than its decision, although the clock steps back before it is written', async () => {
+  await withQueue({ nodes: 1 }, {}, async (rig, cluster) => {
+    // The second change lingers behind the first.
+    await rig.publish([1000, 1002].map((ms) => ({ text: 'later', delay: `${ms}ms` })));
+    await cluster.run(100);
+    const { log } = cluster.replica(1, 'q', 0).replica;
+    const second = [0, 1, 2, 3].findLast((offset) => rig.queue.info(offset)?.state === 'delayed');
+    const { dueAt } = rig.queue.info(second);
+    await cluster.until(() => rig.queue.info(second).state === 'ready', 2000, 'it is due');
+    const end = log.logEnd;
+    cluster.machine(1).clock.setWallSkew(-300);
+    await cluster.run(100);
+    const { buffers } = await log.read(end, { end: end + 1, bytesMax: 1, atLeastOne: true });
+    expect(readBatchHeader(buffers[0]).maxTimestamp).toBeGreaterThanOrEqual(dueAt);
   });
 });
 

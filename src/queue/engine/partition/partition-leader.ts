@@ -83,6 +83,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   #isUrgent = false;
   #writeFailed = false;
   #appendedAt = -Infinity;
+  /** The latest wall time of the unwritten changes. Their record is dated no earlier, even if the clock steps back meanwhile. */
+  #decidedAt = -Infinity;
   /** Callers of `subscribe` that wait for an index. */
   #waiting: (() => void)[] = [];
   readonly #waits = new Set<Wait>();
@@ -398,6 +400,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
       this.#nextCommit = commit;
       return false;
     }
+    this.#decidedAt = -Infinity;
     for (const subscription of this.#served.values()) subscription.onWritten();
     if (commit !== null)
       this.partition.whenCommitted(this.partition.logEnd, (result) => commit.resolve(result === 'reached'));
@@ -425,7 +428,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     producer?: CommitProducer,
     followedBy: readonly ProposedBatch[] = [],
   ): boolean {
-    const bytes = buildQueueControl(entries, this.clock.wallNow(), isErasureMark, producer);
+    const bytes = buildQueueControl(entries, Math.max(this.clock.wallNow(), this.#decidedAt), isErasureMark, producer);
     const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }, ...followedBy]);
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;
@@ -450,6 +453,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   #drain(): void {
     for (const subscription of this.#served.values()) subscription.drainEntries(this.#unwritten);
+    if (this.#unwritten.length > 0) this.#decidedAt = Math.max(this.#decidedAt, this.clock.wallNow());
   }
 
   #serve(): void {
