@@ -283,6 +283,17 @@ describe('assignments of idle replicas', () => {
     expect([rig.hosting.opening, rig.hosting.deferred, loaded()]).toEqual([0, 3, [true, true, true]]);
   });
 
+  it('load their producer state ahead of the others when a request needs it', async () => {
+    const rig = new HostingRig([], 2);
+    rig.isBusy = true;
+    rig.apply(...created(1, 'orders', Array(11).fill(1)));
+    await rig.clock.advance(10);
+    for (const start of rig.postponed) start();
+    rig.hosting.use(topicIdOf(1), 9);
+    const waiting = rig.hosting.all().slice(8);
+    expect(waiting.map(({ producers }) => producers.covers)).toEqual([false, true, false]);
+  });
+
   it.each([
     [1000, 0],
     [1001, 1001],
