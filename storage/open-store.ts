@@ -25,6 +25,8 @@ export interface StoreOptions {
   readonly fatal: (reason: string) => void;
   /** Whether an I/O error during a log's recovery marks it as damaged, so that it is rebuilt from its peers. Default: true. */
   readonly ioErrorIsDamage?: boolean;
+  /** With more logs than these, from format 4 on, the idle ones open without a look at their files. Default: no limit. */
+  readonly checkedLogsMax?: number;
   /** Receives warnings for the operator. */
   readonly warn?: Warn;
 }

@@ -197,6 +197,10 @@ export interface ReplicaLog {
    * and the machine has booted since).
    */
   readonly lossy: boolean;
+  /** False until a deferred check of its files has ended (`StoreOptions.checkedLogsMax`). Reads and changes start it and wait for it. */
+  readonly isChecked: boolean;
+  /** Resolves when {@link isChecked}. Damage is a {@link failure}, not a rejection. */
+  check(): Promise<void>;
   /**
    * Not null once the log has failed; `persist` then does nothing and reads reject (with {@link LogFailure} as `failure`
    * of the error). `full` is different: reads work, `persist` still takes changes and calls `done` when there is space

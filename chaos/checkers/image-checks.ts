@@ -7,11 +7,12 @@
  *   P11 who is heard keeps its number, see `living-names.ts`
  *   L9 P12 P13  who may go, serve, and lead with a loss, see `handovers.ts`
  *   P14 a machine counts once, see `failure-domains.ts`
+ *   P15 nothing relies on an unchecked log, see `unchecked-logs.ts`
  *   P7  who came back with less than it had before is in no ISR before it has caught up
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { minInsyncReplicas, partitionVoters } from '../../src/cluster/metadata/index.ts';
+import { commitIsrSize, minInsyncReplicas, partitionVoters } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
@@ -26,6 +27,7 @@ import { Handovers } from './handovers.ts';
 import { LivingNames } from './living-names.ts';
 import type { Restarts } from './restarts.ts';
 import { SameImages } from './same-images.ts';
+import { judgeUncheckedLogs } from './unchecked-logs.ts';
 
 export interface ImageChecksOptions {
   readonly cluster: SimCluster;
@@ -62,6 +64,7 @@ export class ImageChecks {
     if (this.newest !== null && image.end <= this.newest.end) return;
     this.#names.check(this.newest, image);
     if (this.newest !== null) this.handovers.check({ before: this.newest, after: image });
+    if (this.newest !== null) judgeUncheckedLogs(this.#options.cluster, this.newest, image);
     this.newest = image;
     judgeImageDomains(this.#options.cluster, image);
     for (const topic of image.topicsById.values()) {
@@ -92,7 +95,8 @@ export class ImageChecks {
     const text = (): string =>
       `${name} at metadata offset ${image.end}: isr ${isr.join()}, elr ${elr.join()}, leader ${leader}, min ISR ${least}`;
     if (isr.some((node) => elr.includes(node))) violated('P8', `ISR and ELR overlap, ${text()}`);
-    if (isr.length >= least && elr.length > 0) violated('P8', `an ELR although the ISR is large enough, ${text()}`);
+    if (isr.length >= commitIsrSize(image, record, least) && elr.length > 0)
+      violated('P8', `an ELR although the ISR is large enough, ${text()}`);
     if (leader !== null && !isr.includes(leader)) violated('P8', `the leader is not in the ISR, ${text()}`);
     if (isr.some((node) => image.brokers.get(node)?.fenced !== false))
       violated('P8', `a fenced broker in the ISR, ${text()}`);

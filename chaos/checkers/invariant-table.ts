@@ -27,6 +27,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   P12: 'a broker serves only when it has applied its own registration',
   P13: 'if all replicas lost records, the most complete one is elected',
   P14: 'two workers of one machine never count as two replicas or two voters',
+  P15: 'no copy is dropped, and no ISR grows, while a member has not checked its log files',
   D1: 'an acknowledged record is readable at its acknowledged offset',
   D2: 'truncated or replaced records never reappear',
   D3: 'each offset has one value, and offsets increase',

@@ -470,6 +470,9 @@ export namespace flotilla {
             /** Heartbeat diskFull. */
             diskFull: boolean;
 
+            /** Heartbeat hasUncheckedLogs. */
+            hasUncheckedLogs: boolean;
+
             /**
              * Encodes the specified Heartbeat message. Does not implicitly {@link flotilla.controller.Heartbeat.verify|verify} messages.
              * @param message Heartbeat message or plain object to encode
@@ -514,6 +517,9 @@ export namespace flotilla {
 
                 /** Heartbeat diskFull */
                 diskFull?: (boolean|null);
+
+                /** Heartbeat hasUncheckedLogs */
+                hasUncheckedLogs?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

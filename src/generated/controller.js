@@ -691,6 +691,7 @@ export const flotilla = $root.flotilla = (() => {
             Heartbeat.prototype.wantsShutdown = false;
             Heartbeat.prototype.lowOnSpace = false;
             Heartbeat.prototype.diskFull = false;
+            Heartbeat.prototype.hasUncheckedLogs = false;
             Heartbeat.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -712,6 +713,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.lowOnSpace);
                 if (message.diskFull != null && $Object.hasOwnProperty.call(message, "diskFull") && message.diskFull !== false)
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.diskFull);
+                if (message.hasUncheckedLogs != null && $Object.hasOwnProperty.call(message, "hasUncheckedLogs") && message.hasUncheckedLogs !== false)
+                    writer.uint32(/* id 8, wireType 0 =*/64).bool(message.hasUncheckedLogs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -805,6 +808,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.diskFull = value;
                             else
                                 delete message.diskFull;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasUncheckedLogs = value;
+                            else
+                                delete message.hasUncheckedLogs;
                             continue;
                         }
                     }

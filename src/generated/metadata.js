@@ -7904,6 +7904,108 @@ export const flotilla = $root.flotilla = (() => {
             return Demotion;
         })();
 
+        metadata.BrokerUnfenced = (function() {
+            const BrokerUnfenced = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            BrokerUnfenced.prototype.node = 0;
+            BrokerUnfenced.prototype.incarnation = "";
+            BrokerUnfenced.prototype.hasUncheckedLogs = false;
+            BrokerUnfenced.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.node);
+                if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && message.incarnation !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.incarnation);
+                if (message.hasUncheckedLogs != null && $Object.hasOwnProperty.call(message, "hasUncheckedLogs") && message.hasUncheckedLogs !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.hasUncheckedLogs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            BrokerUnfenced.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.BrokerUnfenced();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.incarnation = value;
+                            else
+                                delete message.incarnation;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasUncheckedLogs = value;
+                            else
+                                delete message.hasUncheckedLogs;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return BrokerUnfenced;
+        })();
+
         metadata.BrokerDemoted = (function() {
             const BrokerDemoted = function (properties) {
                 if (properties)
@@ -8043,7 +8145,7 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.brokerFenced != null && $Object.hasOwnProperty.call(message, "brokerFenced"))
                     $root.flotilla.metadata.Life.encode(message.brokerFenced, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 if (message.brokerUnfenced != null && $Object.hasOwnProperty.call(message, "brokerUnfenced"))
-                    $root.flotilla.metadata.Life.encode(message.brokerUnfenced, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                    $root.flotilla.metadata.BrokerUnfenced.encode(message.brokerUnfenced, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.brokerLeaving != null && $Object.hasOwnProperty.call(message, "brokerLeaving"))
                     $root.flotilla.metadata.Life.encode(message.brokerLeaving, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.brokerUnregistered != null && $Object.hasOwnProperty.call(message, "brokerUnregistered"))
@@ -8143,7 +8245,7 @@ export const flotilla = $root.flotilla = (() => {
                     case 4: {
                             if (wireType !== 2)
                                 break;
-                            message.brokerUnfenced = $root.flotilla.metadata.Life.decode(reader, reader.size(), $undefined, _depth + 1, message.brokerUnfenced);
+                            message.brokerUnfenced = $root.flotilla.metadata.BrokerUnfenced.decode(reader, reader.size(), $undefined, _depth + 1, message.brokerUnfenced);
                             continue;
                         }
                     case 5: {
@@ -8316,6 +8418,7 @@ export const flotilla = $root.flotilla = (() => {
             BrokerState.prototype.leaving = false;
             BrokerState.prototype.registeredAt = 0;
             BrokerState.prototype.demotion = null;
+            BrokerState.prototype.hasUncheckedLogs = false;
             BrokerState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -8333,6 +8436,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.registeredAt);
                 if (message.demotion != null && $Object.hasOwnProperty.call(message, "demotion"))
                     $root.flotilla.metadata.Demotion.encode(message.demotion, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                if (message.hasUncheckedLogs != null && $Object.hasOwnProperty.call(message, "hasUncheckedLogs") && message.hasUncheckedLogs !== false)
+                    writer.uint32(/* id 6, wireType 0 =*/48).bool(message.hasUncheckedLogs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8402,6 +8507,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.demotion = $root.flotilla.metadata.Demotion.decode(reader, reader.size(), $undefined, _depth + 1, message.demotion);
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasUncheckedLogs = value;
+                            else
+                                delete message.hasUncheckedLogs;
                             continue;
                         }
                     }

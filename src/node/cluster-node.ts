@@ -420,6 +420,7 @@ export class ClusterNode implements NodeServices {
         image: () => this.image(),
         featureLevel: () => (this.image().clusterId === null ? null : this.image().featureLevel),
         ready: () => this.hosting.opening === 0 && !ports.clock.isProvisional,
+        hasUncheckedLogs: () => this.#found.hasUnchecked && (this.hosting.unchecked > 0 || this.failed.hasUnreported),
         space: {
           isLow: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),
           isFull: () => store.status().isFull,
@@ -584,7 +585,7 @@ export class ClusterNode implements NodeServices {
   #peerEvents(): PeerEvents {
     return {
       onMessage: (from, group, message, attachment) => {
-        this.hosting.beforeMessage(group, message.kind);
+        if (!this.hosting.beforeMessage(group, message.kind)) return;
         this.replicas.onMessage(from.node, group, message, attachment);
       },
       onConnected: (peer) => {

@@ -14,6 +14,7 @@ import { ListenError } from '../platform/ports/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { ClusterPorts } from '../protocols/index.ts';
 import { ClusterClock } from '../replication/time/index.ts';
+import { AT_ONCE_MAX } from '../partition/index.ts';
 import { ClusterNode } from './cluster-node.ts';
 import type { NodeEnd } from './node-options.ts';
 
@@ -96,7 +97,7 @@ export async function openDataDirectory(config: NodeConfig, ports: Ports): Promi
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
   const ports = { ...machine, clock: new ClusterClock(machine.clock) };
   WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
-  const options = storeOptions(config, ports);
+  const options = { ...storeOptions(config, ports), checkedLogsMax: config.thresholds?.assignmentSlice ?? AT_ONCE_MAX };
   ReceiveBuffers.of(ports.clock).limits = {
     bufferBytesMin: config.thresholds?.reusedBuffer ?? REUSED_BUFFER_BYTES_MIN,
     freeBytesMax: options.limits.tailBytesMax,

@@ -8,9 +8,10 @@
 import { millis } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
+import type { UncheckedLogs } from './unchecked-logs.ts';
 
 /** Deferring fewer gains little, and a restarted cluster would be reported unhealthy for longer. */
-const AT_ONCE_MAX = 1000;
+export const AT_ONCE_MAX = 1000;
 const SLICE_REPLICAS = 100;
 const SLICE_PAUSE = millis(10);
 /** How long background slices wait after a change to the brokers, while clients find their new leaders. */
@@ -31,13 +32,15 @@ export class DeferredAssignments {
   readonly atOnceMax: number;
   readonly #options: DeferralOptions;
   readonly #assign: (group: GroupId) => void;
+  readonly #unchecked: UncheckedLogs;
   /** Oldest first. */
   readonly #groups = new Set<GroupId>();
   #timer: Timer | null = null;
   #notBefore = Number.NEGATIVE_INFINITY;
   #waitingSince = 0;
 
-  constructor(options: DeferralOptions, assign: (group: GroupId) => void) {
+  constructor(options: DeferralOptions, assign: (group: GroupId) => void, unchecked: UncheckedLogs) {
+    this.#unchecked = unchecked;
     this.atOnceMax = options.sliceReplicas ?? AT_ONCE_MAX;
     this.#options = options;
     this.#assign = assign;
@@ -90,6 +93,8 @@ export class DeferredAssignments {
   }
 
   #runSlice(): void {
+    // Moves and rebuilds may be waiting for the checks.
+    if (this.#unchecked.size > 0) return void this.#unchecked.checkAll();
     const { clock, sliceReplicas = SLICE_REPLICAS } = this.#options;
     const isBusy = (clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
     let left = Math.ceil(sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));

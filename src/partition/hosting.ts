@@ -14,7 +14,7 @@ import { assert, groupId, present, term } from '../../raft/index.ts';
 import type { Assignment, GroupId, Incarnation, Message, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
-import { replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
+import { commitIsrSize, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
@@ -26,6 +26,7 @@ import { Partition } from './partition.ts';
 import type { PartitionHooks } from './partition.ts';
 import type { PartitionSettings } from './partition-settings.ts';
 import { Traffic } from './traffic.ts';
+import { UncheckedLogs } from './unchecked-logs.ts';
 
 export interface ReplicaSpec {
   readonly group: GroupId;
@@ -102,6 +103,7 @@ export class Hosting {
   readonly #work = new Map<GroupId, Promise<void>>();
   readonly #deferred: DeferredAssignments;
   readonly #loads = new BackgroundLoads();
+  readonly #unchecked = new UncheckedLogs((group) => this.#onChecked(group));
   #image: MetadataImage | null = null;
   /** What `all` answers; null: to be gathered anew. */
   #hosted: readonly Partition[] | null = null;
@@ -110,9 +112,12 @@ export class Hosting {
 
   constructor(options: HostingOptions) {
     this.#options = options;
-    this.#deferred = new DeferredAssignments(options.deferral, (group) => {
-      this.#assign(present(this.#entries.get(group), 'a deferred replica'), present(this.#image, 'an image'));
-    });
+    this.#deferred = new DeferredAssignments(
+      options.deferral,
+      (group) =>
+        this.#assign(present(this.#entries.get(group), 'a deferred replica'), present(this.#image, 'an image')),
+      this.#unchecked,
+    );
   }
 
   /** The hosted partition, or null when it is not hosted or its log is still being opened. Its role may be outdated: see `use`. */
@@ -142,9 +147,19 @@ export class Hosting {
     return this.#entries.get(group)?.record.leader === this.#options.self;
   }
 
-  /** Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one. */
-  beforeMessage(group: GroupId, kind: Message['kind']): void {
-    if (kind !== 'append-reply') this.#deferred.run(group);
+  /**
+   * Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one.
+   * False: drop the message. A follower would acknowledge an unchecked log; it greets its leader after the check.
+   */
+  beforeMessage(group: GroupId, kind: Message['kind']): boolean {
+    if (kind === 'append-reply') return true;
+    this.#deferred.run(group);
+    return !this.#unchecked.has(group);
+  }
+
+  /** Hosted replicas whose log files have yet to be checked. */
+  get unchecked(): number {
+    return this.#unchecked.size;
   }
 
   /** Idle replicas that have yet to be given their newest assignment. */
@@ -211,6 +226,7 @@ export class Hosting {
   close(): void {
     this.#closed = true;
     this.#deferred.close();
+    this.#unchecked.clear();
     for (const entry of this.#entries.values()) {
       entry.removed = true;
       entry.partition?.close();
@@ -253,7 +269,8 @@ export class Hosting {
     this.#after(group, async () => {
       if (entry.removed) return;
       const log = await this.#options.openLog(group, logDirectory(topic, record.index), settings.log);
-      const { budget } = this.#options;
+      const { budget, self } = this.#options;
+      if (!log.isChecked && !mayStayUnchecked(entry, self, settings)) await log.check();
       if (!budget.exhausted()) return this.#opened(entry, log, settings, created);
       // Starting thousands of replicas in one turn would take longer than an election timeout.
       await new Promise<void>((resolve) => {
@@ -273,6 +290,7 @@ export class Hosting {
     const partition = this.#entries.get(group)?.partition ?? null;
     if (partition === null || partition.failed !== null) return null;
     partition.fail(reason);
+    this.#unchecked.delete(group);
     this.#options.stopReplica(group);
     return partition;
   }
@@ -376,12 +394,19 @@ export class Hosting {
     if (!created && image.brokers.get(this.#options.self)?.fenced === true) this.#deferred.restartWait();
     const isOneOfMany = !created && this.#entries.size > this.#deferred.atOnceMax;
     const isDeferred = isOneOfMany && this.#mayDefer(entry, partition, image);
-    if (isDeferred) this.#loads.add(partition.producers);
-    else partition.producers.load();
+    if (!log.isChecked) this.#unchecked.add(log);
+    if (!isDeferred) partition.producers.load();
+    else if (log.isChecked) this.#loads.add(partition.producers);
     // Where another node leads already, this one catches up while it is fenced, and rejoins as soon as it is ready.
     const { leader } = entry.record;
-    if (!isDeferred || (leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
+    if (!isDeferred || (log.isChecked && leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
     else this.#deferred.add(entry.group);
+  }
+
+  #onChecked(group: GroupId): void {
+    const entry = present(this.#entries.get(group), 'a checked replica');
+    this.#loads.add(present(entry.partition, 'a checked partition').producers);
+    if (!this.#deferred.has(group)) this.#assign(entry, present(this.#image, 'an image'));
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
@@ -412,10 +437,16 @@ export class Hosting {
   #assign({ group, partition, record }: Entry, image: MetadataImage): void {
     this.#deferred.delete(group);
     if (partition === null || partition.failed !== null) return;
+    if (this.#unchecked.has(group)) {
+      void this.#unchecked.check(group);
+      // A leader need not wait here: it sends nothing before its term is durable, and that write waits for the check.
+      if (record.leader !== this.#options.self) return;
+    }
     if (record.reportedVoters !== undefined)
       partition.replica.input({ kind: 'election-floor', position: record.reportedVoters.position });
     if (record.replication === 'isr') {
-      const assignment = assignmentOf(record, image, partition.settings.minInsyncReplicas ?? 1);
+      const required = commitIsrSize(image, record, partition.settings.minInsyncReplicas ?? 1);
+      const assignment = assignmentOf(record, image, required);
       partition.replica.input({
         kind: 'assign',
         // The controller may have compared the wrong replicas if it lacked metadata that this node had.
@@ -435,6 +466,7 @@ export class Hosting {
       this.#opening.delete(entry);
       this.#quorum.delete(entry);
       this.#deferred.delete(entry.group);
+      this.#unchecked.delete(entry.group);
       this.#hosted = null;
       entry.removed = true;
       this.#options.sink.log('info', 'partition removed', { topic: entry.topic.name, partition: entry.record.index });
@@ -475,6 +507,11 @@ function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partit
   if (replica.highWatermark < replica.log.logEnd) return false;
   if (leading === null) return true;
   return leading.term === record.leaderTerm && replica.nextDue() === null && settings.queue === undefined;
+}
+
+/** A replica outside the ELR has to catch up, or votes. A queue reads its log as soon as it is hosted. */
+function mayStayUnchecked({ record }: Entry, self: NodeId, { queue }: PartitionSettings): boolean {
+  return record.elr.includes(self) && queue === undefined;
 }
 
 /** Whether the node's replica is outside the ISR and may lack records, or would be the only one that can succeed the leader. */

@@ -7,6 +7,7 @@ import type { ReplicaLog } from '../../storage/index.ts';
 
 /** Moves all records to the quarantine. False: the log is unreadable, and its files must stay. */
 export async function quarantineRecords(log: ReplicaLog): Promise<boolean> {
+  await log.check();
   if (lastingFailure(log) !== null) return false;
   if (log.logEnd === log.logStart) return true;
   const change = { hardState: null, reset: null, openTerms: [], append: [], logStart: null };

@@ -57,6 +57,8 @@ export interface DiskStoreParts {
   readonly logs: Map<GroupId, DiskLog>;
   readonly nextLog: number;
   readonly empty: boolean;
+  /** Whether the idle logs of `records` open unchecked. */
+  readonly mayDefer: boolean;
   readonly listeners: StoreListeners;
 }
 
@@ -158,8 +160,11 @@ export class DiskStore implements Store {
       const open = this.#logs.get(group);
       const record = this.#records.get(group);
       let log = open;
-      if (log === undefined && record !== undefined)
-        log = await reopenLog(this.#parts.host, this.#path(record), record, wanted, this.standing.kind !== 'clean');
+      if (log === undefined && record !== undefined) {
+        const { host, mayDefer, records } = this.#parts;
+        const isDeferred = mayDefer && record === records.get(group);
+        log = await reopenLog(host, this.#path(record), record, wanted, this.standing.kind !== 'clean', isDeferred);
+      }
       if (log === undefined) {
         const created = await this.#create(group, directory, wanted);
         // Nothing of it was recorded: the next call tries again.

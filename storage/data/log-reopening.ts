@@ -10,18 +10,21 @@ import { DiskLog } from '../log/disk-log.ts';
 import type { GroupRecord } from '../log/group-record.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
 import { failureOf } from '../log/log-failed.ts';
-import { recoverFiles } from '../log/recover-files.ts';
+import { idleSegments, recoverFiles } from '../log/recover-files.ts';
 import { planRecovery } from '../log/recovery-plan.ts';
+import type { RecoveryPlan } from '../log/recovery-plan.ts';
 import { proveSegment } from '../log/segment-proof.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import { DamageError } from '../segment/damage.ts';
 import { SegmentSet } from '../segment/segment-set.ts';
 import { readRescued, rescueRecords } from './rescued-records.ts';
 
-interface Circumstances {
+export interface Circumstances {
   /** Look at every file: the node did not stop in order. */
   readonly thorough: boolean;
   readonly powerLost: boolean;
+  /** An idle log's files are checked when it is first used. */
+  readonly mayDefer?: boolean;
 }
 
 type Failed = Pick<GroupRecord, 'whole' | 'lossy'> & { readonly failure: LogFailure };
@@ -33,9 +36,10 @@ export async function reopenLog(
   record: GroupRecord,
   settings: LogSettings,
   thorough: boolean,
+  mayDefer = false,
 ): Promise<DiskLog> {
   if (record.failure !== null) return lookAgain(environment, path, record, settings);
-  return recoverLog(environment, path, record, NO_RECORDS, settings, { thorough, powerLost: false });
+  return recoverLog(environment, path, record, NO_RECORDS, settings, { thorough, powerLost: false, mayDefer });
 }
 
 /**
@@ -108,10 +112,19 @@ async function tryRecover(
   record: GroupRecord,
   records: LogRecords,
   settings: LogSettings,
-  { thorough, powerLost }: Circumstances,
+  { thorough, powerLost, mayDefer = false }: Circumstances,
 ): Promise<DiskLog | { readonly failed: Failed }> {
   const plan = await planRecovery(record, records);
   if (plan instanceof DamageError) return { failed: { failure: damageOf(plan), whole: false, lossy: record.lossy } };
+  const segments = mayDefer && record.group !== METADATA_GROUP && !record.rescued ? idleSegments(record, plan) : null;
+  if (segments !== null) {
+    const set = new SegmentSet(environment.ports, path, settings, segments, plan.from);
+    set.hasGaps ||= record.gaps;
+    const log = new DiskLog(environment, record, plan.facts, set, settings);
+    log.deferCheck(() => checkIdleFiles(environment, set, record, plan));
+    if (!records.isEmpty) environment.changed(log);
+    return log;
+  }
   const lost = plan.unsynced && powerLost;
   try {
     // Without records in the journal nothing is said of what was written since, nor of how it ended.
@@ -130,6 +143,26 @@ async function tryRecover(
     return {
       failed: { failure: lasting(environment, error, failure, record), whole: true, lossy: record.lossy || lost },
     };
+  }
+}
+
+/** Always thorough: a clean stop may have followed the crash, with no check in between. */
+async function checkIdleFiles(
+  environment: LogEnvironment,
+  { ports, directory, shape, segments }: SegmentSet,
+  record: GroupRecord,
+  plan: RecoveryPlan,
+): Promise<LogFailure | null> {
+  try {
+    const { set } = await recoverFiles(ports, directory, record, plan, shape, true, false);
+    if (plan.touchesFiles) set.distrustCache();
+    if (set.dirty) await set.sync();
+    for (const last of segments.slice(-1)) last.isProven = true;
+    return null;
+  } catch (error) {
+    const failure = failureOf(error);
+    if (failure === null) throw error;
+    return lasting(environment, error, failure, record);
   }
 }
 

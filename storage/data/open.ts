@@ -41,6 +41,7 @@ import { LogHost } from './log-host.ts';
 import type { LogHostOptions } from './log-host.ts';
 import { removeLogDirectory } from './log-removal.ts';
 import { recoverLog } from './log-reopening.ts';
+import type { Circumstances } from './log-reopening.ts';
 import { MetaStore } from './meta-store.ts';
 import { Quarantine } from './quarantine.ts';
 import { journalLoss, metaLoss } from './replay-checks.ts';
@@ -102,7 +103,9 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
     options.limits.journalFileBytes,
   );
   const parts = await construct(options, opened, found, replayed, files);
-  await recoverLogs(options, parts, found, replayed, standing.kind);
+  const mayDefer = opened.identity.formatVersion >= 4 && found.records.size > (options.checkedLogsMax ?? Infinity);
+  const powerLost = standing.kind === 'other-boot';
+  await recoverLogs(options, parts, found, replayed, { thorough: true, powerLost, mayDefer });
   const refusing = refusingDisk(parts.logs, found.records);
   if (refusing !== null) return { kind: 'disk', path: refusing.path, reason: refusing.reason };
   // All logs are known. From here on a want of handles would pass for their failure, and be recorded as one.
@@ -110,12 +113,8 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
     makeRoom: () => parts.files.segments.closeIdle(),
     onWait: (refusal) => parts.host.noteSpace('file handles', refusal),
   });
-  const stored: StoredStanding = {
-    registered: standing.registered,
-    attempted: standing.attempted,
-    bootId: options.bootId,
-    clean: false,
-  };
+  const { registered, attempted } = standing;
+  const stored: StoredStanding = { registered, attempted, bootId: options.bootId, clean: false };
   const identity =
     opened.isNew || (opened.identity.clusterId === null && options.clusterId !== null)
       ? [putJson('identity', { ...opened.identity, clusterId: options.clusterId ?? opened.identity.clusterId })]
@@ -155,6 +154,7 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
     records: found.records,
     nextLog: found.nextLog,
     empty,
+    mayDefer,
   });
 }
 
@@ -369,7 +369,7 @@ async function recoverLogs(
   parts: { readonly host: LogHost; readonly logs: Map<GroupId, DiskLog>; readonly pass: JournalPass },
   found: Found,
   replayed: Replay,
-  kind: Standing['kind'],
+  circumstances: Circumstances,
 ): Promise<void> {
   const recoveries = new Map<number, LogRecovery>();
   for (const [group, known] of found.records) {
@@ -380,7 +380,6 @@ async function recoverLogs(
     const path = `${logsPath(options.directory)}/${known.directory}`;
     // Until the owner names the log's settings: what recovery writes goes by these.
     const settings = { ...PLAIN_LOG, flush: known.flush };
-    const circumstances = { thorough: true, powerLost: kind === 'other-boot' };
     recoveries.set(known.log, async (records) => {
       parts.logs.set(group, await recoverLog(parts.host, path, known, records, settings, circumstances));
     });

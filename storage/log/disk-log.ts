@@ -71,6 +71,9 @@ export class DiskLog implements ReplicaLog, HostedLog {
   readonly #moves = new FileMoves();
   readonly #cleaner: LogCleaner;
   readonly #policy = new PolicyChange();
+  /** Null once the files are checked. Until then nothing else touches them. */
+  #deferredCheck: (() => Promise<LogFailure | null>) | null = null;
+  #checking: Promise<void> | null = null;
 
   /** @param kept up to here the log is the one that `record` tells of; above it was cut, and may have been written again */
   constructor(
@@ -111,7 +114,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const whileReadsWait = (cut: () => Promise<void>): Promise<void> => this.#moves.during(cut);
     this.pipeline = new LogPipeline({ environment, owner: this, group, log, set, onWritten, whileReadsWait, onError });
     this.#cleaner = new LogCleaner(this, this.#moves, environment, {
-      closed: () => this.#closed || this.#policy.copy !== null,
+      closed: () => this.#closed || !this.isChecked || this.#policy.copy !== null,
       store: (changed, move) => this.#store(changed, move),
       onFault: (error) => this.#onFault(error),
     });
@@ -162,8 +165,30 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.health.offline;
   }
 
+  get isChecked(): boolean {
+    return this.#deferredCheck === null;
+  }
+
+  /** Call before the first use. `check` resolves to null if the files are whole. */
+  deferCheck(check: () => Promise<LogFailure | null>): void {
+    this.#deferredCheck = check;
+  }
+
+  check(): Promise<void> {
+    const check = this.#deferredCheck;
+    if (check === null) return Promise.resolve();
+    this.#checking ??= this.set.ports.files.inTurn(async () => {
+      // A stopped log's directory may belong to its successor.
+      const failure = this.pipeline.stopped ? null : await check();
+      this.#deferredCheck = null;
+      if (failure !== null && !this.pipeline.stopped) this.#fail(failure);
+    });
+    return this.#checking;
+  }
+
   persist(change: LogChange, done: () => void): void {
     if (this.offline || this.#closed) return;
+    if (!this.isChecked) this.#policy.holdForCopy(this.#facts, () => this.check().then(() => !this.offline));
     if (change.quarantine === true) this.#quarantine(change.reset === null ? change.truncateTo : this.logStart);
     const steps: LogStep[] = [];
     if (change.hardState !== null) this.#step(steps, { kind: 'hard-state', hardState: change.hardState });
@@ -201,22 +226,26 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
+    if (!this.isChecked) return this.check().then(() => this.read(from, limit));
     const failed = this.health.offlineError();
     return failed === null ? this.#reader.read(from, limit) : Promise.reject(failed);
   }
 
   region(from: Offset, limit: ReadLimit): FileRegion | null {
+    if (!this.isChecked) return null;
     return this.#reader.region(from, limit, () =>
       this.health.offline ? 'log-failed' : this.#closed ? 'log-changed' : null,
     );
   }
 
   findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null> {
+    if (!this.isChecked) return this.check().then(() => this.findTimestamp(timestamp, end));
     const failed = this.health.offlineError();
     return failed === null ? this.#reader.findTimestamp(timestamp, end) : Promise.reject(failed);
   }
 
   findMaxTimestamp(end: Offset): Promise<TimestampedOffset | null> {
+    if (!this.isChecked) return this.check().then(() => this.findMaxTimestamp(end));
     const failed = this.health.offlineError();
     return failed === null ? this.#reader.findLargest(end) : Promise.reject(failed);
   }
@@ -362,7 +391,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   stop(): Promise<void> {
     this.#closed = true;
     this.#environment.tails.forget(this.#tail);
-    return this.pipeline.stop();
+    const stopped = this.pipeline.stop();
+    return this.#checking?.then(() => stopped) ?? stopped;
   }
 
   /** What is told of changes that are held back waits with them, and is nothing when they are cut off before. */

@@ -89,6 +89,14 @@ export async function recoverFiles(
   return { set, facts: scanned };
 }
 
+/** The segments that {@link recoverFiles} leaves, if that does not depend on the files. Otherwise null. */
+export function idleSegments(record: GroupRecord, plan: RecoveryPlan): readonly SegmentSummary[] | null {
+  const { logStart, logEnd } = plan.facts;
+  const wasWritten = record.flush === 'always' ? plan.touchesFiles : plan.scan !== null;
+  if (wasWritten || record.segments.some(({ end }) => end > logEnd)) return null;
+  return record.segments.filter(({ base, end }) => base < logEnd && end > logStart);
+}
+
 /**
  * Segments below the log start are of no use, except to a scan: behind what the checkpoint knows of the last one there
  * may be more. `bases` are the files that may be scanned.
@@ -120,10 +128,10 @@ async function listEntries(
 async function checkFiles(set: SegmentSet, bases: readonly Offset[], thorough: boolean): Promise<void> {
   for (const segment of set.segments) {
     if (!bases.includes(segment.base)) throw new DamageError(segment.path, null, 'the file is missing');
-    if (!thorough) continue;
-    const size = await set.ports.files.sizeOf(segment.path);
     // A file that was cut by a truncation may be shorter than the checkpoint says; then `keep` lies below its end.
-    if (size < segment.bytes && segment !== set.segments.at(-1)) {
+    if (!thorough || segment === set.segments.at(-1)) continue;
+    const size = await set.ports.files.sizeOf(segment.path);
+    if (size < segment.bytes) {
       throw new DamageError(segment.path, size, `the file is truncated; expected ${segment.bytes} bytes`);
     }
   }

@@ -78,28 +78,34 @@ describe('a process that was killed', () => {
     expect([last.failure, last.logEnd, last.lossy]).toEqual([null, 0, true]);
   });
 
-  it('while it recovered a log does not bring back what it had cut off', async () => {
-    const rig = new StoreRig('recovering');
-    const store = await rig.open();
-    const log = await rig.openLog(store, { flush: 'os' });
-    await rig.persist(log, { append: [makeBatch(0, 1)] });
-    await rig.run(store.checkpoint());
-    // A batch that reaches the disk, while the mark in the journal that there is one is torn.
-    log.persist(change({ append: [makeBatch(1, 1)] }), () => undefined);
-    await rig.world.run(() => rig.machine.disk.cachedBytes(LOG)?.length === 200);
-    rig.powerLoss('keep-all');
-    const journal = Buffer.from(rig.machine.disk.cachedBytes(JOURNAL) ?? []);
-    rig.machine.disk.flipBit(JOURNAL, (journal.lastIndexOf('FLJR') + 20) * 8);
-    const recovering = await rig.open();
-    await killAt(
-      rig,
-      (operation, phase, path) => operation === 'truncate' && phase === 'done' && path === LOG,
-      () => void recovering.openLog(GROUP, 'topic-a-0', { ...SETTINGS, flush: 'os' }),
-    );
-    const again = await rig.openLog(await rig.open(), { flush: 'os' });
-    expect(again.logEnd).toBe(1);
-    expect(rig.machine.disk.durableBytes(LOG)?.length).toBe(100);
-  });
+  it.each([false, true])(
+    'while it recovered a log does not bring back what it had cut off (deferred: %s)',
+    async (isDeferred) => {
+      const rig = new StoreRig('recovering');
+      const store = await rig.open();
+      if (isDeferred) await rig.run(store.setFeatureLevel(4));
+      const log = await rig.openLog(store, { flush: 'os' });
+      await rig.persist(log, { append: [makeBatch(0, 1)] });
+      await rig.run(store.checkpoint());
+      // A batch that reaches the disk, while the mark in the journal that there is one is torn.
+      log.persist(change({ append: [makeBatch(1, 1)] }), () => undefined);
+      await rig.world.run(() => rig.machine.disk.cachedBytes(LOG)?.length === 200);
+      rig.powerLoss('keep-all');
+      const journal = Buffer.from(rig.machine.disk.cachedBytes(JOURNAL) ?? []);
+      rig.machine.disk.flipBit(JOURNAL, (journal.lastIndexOf('FLJR') + 20) * 8);
+      const recovering = await rig.open();
+      await killAt(
+        rig,
+        (operation, phase, path) => operation === 'truncate' && phase === 'done' && path === LOG,
+        () => void recovering.openLog(GROUP, 'topic-a-0', { ...SETTINGS, flush: 'os' }),
+      );
+      const again = await rig.openLog(await rig.tryOpen({}, { checkedLogsMax: 0 }), { flush: 'os' });
+      expect(again.isChecked).toBe(!isDeferred);
+      await rig.run(again.check());
+      expect(again.logEnd).toBe(1);
+      expect(rig.machine.disk.durableBytes(LOG)?.length).toBe(100);
+    },
+  );
 
   it.each([
     { undone: 'removeFile', lostBytes: 9000, nextBytes: 1500, hasVote: false },

@@ -48,6 +48,7 @@ export interface BrokerLifecyclePorts {
   readonly featureLevel: () => number | null;
   /** True when this node can serve (listeners are up). */
   readonly ready: () => boolean;
+  readonly hasUncheckedLogs?: () => boolean;
   /** Asked for each heartbeat. */
   readonly space?: SpaceReports;
   /** Called on each change of state. On `superseded` the process must end: another one owns this node id. */
@@ -226,6 +227,7 @@ export class BrokerLifecycle {
       wantsShutdown: this.#wantsShutdown,
       ...(this.#ports.space?.isLow() === true && { lowOnSpace: true }),
       ...(this.#ports.space?.isFull() === true && { diskFull: true }),
+      ...(this.#ports.hasUncheckedLogs?.() === true && { hasUncheckedLogs: true }),
     };
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');

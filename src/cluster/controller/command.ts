@@ -80,6 +80,8 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly lowOnSpace?: boolean;
   /** It cannot even record deliveries, so a node that is only low on space is a better leader. */
   readonly diskFull?: boolean;
+  /** See `Broker.hasUncheckedLogs`. */
+  readonly hasUncheckedLogs?: boolean;
 }
 
 export interface IsrProposal {

@@ -134,6 +134,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     wantsShutdown: message.wantsShutdown ?? false,
     ...(message.lowOnSpace === true && { lowOnSpace: true }),
     ...(message.diskFull === true && { diskFull: true }),
+    ...(message.hasUncheckedLogs === true && { hasUncheckedLogs: true }),
   };
 }
 

@@ -12,7 +12,7 @@
  */
 import { offset, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { applyRecords, CORDONED, isCordoned } from '../metadata/index.ts';
+import { applyRecords, CORDONED, isCordoned, uncheckedFlag } from '../metadata/index.ts';
 import type { Broker, MetadataImage, Partition, MetadataRecord } from '../metadata/index.ts';
 import { FeatureLevel, levelMismatch } from '../../platform/feature-level/index.ts';
 import { done } from './command.ts';
@@ -111,12 +111,16 @@ export function decideHeartbeat(
       return { records: [], answer: answer(false, false) };
     return { records, answer: answer(true, true) };
   }
+  const isChecked = command.hasUncheckedLogs !== true;
+  if (!broker.fenced && broker.hasUncheckedLogs === true && command.wantsUnfence && isChecked)
+    return { records: unfenceRecords(image, command, context), answer: answer(false, false) };
+  const mayServe = command.wantsUnfence && (isChecked || image.featureLevel >= FeatureLevel.V4);
   const caughtUp = command.appliedEnd > broker.registeredAt && !context.isStuck(broker);
-  if (!broker.fenced || broker.leaving || !command.wantsUnfence || !caughtUp)
+  if (!broker.fenced || broker.leaving || !mayServe || !caughtUp)
     return { records: [], answer: answer(broker.fenced, false) };
   if (broker.demotion !== undefined && !isNeeded(image, broker.node))
     return { records: [], answer: answer(true, false) };
-  return { records: unfenceRecords(image, broker, context), answer: answer(false, false) };
+  return { records: unfenceRecords(image, command, context), answer: answer(false, false) };
 }
 
 /** The controller's own decision, after silence or a hint. Does nothing when that life is not registered or fenced already. */
@@ -201,11 +205,17 @@ function isTooEarly(image: MetadataImage, broker: Broker, record: MetadataRecord
   return others.some((node) => isLive(image.brokers.get(node)));
 }
 
-function unfenceRecords(image: MetadataImage, broker: Broker, context: DecisionContext): readonly MetadataRecord[] {
-  const { node, incarnation } = broker;
-  const unfenced: MetadataRecord = { kind: 'broker-unfenced', node, incarnation };
-  const leaderless = (partition: Partition): boolean => partition.leader === null && partition.replicas.includes(node);
-  return [unfenced, ...changesWhere(image, [unfenced], context, leaderless, () => ({}))];
+/** Elects where nobody leads. Once its logs are checked, clears the ELRs that were kept for that reason. */
+function unfenceRecords(
+  image: MetadataImage,
+  heartbeat: BrokerHeartbeat,
+  context: DecisionContext,
+): readonly MetadataRecord[] {
+  const { node, incarnation } = heartbeat;
+  const unfenced: MetadataRecord = { kind: 'broker-unfenced', node, incarnation, ...uncheckedFlag(heartbeat) };
+  const waits = ({ leader, replicas, elr }: Partition): boolean =>
+    leader === null ? replicas.includes(node) : leader === node && elr.length > 0;
+  return [unfenced, ...changesWhere(image, [unfenced], context, waits, () => ({}))];
 }
 
 /** Leaderships move to other members of the ISR, and the leaver goes out of it; where it is the last member it stays. */

@@ -12,6 +12,7 @@ import {
   integerOf,
   invalidTarget,
   isCordoned,
+  isUncheckedIsr,
   machineOf,
   minInsyncReplicas,
   reachesTarget,
@@ -163,6 +164,7 @@ function mayComplete(image: MetadataImage, topic: Topic, partition: Partition): 
   const [adding, removing] = [addingReplicas(partition), removingReplicas(partition)];
   if (!adding.every((node) => isr.includes(node))) return false;
   if (adding.length + removing.length === 0) return true;
+  if (isUncheckedIsr(image, isr)) return false;
   const kept = isr.filter((node) => target.includes(node) && isLive(image.brokers.get(node)));
   if (kept.length === 0) return false;
   // A cancellation that only drops incomplete copies takes nothing away.

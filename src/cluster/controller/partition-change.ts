@@ -8,10 +8,11 @@
  * ELR: while |ISR| < min.insync.replicas the high watermark stands still, so whoever was in the ISR then still holds
  * every committed record and may lead, unless it is known to have lost some; from min on it is empty. An unclean leader
  * begins alone: ISR = {it}, ELR = lossy = ∅. Every change of leader or of the leader's life raises the term.
+ * An ISR that may consist of an unchecked log keeps its ELR whatever the minimum (`commitIsrSize`).
  */
 import { present, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { minInsyncReplicas, topicConfigFlag, topicConfig, withoutSiblings } from '../metadata/index.ts';
+import { isUncheckedIsr, minInsyncReplicas, topicConfigFlag, topicConfig, withoutSiblings } from '../metadata/index.ts';
 import type { LossyReplica, MetadataImage, Partition, Topic, Leadership, PartitionChanged } from '../metadata/index.ts';
 import type { FlushPolicy } from '../../../storage/index.ts';
 import { electLeader } from './election.ts';
@@ -54,13 +55,15 @@ export function partitionChange(
   const eligible = inOrder(partition, [...partition.elr, ...partition.isr, ...regained]).filter(
     (node) => !wanted.includes(node) && !lost.includes(node),
   );
+  // Only those that are eligible already: the leader may commit without a replica that leaves its ISR now.
+  const kept = isUncheckedIsr(image, wanted) ? eligible.filter((node) => partition.elr.includes(node)) : [];
   const before = {
     replicas: partition.replicas,
     leader: partition.leader,
     leaderIncarnation: partition.leaderIncarnation,
     uncleanTerm: partition.uncleanTerm,
     isr: wanted,
-    elr: wanted.length >= min ? [] : eligible,
+    elr: wanted.length >= min ? kept : eligible,
     lossy: lossyAfter(partition, target),
   };
   const rules = defaultRules(facts, topic);
@@ -69,7 +72,7 @@ export function partitionChange(
     image.brokers,
     target.rules === undefined ? rules : { ...rules, ...target.rules },
   );
-  const sets = afterElection(before, elected, min);
+  const sets = afterElection(image, before, elected, min);
   const after = partition.reassignment === undefined ? sets : withoutSiblings(image, sets, elected?.leader ?? null);
   const leadership = leadershipAfter(image, partition, elected, target.newTerm === true);
   const change: PartitionChanged = {
@@ -103,7 +106,7 @@ function defaultRules(facts: Facts, topic: Topic): ElectionRules {
 
 type Sets = Pick<Partition, 'isr' | 'elr' | 'lossy'>;
 
-function afterElection(before: Sets, elected: Elected | null, min: number): Sets {
+function afterElection(image: MetadataImage, before: Sets, elected: Elected | null, min: number): Sets {
   if (elected !== null && (elected.from === 'lossy' || elected.from === 'unclean'))
     return {
       isr: [elected.leader],
@@ -113,7 +116,7 @@ function afterElection(before: Sets, elected: Elected | null, min: number): Sets
     };
   const promoted = elected !== null && elected.from === 'elr';
   const isr = promoted ? [...before.isr, elected.leader] : before.isr;
-  const elr = isr.length >= min ? [] : before.elr.filter((node) => !isr.includes(node));
+  const elr = isr.length >= min && !isUncheckedIsr(image, isr) ? [] : before.elr.filter((node) => !isr.includes(node));
   // Also beside a full ISR: its members may have lost power too, and not be back yet.
   return { isr, elr, lossy: before.lossy.filter(({ node }) => !isr.includes(node)) };
 }

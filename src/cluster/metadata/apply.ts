@@ -18,6 +18,7 @@ import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { withOverridden } from './overrides.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
+import { uncheckedFlag } from './unchecked-leader.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
 import { applySchemaChange } from './schemas/state.ts';
 import { applySecurity } from './security-image.ts';
@@ -114,8 +115,11 @@ function applyBrokerRecord(draft: Draft, record: BrokerRecord, at: Offset): void
     }
     case 'broker-fenced':
       return changeBroker(draft, record, { fenced: true });
-    case 'broker-unfenced':
-      return changeBroker(draft, record, { fenced: false });
+    case 'broker-unfenced': {
+      const { hasUncheckedLogs: _former, ...broker } = brokerOf(draft, record);
+      brokersOf(draft).set(record.node, { ...broker, fenced: false, ...uncheckedFlag(record) });
+      return;
+    }
     case 'broker-leaving':
       return changeBroker(draft, record, { leaving: true });
     case 'broker-demoted':

@@ -2,7 +2,7 @@
  * The metadata image: what the committed metadata log says, as one immutable value. The same on every node that
  * applied the same records; only `applyRecords` (apply.ts) makes a new one from an old one.
  *
- * Invariants of isr partitions: isr ∩ elr = ∅; |isr| ≥ min.insync.replicas ⇒ elr = ∅; a fenced broker is
+ * Invariants of isr partitions: isr ∩ elr = ∅; |isr| ≥ `commitIsrSize` ⇒ elr = ∅; a fenced broker is
  * in no isr; `leader` ∈ isr; every change of a partition raises its `version`, every change of its leader (or of the
  * leader's incarnation, or to none) its `leaderTerm`. For quorum partitions `isr` is all replicas but those being added, and leader
  * and term are what the leader itself reported.
@@ -43,6 +43,8 @@ export interface Broker {
   readonly leaving: boolean;
   /** Alive but impaired: it leads and is in an ISR only where no other replica can stand in. */
   readonly demotion?: Demotion;
+  /** It has yet to check the files of idle logs, or to report damage in them. See `unchecked-leader.ts`. */
+  readonly hasUncheckedLogs?: true;
   /** Offset of its registration record: the node acts in no isr group before it has applied metadata up to here. */
   readonly registeredAt: Offset;
 }

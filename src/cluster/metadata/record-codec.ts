@@ -31,6 +31,7 @@ import { readSchemaChange, writeSchemaChange } from './schemas/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 import { readBackups, writeBackups } from './backups.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
+import { uncheckedFlag } from './unchecked-leader.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
 import { readImportOwner } from './topic-import.ts';
 
@@ -81,7 +82,7 @@ function recordMessage(record: MetadataRecord): RecordMessage {
     case 'broker-fenced':
       return { brokerFenced: lifeMessage(record) };
     case 'broker-unfenced':
-      return { brokerUnfenced: lifeMessage(record) };
+      return { brokerUnfenced: { ...lifeMessage(record), ...uncheckedFlag(record) } };
     case 'broker-leaving':
       return { brokerLeaving: lifeMessage(record) };
     case 'broker-demoted':
@@ -187,7 +188,8 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   if (message.clusterCreated) return { kind: 'cluster-created', clusterId: message.clusterCreated.clusterId ?? '' };
   if (message.brokerRegistered) return readRegistered(message.brokerRegistered);
   if (message.brokerFenced) return { kind: 'broker-fenced', ...readLife(message.brokerFenced) };
-  if (message.brokerUnfenced) return { kind: 'broker-unfenced', ...readLife(message.brokerUnfenced) };
+  if (message.brokerUnfenced)
+    return { kind: 'broker-unfenced', ...readLife(message.brokerUnfenced), ...uncheckedFlag(message.brokerUnfenced) };
   if (message.brokerLeaving) return { kind: 'broker-leaving', ...readLife(message.brokerLeaving) };
   if (message.brokerDemoted) {
     const { life, demotion } = message.brokerDemoted;

@@ -72,7 +72,13 @@ export type MetadataRecord =
       readonly machine?: NodeId;
     }
   | { readonly kind: 'broker-fenced'; readonly node: NodeId; readonly incarnation: Incarnation }
-  | { readonly kind: 'broker-unfenced'; readonly node: NodeId; readonly incarnation: Incarnation }
+  /** Repeated without `hasUncheckedLogs` when the checks are done. */
+  | {
+      readonly kind: 'broker-unfenced';
+      readonly node: NodeId;
+      readonly incarnation: Incarnation;
+      readonly hasUncheckedLogs?: true;
+    }
   | { readonly kind: 'broker-leaving'; readonly node: NodeId; readonly incarnation: Incarnation }
   /** Without `demotion`, it ends one. */
   | {

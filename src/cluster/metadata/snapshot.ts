@@ -30,6 +30,7 @@ import {
 import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
 import { NO_BACKUPS, readBackups, writeBackups } from './backups.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
+import { uncheckedFlag } from './unchecked-leader.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSchemas, writeSchemas } from './schemas/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
@@ -55,6 +56,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       fenced: broker.fenced,
       leaving: broker.leaving,
       demotion: writeDemotion(broker.demotion),
+      ...uncheckedFlag(broker),
       registeredAt: broker.registeredAt,
     })),
     topics: [...image.topicsById.values()].map((topic) => ({
@@ -106,7 +108,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     const { kind: _kind, ...registered } = readRegistered(present(each.registered, 'a registration'));
     const { fenced, leaving, registeredAt } = each;
     const state = { fenced: fenced ?? false, leaving: leaving ?? false, registeredAt: offset(registeredAt ?? 0) };
-    brokers.set(registered.node, { ...registered, ...state, ...readDemotion(each.demotion) });
+    brokers.set(registered.node, { ...registered, ...state, ...readDemotion(each.demotion), ...uncheckedFlag(each) });
   }
   const topics = (message.topics ?? []).map((each): Topic => {
     const id = each.topicId ?? '';

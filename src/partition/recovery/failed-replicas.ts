@@ -17,6 +17,7 @@ import type { GroupId, Term } from '../../../raft/index.ts';
 import { describeFailure } from '../../../storage/index.ts';
 import type { Clock, LogFailure, Timer } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportFailedReplicas } from '../../cluster/controller/index.ts';
+import { isUncheckedIsr } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../controller-requests.ts';
@@ -61,7 +62,7 @@ interface Failed {
 }
 
 /** What metadata, as applied here, asks for. */
-type Verdict = 'report' | 'rebuild' | 'keep' | 'no-leader' | 'alone' | 'gone';
+type Verdict = 'report' | 'rebuild' | 'keep' | 'no-leader' | 'unchecked-leader' | 'alone' | 'gone';
 
 export class FailedReplicas {
   readonly #ports: FailedReplicasPorts;
@@ -86,6 +87,11 @@ export class FailedReplicas {
   /** Replicas that are offline now. */
   get offline(): number {
     return this.#failed.size;
+  }
+
+  /** Whether the applied metadata still counts on one of them. */
+  get hasUnreported(): boolean {
+    return [...this.#failed.values()].some((failed) => this.#verdict(failed, this.#recordOf(failed)) === 'report');
   }
 
   stop(): void {
@@ -148,7 +154,7 @@ export class FailedReplicas {
     const reports: ReportFailedReplicas['replicas'][number][] = [];
     for (const failed of [...this.#failed.values()]) {
       const { topicId, index } = failed.id;
-      const record = this.#ports.image().topicsById.get(topicId)?.partitions[index];
+      const record = this.#recordOf(failed);
       switch (this.#verdict(failed, record)) {
         case 'report':
           if (record !== undefined) reports.push({ topicId, partition: index, version: record.version });
@@ -165,6 +171,9 @@ export class FailedReplicas {
         case 'no-leader':
           this.#tell(failed, 'no other replica can lead without data loss: restart one, or run an unclean election');
           break;
+        case 'unchecked-leader':
+          this.#tell(failed, 'it is rebuilt when its leader has checked its own logs');
+          break;
         case 'alone':
           this.#tell(failed, ALONE);
           break;
@@ -174,6 +183,10 @@ export class FailedReplicas {
       }
     }
     if (reports.length > 0) this.#report(reports);
+  }
+
+  #recordOf({ id }: Failed): PartitionRecord | undefined {
+    return this.#ports.image().topicsById.get(id.topicId)?.partitions[id.index];
   }
 
   #verdict({ term, keep, unmade }: Failed, record: PartitionRecord | undefined): Verdict {
@@ -188,6 +201,7 @@ export class FailedReplicas {
     if (counts || (term !== null && leaderTerm <= term)) return 'report';
     if (keep !== null) return 'keep';
     if (replicas.length === 1) return 'alone';
+    if (isUncheckedIsr(this.#ports.image(), isr)) return 'unchecked-leader';
     return leader === null ? 'no-leader' : 'rebuild';
   }
 

@@ -13,6 +13,8 @@ import type { FoundReplica } from '../../cluster/controller/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 
 export class FoundLogs {
+  /** Whether the registration reports logs whose files were not checked. */
+  hasUnchecked = false;
   readonly #store: Store;
   readonly #sink: LogSink;
   readonly #logs = new Map<GroupId, ReplicaLog>();
@@ -32,6 +34,7 @@ export class FoundLogs {
       const log = await this.#store.openLog(group, directory, { ...PLAIN_LOG, flush });
       if (failed && lastingFailure(log) === null)
         this.#sink.log('warn', 'damaged log recovered', { directory, end: log.logEnd });
+      this.hasUnchecked ||= !log.isChecked;
       this.#logs.set(group, log);
       this.#replicas.push(foundReplica(group, log));
     });

@@ -96,6 +96,8 @@ export class MemoryReplicaLog implements ReplicaLog {
   readonly group: GroupId;
   readonly recovered: RecoveredLog;
   readonly lossy = false;
+  readonly isChecked = true;
+  readonly check = () => Promise.resolve();
   readonly compactedEnd = offset(0);
   readonly #clock: Clock;
   settings: LogSettings = PLAIN_LOG;

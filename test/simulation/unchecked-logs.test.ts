@@ -1,0 +1,95 @@
+/** After an outage, node 1 leads t-0 before it has checked the files of that log. */
+import { expect, it, vi } from 'vitest';
+import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
+import { segments, untilFull } from './damage.ts';
+import { tell } from './story.ts';
+
+/** Its check waits for `release`. Nodes in `damaged` have a truncated segment. */
+function afterOutage({ damaged = [1], configs = {} }, story) {
+  return tell({ sizes: { assignmentSlice: 1 } }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: Array(4).fill([1, 2, 3]), configs });
+    const producer = new Producer(cluster.client('producer'), { acks: 'all', idempotent: false });
+    const send = (partition) => producer.send({ topic: 't', partition, key: null, value: Buffer.alloc(2000) });
+    for (const partition of [0, 1, 2, 3]) await cluster.wait(send(partition));
+    await cluster.run(1000);
+    for (const { store } of cluster.nodes()) await cluster.wait(store.checkpoint());
+    for (const node of [1, 2, 3]) cluster.kill(node);
+    const [path] = segments(stage, 1, 't');
+    const bytesOn = (node) => Buffer.from(cluster.machine(node).disk.cachedBytes(path) ?? []);
+    const written = bytesOn(1);
+    for (const node of damaged) cluster.machine(node).disk.truncateAtRest(path, 1000);
+    cluster.startDead();
+    // Keeps the others fenced, so that node 1 is elected.
+    await cluster.until(() => cluster.nodes().length === 3, 5000, 'all run');
+    const fences = [2, 3].map((node) => vi.spyOn(cluster.node(node).node.hosting, 'opening', 'get').mockReturnValue(1));
+    await cluster.until(() => cluster.replica(1, 't', 0) !== null, 5000, 't-0 is hosted');
+    const { log } = cluster.replica(1, 't', 0).replica;
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    const check = log.check.bind(log);
+    log.check = () => released.then(check);
+    await cluster.until(() => cluster.record('t', 0).leader === 1 && cluster.isReady(1), 5000, 'node 1 leads');
+    for (const fence of fences) fence.mockRestore();
+    await cluster.untilReady();
+    await story({ ...stage, stage, send, bytesOn });
+    release();
+    await cluster.until(() => cluster.nodes().every(({ node }) => node.hosting.unchecked === 0), 10_000, 'all checked');
+    await cluster.run(3000);
+    await untilFull(stage);
+    const { replicas, uncleanTerm, reassignment } = cluster.record('t', 0);
+    expect([uncleanTerm, reassignment]).toEqual([null, undefined]);
+    expect(replicas.filter((node) => !bytesOn(node).equals(written))).toEqual([]);
+    expect([...cluster.image().brokers.values()].filter((broker) => broker.hasUncheckedLogs)).toEqual([]);
+  });
+}
+
+it.each(['1', '2'])('a write checks only the logs that it needs (min.insync.replicas=%s)', (minimum) =>
+  afterOutage({ configs: { 'min.insync.replicas': minimum } }, async ({ cluster, send }) => {
+    await cluster.wait(send(1));
+    const checked = [0, 1, 2, 3].map((index) => cluster.replica(1, 't', index).replica.log.isChecked);
+    expect(checked).toEqual([false, true, false, false]);
+    expect(cluster.record('t', 0)).toMatchObject({ isr: [1], elr: [2, 3] });
+  }),
+);
+
+it('a move to the unchecked leader waits', () =>
+  afterOutage({}, async ({ cluster }) => {
+    await cluster.wait(
+      new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [1] }]),
+    );
+    await cluster.run(3000);
+    expect(cluster.record('t', 0).replicas).toEqual([1, 2, 3]);
+  }));
+
+it('lowering min.insync.replicas keeps the ELR', () =>
+  afterOutage({}, async ({ cluster, admin }) => {
+    await cluster.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, [{ key: 'min.insync.replicas', value: '1' }]));
+    expect(cluster.record('t', 0)).toMatchObject({ isr: [1], elr: [2, 3] });
+  }));
+
+it.each([[[2]], [[1, 2]]])('a damaged follower keeps what it has until a checked log leads (damaged: %j)', (damaged) =>
+  afterOutage({ damaged }, async ({ cluster, bytesOn }) => {
+    await cluster.run(4000);
+    expect([cluster.record('t', 0).elr, bytesOn(2).length]).toEqual([[3], 1000]);
+  }),
+);
+
+it('a leader with min.insync.replicas=1 commits alone only after its checks, and then has no ELR', () =>
+  tell(
+    { nodes: 5, voters: 3, sizes: { assignmentSlice: 1 }, settings: ['election.compare.wait.ms=100'] },
+    async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { assignments: Array(4).fill([4, 5]), configs: { 'min.insync.replicas': '2' } });
+      for (const node of [5, 4]) await cluster.wait(cluster.stop(node));
+      await cluster.wait(
+        stage.admin.alterConfigs({ kind: 'topic', name: 't' }, [{ key: 'min.insync.replicas', value: '1' }]),
+      );
+      cluster.startDead([5]);
+      await cluster.until(() => cluster.record('t', 0).leader === 4, 5000, 'node 4 leads');
+      expect(cluster.record('t', 0).elr).toEqual([5]);
+      const producer = new Producer(cluster.client('producer'), { acks: 'all', idempotent: false });
+      await cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(1) }));
+      expect(cluster.record('t', 0)).toMatchObject({ isr: [4], elr: [] });
+    },
+  ));
