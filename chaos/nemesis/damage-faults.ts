@@ -7,6 +7,7 @@
  * | damage-segment    | a page of zeros, of elsewhere or of the past; a file cut, gone, swapped | a replica                        |
  * | bad-sector        | a sector of a segment or journal cannot be read any more             | a replica; of the journal, the node |
  * | damage-several    | segments of as many nodes as the budget allows, at once              | a replica each                      |
+ * | damage-in-outage  | a segment, while all nodes are down: its replica may be elected      | a replica                           |
  * | damage-index      | an index or checkpoint file, in any way                              | nothing: what is derived is derived again |
  * | stray-files       | files twice, under other names                                       | nothing                             |
  * | damage-journal    | a synced record, or a whole file of the journal                      | the node: a disk of its own again   |
@@ -177,6 +178,12 @@ function damageSegment(context: FaultContext): void {
   if (node !== null) spoil(context, [node], (each) => drawSegmentDamage(context, each));
 }
 
+function damageInOutage(context: FaultContext): void {
+  if (!allWhole(context.cluster)) return;
+  damageSegment(context);
+  for (const node of running(context.cluster)) strike(context, node);
+}
+
 function flipSegmentBit(context: FaultContext): void {
   const { cluster, random } = context;
   const node = victim(context);
@@ -332,6 +339,7 @@ export const DAMAGE_FAULTS = {
   damage: flipSegmentBit,
   'damage-segment': damageSegment,
   'damage-several': damageSeveral,
+  'damage-in-outage': damageInOutage,
   'bad-sector': badSector,
   'damage-index': damageIndex,
   'stray-files': strayFiles,
