@@ -310,8 +310,10 @@ export class DiskStore implements Store {
     };
   }
 
-  checkpoint(): Promise<void> {
-    return this.#parts.checkpointer.run();
+  async checkpoint(): Promise<void> {
+    const held = [...this.#logs.values()].flatMap((log) => log.afterHeldChanges() ?? []);
+    if (held.length > 0) await Promise.all(held);
+    await this.#parts.checkpointer.run();
   }
 
   async close(): Promise<void> {

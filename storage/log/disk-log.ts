@@ -169,6 +169,11 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.#deferredCheck === null;
   }
 
+  /** Resolves when the changes that wait for the check have been submitted. Null if there are none. */
+  afterHeldChanges(): Promise<void> | null {
+    return this.isChecked || this.#policy.copy === null ? null : this.#policy.ended();
+  }
+
   /** Call before the first use. `check` resolves to null if the files are whole. */
   deferCheck(check: () => Promise<LogFailure | null>): void {
     this.#deferredCheck = check;

@@ -38,6 +38,8 @@ export interface CrashPlan {
   readonly lives: number;
   /** Disk events in a life before the crash, at most. */
   readonly eventsMax: number;
+  /** Idle logs open unchecked. */
+  readonly defers?: boolean;
   /** See {@link StoreLimits}. */
   readonly segmentLagMs: number;
   /** Raises the directory's format, so that batches of this size are journaled as references. */
@@ -143,7 +145,7 @@ export class CrashRun {
     const { segmentLagMs, referenceBytesMin = 0 } = this.#plan;
     const sizes = { journalFileBytes: 8192, checkpointBytes: 12_000, tailBytesPerLogMax: 6000 };
     const options = this.rig.options({ ...LIMITS, ...sizes, openFilesMax, segmentLagMs, referenceBytesMin });
-    const opened = await this.#alive(openStore(options));
+    const opened = await this.#alive(openStore({ ...options, checkedLogsMax: 0 }));
     if ('kind' in opened) {
       const { disk } = this.rig.machine;
       if (opened.kind !== 'disk' || disk.capacityBytes === Number.POSITIVE_INFINITY)
@@ -152,7 +154,7 @@ export class CrashRun {
       this.rig.kill();
       return this.#openAll();
     }
-    if (referenceBytesMin > 0) await this.#alive(opened.setFeatureLevel(2));
+    if (referenceBytesMin > 0) await this.#alive(opened.setFeatureLevel(this.#plan.defers ? 4 : 2));
     for (const subject of this.#subjects) {
       const log = await this.#openLog(opened, subject);
       await this.#compare(subject, log);

@@ -29,6 +29,14 @@ describe.each(['kill', 'power', 'either'] as const)('%s', (crash) => {
     expect(RUNS).toBeGreaterThan(0);
   });
 
+  it('with short lives that leave logs idle and unchecked: the same', async () => {
+    // In the first two, a forced checkpoint meets changes that wait for the check.
+    for (const seed of [133, 512, ...seeds]) {
+      const short = { lives: 8, eventsMax: 90, referenceBytesMin: 1500, defers: true };
+      await expect(new CrashRun({ ...plan, ...short, seed, trouble: seed % 2 === 0 }).run()).resolves.toBeUndefined();
+    }
+  });
+
   it('with a full disk, deleted logs and few open files: the same', async () => {
     for (const seed of seeds)
       await new CrashRun({ ...plan, seed, trouble: true, segmentLagMs: seed % 3 === 0 ? 5 : 0 }).run();
