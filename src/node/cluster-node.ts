@@ -585,7 +585,7 @@ export class ClusterNode implements NodeServices {
   #peerEvents(): PeerEvents {
     return {
       onMessage: (from, group, message, attachment) => {
-        if (!this.hosting.beforeMessage(group, message.kind)) return;
+        this.hosting.beforeMessage(group, message.kind);
         this.replicas.onMessage(from.node, group, message, attachment);
       },
       onConnected: (peer) => {

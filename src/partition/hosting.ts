@@ -103,7 +103,7 @@ export class Hosting {
   readonly #work = new Map<GroupId, Promise<void>>();
   readonly #deferred: DeferredAssignments;
   readonly #loads = new BackgroundLoads();
-  readonly #unchecked = new UncheckedLogs((group) => this.#onChecked(group));
+  readonly #unchecked = new UncheckedLogs(this.#loads);
   #image: MetadataImage | null = null;
   /** What `all` answers; null: to be gathered anew. */
   #hosted: readonly Partition[] | null = null;
@@ -147,14 +147,9 @@ export class Hosting {
     return this.#entries.get(group)?.record.leader === this.#options.self;
   }
 
-  /**
-   * Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one.
-   * False: drop the message. A follower would acknowledge an unchecked log; it greets its leader after the check.
-   */
-  beforeMessage(group: GroupId, kind: Message['kind']): boolean {
-    if (kind === 'append-reply') return true;
-    this.#deferred.run(group);
-    return !this.#unchecked.has(group);
+  /** Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one. */
+  beforeMessage(group: GroupId, kind: Message['kind']): void {
+    if (kind !== 'append-reply') this.#deferred.run(group);
   }
 
   /** Hosted replicas whose log files have yet to be checked. */
@@ -270,7 +265,7 @@ export class Hosting {
       if (entry.removed) return;
       const log = await this.#options.openLog(group, logDirectory(topic, record.index), settings.log);
       const { budget, self } = this.#options;
-      if (!log.isChecked && !mayStayUnchecked(entry, self, settings)) await log.check();
+      if (!log.isChecked && !mayStayUnchecked(entry, self, log, settings)) await log.check();
       if (!budget.exhausted()) return this.#opened(entry, log, settings, created);
       // Starting thousands of replicas in one turn would take longer than an election timeout.
       await new Promise<void>((resolve) => {
@@ -394,19 +389,13 @@ export class Hosting {
     if (!created && image.brokers.get(this.#options.self)?.fenced === true) this.#deferred.restartWait();
     const isOneOfMany = !created && this.#entries.size > this.#deferred.atOnceMax;
     const isDeferred = isOneOfMany && this.#mayDefer(entry, partition, image);
-    if (!log.isChecked) this.#unchecked.add(log);
+    if (!log.isChecked) this.#unchecked.add(partition);
     if (!isDeferred) partition.producers.load();
     else if (log.isChecked) this.#loads.add(partition.producers);
     // Where another node leads already, this one catches up while it is fenced, and rejoins as soon as it is ready.
     const { leader } = entry.record;
     if (!isDeferred || (log.isChecked && leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
     else this.#deferred.add(entry.group);
-  }
-
-  #onChecked(group: GroupId): void {
-    const entry = present(this.#entries.get(group), 'a checked replica');
-    this.#loads.add(present(entry.partition, 'a checked partition').producers);
-    if (!this.#deferred.has(group)) this.#assign(entry, present(this.#image, 'an image'));
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
@@ -437,11 +426,7 @@ export class Hosting {
   #assign({ group, partition, record }: Entry, image: MetadataImage): void {
     this.#deferred.delete(group);
     if (partition === null || partition.failed !== null) return;
-    if (this.#unchecked.has(group)) {
-      void this.#unchecked.check(group);
-      // A leader need not wait here: it sends nothing before its term is durable, and that write waits for the check.
-      if (record.leader !== this.#options.self) return;
-    }
+    if (this.#unchecked.has(group)) void this.#unchecked.check(group);
     if (record.reportedVoters !== undefined)
       partition.replica.input({ kind: 'election-floor', position: record.reportedVoters.position });
     if (record.replication === 'isr') {
@@ -509,9 +494,13 @@ function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partit
   return leading.term === record.leaderTerm && replica.nextDue() === null && settings.queue === undefined;
 }
 
-/** A replica outside the ELR has to catch up, or votes. A queue reads its log as soon as it is hosted. */
-function mayStayUnchecked({ record }: Entry, self: NodeId, { queue }: PartitionSettings): boolean {
-  return record.elr.includes(self) && queue === undefined;
+/**
+ * A replica outside the ELR has to catch up, or votes. A queue reads its log as soon as it is hosted. The next leader's term must be
+ * new to the log: a replica persists a term before it sends or acknowledges in it, and that write waits for the check.
+ */
+function mayStayUnchecked({ record }: Entry, self: NodeId, log: ReplicaLog, { queue }: PartitionSettings): boolean {
+  const nextTerm = record.leaderTerm + (record.leader === null ? 1 : 0);
+  return record.elr.includes(self) && queue === undefined && log.recovered.hardState.term < nextTerm;
 }
 
 /** Whether the node's replica is outside the ISR and may lack records, or would be the only one that can succeed the leader. */

@@ -1,48 +1,50 @@
-/** Hosted replicas whose log files have not been checked since the start. See "Idle partitions" in docs/internals/replication.md. */
+/** Hosted replicas whose log files have not been checked since the start. See "Unchecked logs" in docs/internals/replication.md. */
 import type { GroupId } from '../../raft/index.ts';
 import { forEachConcurrently, RECOVERY_CONCURRENCY } from '../../storage/index.ts';
-import type { ReplicaLog } from '../../storage/index.ts';
+import type { BackgroundLoads } from './background-loads.ts';
+import type { Partition } from './partition.ts';
 
 export class UncheckedLogs {
-  readonly #onChecked: (group: GroupId) => void;
-  readonly #logs = new Map<GroupId, ReplicaLog>();
+  readonly #loads: BackgroundLoads;
+  readonly #partitions = new Map<GroupId, Partition>();
   #isCheckingAll = false;
 
-  /** `onChecked` is not called after `delete`. */
-  constructor(onChecked: (group: GroupId) => void) {
-    this.#onChecked = onChecked;
+  constructor(loads: BackgroundLoads) {
+    this.#loads = loads;
   }
 
   get size(): number {
-    return this.#logs.size;
+    return this.#partitions.size;
   }
 
   has(group: GroupId): boolean {
-    return this.#logs.size > 0 && this.#logs.has(group);
+    return this.#partitions.has(group);
   }
 
-  add(log: ReplicaLog): void {
-    this.#logs.set(log.group, log);
+  add(partition: Partition): void {
+    this.#partitions.set(partition.replica.group, partition);
   }
 
   delete(group: GroupId): void {
-    this.#logs.delete(group);
+    this.#partitions.delete(group);
   }
 
   clear(): void {
-    this.#logs.clear();
+    this.#partitions.clear();
   }
 
   async check(group: GroupId): Promise<void> {
-    await this.#logs.get(group)?.check();
-    if (this.#logs.delete(group)) this.#onChecked(group);
+    const partition = this.#partitions.get(group);
+    if (partition === undefined) return;
+    await partition.replica.log.check();
+    if (this.#partitions.delete(group)) this.#loads.add(partition.producers);
   }
 
   /** A few at a time, so that a log which is needed does not wait for the others. */
   async checkAll(): Promise<void> {
     if (this.#isCheckingAll) return;
     this.#isCheckingAll = true;
-    await forEachConcurrently([...this.#logs.keys()], RECOVERY_CONCURRENCY, (group) => this.check(group));
+    await forEachConcurrently([...this.#partitions.keys()], RECOVERY_CONCURRENCY, (group) => this.check(group));
     this.#isCheckingAll = false;
   }
 }

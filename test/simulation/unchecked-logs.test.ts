@@ -32,7 +32,7 @@ function afterOutage({ damaged = [1], configs = {} }, story) {
     await cluster.until(() => cluster.record('t', 0).leader === 1 && cluster.isReady(1), 5000, 'node 1 leads');
     for (const fence of fences) fence.mockRestore();
     await cluster.untilReady();
-    await story({ ...stage, stage, send, bytesOn });
+    await story({ ...stage, send, bytesOn, release });
     release();
     await cluster.until(() => cluster.nodes().every(({ node }) => node.hosting.unchecked === 0), 10_000, 'all checked');
     await cluster.run(3000);
@@ -53,13 +53,21 @@ it.each(['1', '2'])('a write checks only the logs that it needs (min.insync.repl
   }),
 );
 
-it('a move to the unchecked leader waits', () =>
-  afterOutage({}, async ({ cluster }) => {
+it('a move to the unchecked leader waits for the check and for the report of its damage', () =>
+  afterOutage({}, async ({ cluster, release }) => {
     await cluster.wait(
       new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [1] }]),
     );
     await cluster.run(3000);
     expect(cluster.record('t', 0).replicas).toEqual([1, 2, 3]);
+    const { controller } = cluster.node(cluster.controller()).node;
+    const { submit } = controller;
+    const lost = Promise.resolve({ kind: 'unknown', reason: 'lost' });
+    controller.submit = (command) => (command.kind === 'report-failed-replicas' ? lost : submit(command));
+    release();
+    await cluster.run(3000);
+    expect([cluster.node(1).node.failed.offline, cluster.record('t', 0).replicas]).toEqual([1, [1, 2, 3]]);
+    controller.submit = submit;
   }));
 
 it('lowering min.insync.replicas keeps the ELR', () =>
@@ -93,3 +101,14 @@ it('a leader with min.insync.replicas=1 commits alone only after its checks, and
       expect(cluster.record('t', 0)).toMatchObject({ isr: [4], elr: [] });
     },
   ));
+
+it('an ELR member whose leader kept its term is checked before it can acknowledge', () =>
+  tell({ sizes: { assignmentSlice: 1 } }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: Array(4).fill([1, 2]), configs: { 'min.insync.replicas': '2' } });
+    await cluster.run(500);
+    await cluster.wait(cluster.stop(2));
+    cluster.startDead();
+    await cluster.until(() => cluster.replica(2, 't', 0) !== null, 5000, 't-0 is hosted');
+    expect([cluster.record('t', 0).elr, cluster.replica(2, 't', 0).replica.log.isChecked]).toEqual([[2], true]);
+  }));
