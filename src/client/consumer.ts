@@ -170,8 +170,9 @@ export class Consumer {
   /** True when every partition was read up to its high watermark (or what is decided, where isolated), as of the last answers. */
   get caughtUp(): boolean {
     const isolated = this.#options.isolation === 'committed';
+    // A leader that is still loading its producer state reports -1.
     const endOf = ({ highWatermark, lastStableOffset }: Reading): number =>
-      isolated ? lastStableOffset : highWatermark;
+      isolated && lastStableOffset >= 0 ? lastStableOffset : highWatermark;
     return (
       this.#ready.length === 0 &&
       this.#readings.every((reading) => reading.position !== null && reading.position >= endOf(reading))
