@@ -24,7 +24,7 @@ export function judgeUncheckedLogs(cluster: SimCluster, before: MetadataImage, a
       const removed = was.replicas.find((node) => !now.replicas.includes(node));
       if (removed !== undefined) violated('P15', `${where}, but the replica on node ${removed} was removed`);
       const dropped = was.elr.find((node) => ![unchecked, ...now.elr].includes(node) && !hasReportedLoss(node, now));
-      if (dropped !== undefined && !now.unclean) violated('P15', `${where}, but node ${dropped} has left the ELR`);
+      if (dropped !== undefined) violated('P15', `${where}, but node ${dropped} has left the ELR`);
     }
   }
 }

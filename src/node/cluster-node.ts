@@ -11,7 +11,7 @@
  * (unfenced) ready. Nothing here touches the outside but through `ports`; the same code runs in the simulator.
  */
 import { METADATA_GROUP, millis, present } from '../../raft/index.ts';
-import type { NodeId, Term, Voter } from '../../raft/index.ts';
+import type { Millis, NodeId, Term, Voter } from '../../raft/index.ts';
 import { describeFailure, WorkBudget } from '../../storage/index.ts';
 import {
   BrokerLifecycle,
@@ -23,6 +23,7 @@ import {
 import type { BrokerLife, CommandPort, LifecycleState } from '../cluster/controller/index.ts';
 import { Bootstrap, MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
 import {
+  checkingNodes,
   emptyImage,
   hasAbsentReplica,
   HeldNames,
@@ -571,7 +572,20 @@ export class ClusterNode implements NodeServices {
       submit: (command, timeout) =>
         this.#client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
     };
-    return { submit: (command, timeout) => this.queues.forwardingWait.submit(direct, command, timeout) };
+    return {
+      submit: (command, timeout) =>
+        command.kind === 'elect-leaders' && command.election === 'unclean'
+          ? this.#waitForChecks(timeout).then((left) => direct.submit(command, left))
+          : this.queues.forwardingWait.submit(direct, command, timeout),
+    };
+  }
+
+  /** The controller elects no unchecked log uncleanly. Resolves to what is left of `timeout`. */
+  async #waitForChecks(timeout: Millis): Promise<Millis> {
+    const { clock } = this.options.ports;
+    const deadline = clock.now() + timeout;
+    await this.untilApplied((image) => checkingNodes(image).length === 0, timeout * 0.75);
+    return millis(Math.max(deadline - clock.now(), timeout / 4));
   }
 
   #voterIds(): readonly NodeId[] {

@@ -43,7 +43,7 @@ function rig(
   const nodeAt = (admin: string): number => cannedStatus.brokers.find((broker) => broker.admin === admin)?.node ?? 0;
   const access = {
     requireTopic: () => Promise.resolve(),
-    kafka: { topic: () => Promise.resolve({ partitions: [partition] }) },
+    kafka: { topic: () => Promise.resolve({ partitions: [partition] }), refresh: () => Promise.resolve() },
     admin: {
       electLeader: () =>
         options.refusal === undefined
@@ -127,6 +127,26 @@ describe('partition recover', () => {
         '',
       ].join('\n'),
     );
+  });
+
+  it.each([
+    [3, 'accepted'],
+    [Infinity, 75],
+  ])('waits while the leader checks its logs (for %s polls: %s)', async (polls, outcome) => {
+    const { context } = rig({ leader: 2, failed: [2] });
+    const { kafka } = context.access;
+    const [partition] = (await kafka.topic('orders')).partitions;
+    let left = polls;
+    kafka.sleep = async () => void (left -= 1);
+    kafka.refresh = async () => void (partition.leader = left > 0 ? 2 : null);
+    context.access.status = async () => ({
+      brokers: cannedStatus.brokers.map((each) => ({ ...each, checkingLogs: left > 0 })),
+    });
+    const result = recoverPartition(context, 'orders', 0, yes).then(
+      () => 'accepted',
+      ({ exitCode }) => exitCode,
+    );
+    expect(await result).toBe(outcome);
   });
 
   it('does nothing without the word', async () => {

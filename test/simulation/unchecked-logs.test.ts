@@ -1,10 +1,10 @@
-/** After an outage, node 1 leads t-0 before it has checked the files of that log. */
+/** After an outage, nodes serve before they have checked the files of their idle logs. */
 import { expect, it, vi } from 'vitest';
-import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
-import { segments, untilFull } from './damage.ts';
+import { Consumer, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
+import { electUncleanly, segments, untilFull } from './damage.ts';
 import { tell } from './story.ts';
 
-/** Its check waits for `release`. Nodes in `damaged` have a truncated segment. */
+/** Node 1 leads t-0, whose check waits for `release`. Nodes in `damaged` have a truncated segment. */
 function afterOutage({ damaged = [1], configs = {} }, story) {
   return tell({ sizes: { assignmentSlice: 1 } }, async (stage) => {
     const { cluster } = stage;
@@ -70,6 +70,13 @@ it('a move to the unchecked leader waits for the check and for the report of its
     controller.submit = submit;
   }));
 
+it('a read_committed consumer of an unchecked log has not caught up', () =>
+  afterOutage({ damaged: [] }, async ({ cluster }) => {
+    const assignments = [{ topic: 't', partition: 0, from: { offset: 0 } }];
+    const consumer = new Consumer(cluster.client('consumer'), { isolation: 'committed', maxWaitMs: 100, assignments });
+    expect([await cluster.wait(consumer.poll()), consumer.caughtUp]).toEqual([[], false]);
+  }));
+
 it('lowering min.insync.replicas keeps the ELR', () =>
   afterOutage({}, async ({ cluster, admin }) => {
     await cluster.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, [{ key: 'min.insync.replicas', value: '1' }]));
@@ -111,4 +118,47 @@ it('an ELR member whose leader kept its term is checked before it can acknowledg
     cluster.startDead();
     await cluster.until(() => cluster.replica(2, 't', 0) !== null, 5000, 't-0 is hosted');
     expect([cluster.record('t', 0).elr, cluster.replica(2, 't', 0).replica.log.isChecked]).toEqual([[2], true]);
+  }));
+
+/** Only node 4 returns, which has yet to check its copy of t-0. */
+function withOneCopy({ replicas = [4, 5], isDamaged = true, configs = {} }, story) {
+  return tell({ nodes: 5, voters: 3, sizes: { assignmentSlice: 1 } }, async (stage) => {
+    const { cluster } = stage;
+    const minimum = { 'min.insync.replicas': `${replicas.length}` };
+    await stage.topic('t', { assignments: Array(4).fill(replicas), configs: { ...minimum, ...configs } });
+    const producer = new Producer(cluster.client('producer'), { acks: 'all', idempotent: false });
+    await cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(2000) }));
+    for (const node of [5, 4]) await cluster.wait(cluster.stop(node));
+    if (isDamaged) cluster.machine(4).disk.truncateAtRest(segments(stage, 4, 't')[0], 1000);
+    cluster.startDead([5]);
+    await cluster.untilReady();
+    await cluster.run(50);
+    expect(cluster.image().brokers.get(4).hasUncheckedLogs).toBe(true);
+    await story(stage);
+  });
+}
+
+it.each([true, false])('no unclean election chooses a damaged log (automatic: %s)', (isAutomatic) =>
+  withOneCopy({ configs: { 'unclean.leader.election.enable': `${isAutomatic}` } }, async (stage) => {
+    const { cluster } = stage;
+    const elect = { kind: 'elect-leaders', election: 'unclean', partitions: [{ topic: 't', partition: 0 }] };
+    const { answer } = await cluster.wait(cluster.node(1).node.commands().submit(elect, 200));
+    expect(answer[0].result.refusal?.message).toBe('node 4 is still checking its logs; retry in a few seconds');
+    await cluster.run(3000);
+    cluster.startDead();
+    await untilFull(stage);
+    expect([cluster.record('t', 0).uncleanTerm, cluster.replica(4, 't', 0).logEnd]).toEqual([null, 1]);
+  }),
+);
+
+it('a requested unclean election waits for the checks', () =>
+  withOneCopy({ isDamaged: false }, async (stage) => {
+    expect(await electUncleanly(stage, 't')).toEqual({ kind: 'done', value: null });
+  }));
+
+it('accepting a loss waits for the checks', () =>
+  withOneCopy({ replicas: [4] }, async ({ cluster, invariants }) => {
+    invariants.isResting = true;
+    const outcome = await cluster.wait(cluster.node(4).node.losses.accept('t', 0));
+    expect(outcome).toMatchObject({ accepted: { leader: 4, lost: { from: 0, to: 1 } } });
   }));

@@ -9,6 +9,9 @@ import { CliError, EXIT } from '../exit-code.ts';
 import { counted, facts } from '../output.ts';
 import type { Cell } from '../output.ts';
 
+const CHECKS_WAIT_MS = 60_000;
+const POLL_MS = 250;
+
 /** Refuses a topic or partition that does not exist. */
 export async function requirePartition(context: CliContext, topic: string, index: number): Promise<KnownPartition> {
   await context.access.requireTopic(topic);
@@ -76,6 +79,7 @@ export async function recoverPartition(
   options: { readonly acceptLoss?: boolean; readonly node?: number },
 ): Promise<void> {
   const { access } = context;
+  await waitForChecks(context, topic, await requirePartition(context, topic, index));
   const known = await requirePartition(context, topic, index);
   const { admin } = await failedReplica(context, known, topic, options.node);
   if (options.acceptLoss !== true)
@@ -87,6 +91,19 @@ export async function recoverPartition(
   const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}/accept-loss`;
   const accepted = (await access.post(admin, path, 'accept-loss')) as LossAccepted;
   await show(context, { value: accepted, table: () => acceptedTable(accepted) });
+}
+
+/** Right after a start, a damaged replica may still lead. */
+async function waitForChecks({ access }: CliContext, topic: string, { replicas }: KnownPartition): Promise<void> {
+  for (let waited = 0; ; waited += POLL_MS) {
+    const { brokers } = await access.status();
+    const checking = brokers.find(({ node, checkingLogs }) => checkingLogs === true && replicas.includes(node));
+    if (checking === undefined) break;
+    if (waited >= CHECKS_WAIT_MS)
+      throw new CliError(EXIT.temporary, `node ${checking.node} is still checking its logs`, 'retry later');
+    await access.kafka.sleep(POLL_MS);
+  }
+  await access.kafka.refresh([topic]);
 }
 
 /** The replica to go on with: the one that was named, the only one, or the only one that has failed. */

@@ -6,6 +6,7 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { Member, NodeId } from '../../../raft/index.ts';
+import { checkingNodes } from '../metadata/index.ts';
 import type { MetadataImage, Partition, Topic, MetadataRecord, PartitionChanged } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type {
@@ -183,7 +184,13 @@ function movesToPreferred(image: MetadataImage, partition: Partition): boolean {
 function electUnclean(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | Refusal {
   if (partition.leader !== null) return refusal('election-not-needed', `node ${partition.leader} leads`);
   const change = partitionChange(facts, topic, partition, { rules: { unclean: true, lossy: 'now' } });
-  return change ?? refusal('eligible-leaders-not-available', 'no replica is live');
+  if (change !== null) return change;
+  const checking = checkingNodes(facts.image).find((node) => partition.replicas.includes(node));
+  const why =
+    checking === undefined
+      ? 'no replica is live'
+      : `node ${checking} is still checking its logs; retry in a few seconds`;
+  return refusal('eligible-leaders-not-available', why);
 }
 
 /** Leaderships go home, to the first replica, where it is live and in the ISR. */

@@ -72,7 +72,11 @@ export function electLeader(partition: Candidates, brokers: Brokers, rules: Elec
   if (eligible !== undefined) return { leader: eligible, from: 'elr' };
   const compared = compareLogs(partition, live);
   // Skipping the wait for an absent replica can lose records, so only an unclean election may do it.
-  if (compared === null || (!compared.complete && rules.waited !== true)) return electWithLoss(partition, live, rules);
+  if (compared === null || (!compared.complete && rules.waited !== true)) {
+    const elected = electWithLoss(partition, live, rules);
+    // This ends the others' eligibility, so it waits until the chosen log is known to be usable.
+    return elected !== null && brokers.get(elected.leader)?.hasUncheckedLogs === true ? null : elected;
+  }
   return { leader: compared.leader, from: 'elr', uncompared: !compared.confirmed };
 }
 

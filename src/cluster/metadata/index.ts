@@ -36,7 +36,7 @@ export {
 export type { DescribedConfig, NodeValue, NodeValues } from './effective-config.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
-export { commitIsrSize, isUncheckedIsr, uncheckedFlag } from './unchecked-leader.ts';
+export { checkingNodes, commitIsrSize, isUncheckedIsr, uncheckedFlag } from './unchecked-leader.ts';
 export { describeDemotion } from './demotion.ts';
 export type { Demotion } from './demotion.ts';
 export { PersistentMap } from './persistent-map.ts';

@@ -10,6 +10,13 @@ export function isUncheckedIsr({ brokers }: MetadataImage, isr: readonly NodeId[
   return isr.length === 1 && isr.some((node) => brokers.get(node)?.hasUncheckedLogs === true);
 }
 
+/** The serving nodes that have unchecked logs. */
+export function checkingNodes({ brokers }: MetadataImage): readonly NodeId[] {
+  return [...brokers.values()].flatMap(({ node, fenced, hasUncheckedLogs }) =>
+    hasUncheckedLogs && !fenced ? node : [],
+  );
+}
+
 /** The ISR size that commits need. The ELR of an unchecked leader stays complete only if that leader commits nothing alone. */
 export function commitIsrSize(image: MetadataImage, { isr, elr }: Partition, minInsyncReplicas: number): number {
   return Math.max(minInsyncReplicas, elr.length > 0 && isUncheckedIsr(image, isr) ? 2 : 1);

@@ -11,6 +11,7 @@ import type { GroupId } from '../../../raft/index.ts';
 import { describeFailure, DiskError } from '../../../storage/index.ts';
 import type { Salvaged, Store } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ItemResult } from '../../cluster/controller/index.ts';
+import { checkingNodes } from '../../cluster/metadata/index.ts';
 import type { ImageWaiters, MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../controller-requests.ts';
@@ -35,6 +36,8 @@ type Answer = LossOutcome;
 
 /** The partition changes under a command this often at most. */
 const TRIES_MAX = 5;
+/** Right after a start, a damaged log may not have failed yet. */
+const CHECKS_WAIT_MS = 20_000;
 
 function refused(status: 404 | 409 | 500 | 503, error: string): Answer {
   return { kind: 'refused', status, error };
@@ -55,6 +58,8 @@ export class LossAcceptance {
 
   async accept(topicName: string, index: number): Promise<Answer> {
     const { image, hosting, self, waiters } = this.#ports;
+    if (checkingNodes(image()).length > 0)
+      await waiters.until((applied) => checkingNodes(applied).length === 0, CHECKS_WAIT_MS);
     const topic = image().topicsByName.get(topicName);
     const recordNow = (): PartitionRecord | undefined => image().topicsByName.get(topicName)?.partitions[index];
     // The report of its failure is on the way.

@@ -44,6 +44,8 @@ export interface BrokerStatus {
   readonly fenced: boolean;
   /** In controlled shutdown. */
   readonly leaving: boolean;
+  /** Present while it serves and has yet to check the files of its idle logs. */
+  readonly checkingLogs?: true;
   /** Present while the controller keeps work away from it. `peers` are the other ends of its broken links. */
   readonly demotion?: { readonly reason: 'link-broken' | 'disk-slow'; readonly peers: readonly number[] };
   readonly kafka: string;

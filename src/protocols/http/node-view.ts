@@ -8,6 +8,7 @@ import {
   countingReplicas,
   describeDemotion,
   hasVote,
+  checkingNodes,
   minInsyncReplicas,
   topicReplicationFactor,
   replicationFactorOf,
@@ -354,6 +355,7 @@ export class NodeView implements AdminView {
       roles,
       fenced: broker.fenced,
       leaving: broker.leaving,
+      ...(checkingNodes(image).includes(broker.node) && { checkingLogs: true }),
       ...(broker.demotion && { demotion: broker.demotion }),
       kafka: formatAddress(broker.kafka),
       peer: formatAddress(broker.peer),
@@ -406,5 +408,9 @@ function reasonsOf(
   if (under > 0) reasons.push(`under-replicated partitions: ${under}`);
   const fenced = brokers.filter(({ fenced: isFenced }) => isFenced).map(({ node }) => node);
   if (fenced.length > 0) reasons.push(`fenced nodes: ${fenced.join(', ')}`);
+  const checking = brokers.filter(({ checkingLogs }) => checkingLogs).map(({ node }) => node);
+  // It may explain the other reasons, but is no fault by itself.
+  if (reasons.length > 0 && checking.length > 0)
+    reasons.push(`nodes still checking their logs: ${checking.join(', ')}`);
   return reasons;
 }
