@@ -11,7 +11,7 @@
  * that it does not know a partition which this directory learned of earlier.
  */
 import { assert, groupId, present, term } from '../../raft/index.ts';
-import type { Assignment, GroupId, Incarnation, Message, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
+import type { Assignment, GroupId, Incarnation, Message, NodeId, RecoveredLog, Term, Voter } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
 import { commitIsrSize, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
@@ -134,17 +134,21 @@ export class Hosting {
     return partition;
   }
 
-  /** The hosted partitions of one topic or of all, in the roles of the applied metadata. */
-  useAll(topic: string | null = null): readonly Partition[] {
-    const partitions = this.all().filter(({ id }) => topic === null || id.topic === topic);
-    for (const { replica } of partitions) this.#deferred.run(replica.group);
-    return partitions;
+  /** The hosted partitions, in the roles of the applied metadata. */
+  useAll(): readonly Partition[] {
+    for (const { replica } of this.all()) this.#deferred.run(replica.group);
+    return this.all();
   }
 
-  /** Whether its deferred assignment makes it the leader. For reports that are polled, and must not end the deferral. */
-  willLead({ replica: { group }, failed }: Partition): boolean {
-    if (failed !== null || !this.#deferred.has(group)) return false;
-    return this.#entries.get(group)?.record.leader === this.#options.self;
+  /** What its deferred assignment makes it; null if it has none. For reports, which must not end the deferral. */
+  deferredRole({ replica: { group }, failed }: Partition): { role: 'leader' | 'follower' | 'idle'; term: Term } | null {
+    if (failed !== null || !this.#deferred.has(group)) return null;
+    const { leader, leaderTerm } = present(this.#entries.get(group), 'a deferred replica').record;
+    return { role: leader === null ? 'idle' : leader === this.#options.self ? 'leader' : 'follower', term: leaderTerm };
+  }
+
+  willLead(partition: Partition): boolean {
+    return this.deferredRole(partition)?.role === 'leader';
   }
 
   /** Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one. */
@@ -496,7 +500,7 @@ function isIdle({ topic, record }: Entry, { leading, replica, settings }: Partit
 
 /**
  * A replica outside the ELR has to catch up, or votes. A queue reads its log as soon as it is hosted. The next leader's term must be
- * new to the log: a replica persists a term before it sends or acknowledges in it, and that write waits for the check.
+ * new to the log: a replica persists a term before it appends or acknowledges in it, and that write waits for the check.
  */
 function mayStayUnchecked({ record }: Entry, self: NodeId, log: ReplicaLog, { queue }: PartitionSettings): boolean {
   const nextTerm = record.leaderTerm + (record.leader === null ? 1 : 0);

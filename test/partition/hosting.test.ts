@@ -196,7 +196,7 @@ describe('assignments of idle replicas', () => {
     expect(rig.hosting.all().some((each) => rig.hosting.willLead(each))).toBe(false);
     rig.apply(...elected(1, 3));
     expect(rig.hosting.all().filter((each) => rig.hosting.willLead(each))).toHaveLength(5);
-    expect(rig.hosting.useAll('other')).toEqual([]);
+    expect(rig.hosting.deferredRole(rig.hosting.all()[0])).toEqual({ role: 'leader', term: 3 });
     expect(rig.hosting.deferred).toBe(5);
     expect(rig.hosting.useAll().map(({ leading }) => leading?.term)).toEqual([3, 3, 3, 3, 3]);
   });

@@ -1,6 +1,7 @@
 /** After an outage, nodes serve before they have checked the files of their idle logs. */
 import { expect, it, vi } from 'vitest';
 import { Consumer, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
+import { NodeView } from '../../src/protocols/http/node-view.ts';
 import { electUncleanly, segments, untilFull } from './damage.ts';
 import { tell } from './story.ts';
 
@@ -24,15 +25,17 @@ function afterOutage({ damaged = [1], configs = {} }, story) {
     await cluster.until(() => cluster.nodes().length === 3, 5000, 'all run');
     const fences = [2, 3].map((node) => vi.spyOn(cluster.node(node).node.hosting, 'opening', 'get').mockReturnValue(1));
     await cluster.until(() => cluster.replica(1, 't', 0) !== null, 5000, 't-0 is hosted');
-    const { log } = cluster.replica(1, 't', 0).replica;
     let release;
     const released = new Promise((resolve) => (release = resolve));
-    const check = log.check.bind(log);
-    log.check = () => released.then(check);
+    const hold = (log) => {
+      const check = log.check.bind(log);
+      log.check = () => released.then(check);
+    };
+    hold(cluster.replica(1, 't', 0).replica.log);
     await cluster.until(() => cluster.record('t', 0).leader === 1 && cluster.isReady(1), 5000, 'node 1 leads');
     for (const fence of fences) fence.mockRestore();
     await cluster.untilReady();
-    await story({ ...stage, send, bytesOn, release });
+    await story({ ...stage, send, bytesOn, hold, release });
     release();
     await cluster.until(() => cluster.nodes().every(({ node }) => node.hosting.unchecked === 0), 10_000, 'all checked');
     await cluster.run(3000);
@@ -75,6 +78,27 @@ it('a read_committed consumer of an unchecked log has not caught up', () =>
     const assignments = [{ topic: 't', partition: 0, from: { offset: 0 } }];
     const consumer = new Consumer(cluster.client('consumer'), { isolation: 'committed', maxWaitMs: 100, assignments });
     expect([await cluster.wait(consumer.poll()), consumer.caughtUp]).toEqual([[], false]);
+  }));
+
+it('a listing of replicas shows their new roles and starts no check', () =>
+  afterOutage({}, async ({ cluster }) => {
+    const nodes = [1, 2].map((number) => cluster.node(number).node);
+    const term = cluster.record('t', 3).leaderTerm;
+    expect(nodes.map((node) => new NodeView(node, () => true).hosted('t')[3])).toMatchObject([
+      { role: 'leader', term, logEnd: 1 },
+      { role: 'follower', term, logEnd: 1 },
+    ]);
+    expect(new NodeView(nodes[0], () => true).hosted('other')).toEqual([]);
+    await cluster.run(200);
+    expect(nodes.map(({ hosting }) => hosting.unchecked)).toEqual([4, 4]);
+  }));
+
+it('a follower joins the ISR only after its check', () =>
+  afterOutage({}, async ({ cluster, send, hold }) => {
+    hold(cluster.replica(2, 't', 1).replica.log);
+    await cluster.wait(send(1));
+    await cluster.run(2000);
+    expect(cluster.record('t', 1).isr).toEqual([1, 3]);
   }));
 
 it('lowering min.insync.replicas keeps the ELR', () =>

@@ -284,13 +284,16 @@ export class NodeView implements AdminView {
   }
 
   hosted(topic: string | null): readonly HostedReplica[] {
-    return this.#node.hosting.useAll(topic).map((partition) => {
+    const { hosting } = this.#node;
+    const listed = hosting.all().filter(({ id }) => topic === null || id.topic === topic);
+    return listed.map((partition) => {
       const { replica } = partition;
       return {
         topic: partition.id.topic,
         partition: partition.id.index,
         role: partition.failed === null ? replica.core.role.kind : 'offline',
         term: replica.term,
+        ...hosting.deferredRole(partition),
         highWatermark: partition.highWatermark,
         logStart: partition.logStart,
         logEnd: partition.logEnd,
