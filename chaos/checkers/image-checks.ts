@@ -12,7 +12,7 @@
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { commitIsrSize, minInsyncReplicas, partitionVoters } from '../../src/cluster/metadata/index.ts';
+import { minInsyncReplicas, partitionVoters } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
@@ -95,7 +95,9 @@ export class ImageChecks {
     const text = (): string =>
       `${name} at metadata offset ${image.end}: isr ${isr.join()}, elr ${elr.join()}, leader ${leader}, min ISR ${least}`;
     if (isr.some((node) => elr.includes(node))) violated('P8', `ISR and ELR overlap, ${text()}`);
-    if (isr.length >= commitIsrSize(image, record, least) && elr.length > 0)
+    const isUncheckedAlone =
+      isr.length === 1 && leader !== null && image.brokers.get(leader)?.hasUncheckedLogs === true;
+    if (isr.length >= least && elr.length > 0 && !isUncheckedAlone)
       violated('P8', `an ELR although the ISR is large enough, ${text()}`);
     if (leader !== null && !isr.includes(leader)) violated('P8', `the leader is not in the ISR, ${text()}`);
     if (isr.some((node) => image.brokers.get(node)?.fenced !== false))

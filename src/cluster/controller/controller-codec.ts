@@ -25,7 +25,7 @@ import type {
 } from './command.ts';
 import { KAFKA_ERROR_OF } from './refusal.ts';
 import type { Refusal, RefusalReason } from './refusal.ts';
-import { readListeners } from '../metadata/index.ts';
+import { readListeners, uncheckedFlag } from '../metadata/index.ts';
 
 const wire = flotilla.controller;
 
@@ -134,7 +134,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     wantsShutdown: message.wantsShutdown ?? false,
     ...(message.lowOnSpace === true && { lowOnSpace: true }),
     ...(message.diskFull === true && { diskFull: true }),
-    ...(message.hasUncheckedLogs === true && { hasUncheckedLogs: true }),
+    ...uncheckedFlag(message),
   };
 }
 
