@@ -1,0 +1,70 @@
+/**
+ * Damage in a log's segments, and its repair. See docs/internals/repair.md.
+ *
+ * A damaged range is a *hole*. The log keeps its term, vote and end, accepts appends and serves all other ranges.
+ * Holes are known in memory only: after a restart, a read or `verify` finds them again.
+ */
+import type { LogPosition, Offset, Term } from '../raft/index.ts';
+
+export interface OffsetRange {
+  readonly base: Offset;
+  readonly end: Offset;
+}
+
+export interface Hole extends OffsetRange {
+  readonly path: string;
+  /** The first damaged batch begins at this byte. */
+  readonly position: number;
+  readonly reason: string;
+}
+
+/** One step of {@link LogIntegrity.verify}. */
+export interface Verified {
+  /** Where the next step begins. */
+  readonly end: Offset;
+  readonly bytes: number;
+  /**
+   * Of the offsets, terms and CRCs of the batches that end in `(base, end]`. It does not depend on segment boundaries.
+   * Null if the range has a hole, has lost records to compaction, or is not wholly in the log.
+   */
+  readonly digest: number | null;
+}
+
+/** All offsets of the range have `term` in the log that asks. */
+export interface CopyRequest extends OffsetRange {
+  readonly term: Term;
+}
+
+export type CopyResponse =
+  /** All that the log has from the request's base to `end`. Records up to `compacted` may have replaced some. */
+  | { readonly kind: 'batches'; readonly end: Offset; readonly bytes: Uint8Array; readonly compacted: LogPosition }
+  /** Up to `end`, its copy is damaged or deleted. */
+  | { readonly kind: 'missing'; readonly end: Offset }
+  /** It ends before that offset, or has another term there. */
+  | { readonly kind: 'absent' };
+
+/** Another replica's {@link LogIntegrity.copy}. Null: it could not be asked. */
+export type Donor = (request: CopyRequest) => Promise<CopyResponse | null>;
+
+/** The methods reject with `LogFailed` if the log is offline or closed, or its disk refuses the work. */
+export interface LogIntegrity {
+  /** The known holes between log start and log end, ascending. */
+  readonly holes: readonly Hole[];
+  /**
+   * Reads the range from the disk, bypassing caches, and updates {@link holes}. Stops after the batch that reaches `bytesMax`.
+   * Its memory does not depend on the range.
+   */
+  verify(range: OffsetRange, bytesMax: number): Promise<Verified>;
+  /** About 1 MiB of checked batches, for another replica's repair. */
+  copy(request: CopyRequest): Promise<CopyResponse>;
+  /** Fills the holes as far as the donors allow. */
+  repair(donors: readonly Donor[]): Promise<void>;
+  /** Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss. */
+  narrow(): Promise<void>;
+  /**
+   * Durably replaces the range, damaged or not, by `batches`, which must cover it exactly and have the log's terms. Empty batches are
+   * split where segments meet. The old bytes go to the quarantine, and states saved above the range's base are dropped.
+   * Does nothing where the batches are in place already.
+   */
+  replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void>;
+}
