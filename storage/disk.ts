@@ -56,8 +56,11 @@ export interface DiskFile {
    * too), and a prefix may have been written. `isUncached`: the bytes are synced next and hardly read, so they may bypass the page cache.
    */
   write(buffers: readonly Uint8Array[], position: number, isUncached?: boolean): Pending;
-  /** Reads into `target` from `position`; resolves to the bytes read, less than asked only at the end of the file. */
-  read(target: Uint8Array, position: number): Promise<number>;
+  /**
+   * Reads into `target` from `position`; resolves to the bytes read, less than asked only at the end of the file.
+   * `isUncached`: reads from the device where the system allows it. Completed writes are seen either way.
+   */
+  read(target: Uint8Array, position: number, isUncached?: boolean): Promise<number>;
   /** Makes all completed writes of this file durable. After a failure the file must never be trusted again. */
   datasync(): Promise<void>;
   /** Cuts or extends (with zeros) to `size` bytes. */

@@ -223,8 +223,8 @@ class RecordedFile implements DiskFile {
     return undefined;
   }
 
-  read(target: Uint8Array, position: number): Promise<number> {
-    return this.#file.read(target, position);
+  read(target: Uint8Array, position: number, isUncached?: boolean): Promise<number> {
+    return this.#file.read(target, position, isUncached);
   }
 
   async datasync(): Promise<void> {

@@ -63,7 +63,7 @@ export class Fuse {
         const pending = file.write(buffers, position);
         return pending === undefined ? undefined : this.#run(() => pending);
       },
-      read: (target, position) => this.#run(() => file.read(target, position)),
+      read: (target, position, isUncached) => this.#run(() => file.read(target, position, isUncached)),
       datasync: () => this.#run(() => file.datasync()),
       truncate: (size) => this.#run(() => file.truncate(size)),
       size: () => this.#run(() => file.size()),
