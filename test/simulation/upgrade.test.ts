@@ -18,12 +18,12 @@ async function levelAt(cluster, node) {
     clientSoftwareName: 'a',
     clientSoftwareVersion: '1',
   });
-  expect(response.supportedFeatures).toContainEqual({ name: 'flotilla.version', minVersion: 1, maxVersion: 4 });
+  expect(response.supportedFeatures).toContainEqual({ name: 'flotilla.version', minVersion: 1, maxVersion: 5 });
   return response.finalizedFeatures.find(({ name }) => name === 'flotilla.version').maxVersionLevel;
 }
 
 it('a new cluster starts at the newest level', async () => {
-  expect(await levelAt(await start(), 1)).toBe(4);
+  expect(await levelAt(await start(), 1)).toBe(5);
 });
 
 it('an upgrade needs every node and survives a power loss', async () => {
@@ -73,5 +73,5 @@ it('the upgrade profile starts at level 1 and ends at the newest', async () => {
     upgradeAt: 2000,
   };
   await passingCampaign({ seed: 1, profile: 'upgrade', nodes: 3, shape, onStage });
-  expect([...levels, cluster.image().featureLevel]).toEqual([1, 4]);
+  expect([...levels, cluster.image().featureLevel]).toEqual([1, 5]);
 });

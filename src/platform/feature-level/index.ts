@@ -10,6 +10,7 @@ export const FeatureLevel = {
   V2: 2,
   V3: 3,
   V4: 4,
+  V5: 5,
 } as const;
 
 /** Name of the level in Kafka's ApiVersions and UpdateFeatures. */
@@ -25,7 +26,7 @@ export interface Software extends LevelRange {
   readonly version: string;
 }
 
-export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V4 };
+export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V5 };
 
 /** Assumed for a node that advertises nothing. */
 export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };
