@@ -1,5 +1,5 @@
 /**
- * Writes that bypass the page cache, with Linux's `O_DIRECT`.
+ * Reads and writes that bypass the page cache, with Linux's `O_DIRECT`.
  *
  * ```
  *  … acknowledged bytes │ head │ whole blocks, copied to aligned memory and written directly │ rest │
@@ -7,7 +7,8 @@
  * The caller writes the head and the rest through the page cache. So a direct write never touches a block that holds older bytes,
  * and the file gets no padding. It is durable only after `fdatasync`, like any other write.
  */
-import { closeSync, constants, openSync, statfsSync, write } from 'node:fs';
+import { closeSync, constants, openSync, read, statfsSync, write } from 'node:fs';
+import { present } from '../raft/index.ts';
 
 declare const WebAssembly: {
   readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
@@ -21,14 +22,21 @@ const WASM_PAGE_BYTES = 64 * 1024;
 const STAGE_BYTES = 2 << 20;
 /** As many as the thread pool runs at once. */
 const STAGES = 4;
+/** 1 MiB at any position takes one request. */
+const READ_STAGE_BYTES = (1 << 20) + DIRECT_BLOCK_BYTES;
+/** These say nothing about other files, or about the next attempt. */
+const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'EACCES', 'EPERM', 'EROFS'];
 /** ext4 and XFS. Others, such as btrfs and NFS, may not keep direct and buffered writes of one file coherent. */
 export const DIRECT_FILE_SYSTEMS = [0xef53, 0x5846_5342];
 
 /** One per disk. */
-export class DirectWriter {
+export class DirectIo {
   #isAvailable = process.platform === 'linux';
   /** The aligned buffers that are not in use. */
   #stages: Uint8Array[] | null = null;
+  #readStage: Uint8Array = new Uint8Array(0);
+  /** Reads take turns, which bounds their memory and leaves the thread pool to writes. */
+  #lastRead: Promise<unknown> = Promise.resolve();
 
   get isAvailable(): boolean {
     return this.#isAvailable;
@@ -39,9 +47,9 @@ export class DirectWriter {
    * page cache instead. Rejects with the disk's error.
    */
   async write(descriptor: number, buffers: readonly Uint8Array[], position: number): Promise<number> {
-    const opened = this.#open(descriptor);
-    if (opened === null) return 0;
-    const { direct, stage } = opened;
+    const direct = this.#stages?.length === 0 ? null : this.open(descriptor, constants.O_WRONLY);
+    if (direct === null) return 0;
+    const stage = present(this.#stages?.pop(), 'a free stage');
     const length = fill(stage, buffers);
     try {
       return await new Promise<number>((resolve, reject) => {
@@ -59,23 +67,37 @@ export class DirectWriter {
     }
   }
 
-  #open(descriptor: number): { readonly direct: number; readonly stage: Uint8Array } | null {
+  /** Reads the blocks that hold the range, through a descriptor from {@link open}. Rejects with EINVAL if the device's are larger. */
+  read(direct: number, target: Uint8Array, position: number): Promise<number> {
+    const start = (): Promise<number> => readBlocks(direct, this.#readStage, target, position);
+    const reading = this.#lastRead.then(start, start);
+    this.#lastRead = reading;
+    return reading;
+  }
+
+  /** Opens the file again, for direct I/O. Null: use the page cache. */
+  open(descriptor: number, access: number): number | null {
+    if (!this.#isAvailable) return null;
     const path = descriptorPath(descriptor);
     try {
       if (this.#stages === null) this.#isAvailable = DIRECT_FILE_SYSTEMS.includes(statfsSync(path).type);
       if (!this.#isAvailable) return null;
-      this.#stages ??= alignedStages();
-      const stage = this.#stages.at(-1);
-      if (stage === undefined) return null;
-      const direct = openSync(path, constants.O_WRONLY | constants.O_DIRECT);
-      this.#stages.pop();
-      return { direct, stage };
+      if (this.#stages === null) this.#allocate();
+      return openSync(path, access | constants.O_DIRECT);
     } catch (error) {
-      // No WebAssembly, no /proc, or a file system without O_DIRECT. The buffered write reports any fault of the disk.
-      const { code } = error as NodeJS.ErrnoException;
-      if (code !== 'EMFILE' && code !== 'ENFILE') this.#isAvailable = false;
+      // No WebAssembly, no /proc, or a file system without O_DIRECT. The buffered call reports any fault of the disk.
+      if (!TRANSIENT_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) this.#isAvailable = false;
       return null;
     }
+  }
+
+  #allocate(): void {
+    const buffer = alignedMemory(STAGES * STAGE_BYTES + READ_STAGE_BYTES);
+    this.#stages = Array.from(
+      { length: STAGES },
+      (_, index) => new Uint8Array(buffer, index * STAGE_BYTES, STAGE_BYTES),
+    );
+    this.#readStage = new Uint8Array(buffer, STAGES * STAGE_BYTES, READ_STAGE_BYTES);
   }
 }
 
@@ -90,9 +112,22 @@ export function alignedMemory(bytes: number): ArrayBuffer {
   return new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer;
 }
 
-function alignedStages(): Uint8Array[] {
-  const buffer = alignedMemory(STAGES * STAGE_BYTES);
-  return Array.from({ length: STAGES }, (_, index) => new Uint8Array(buffer, index * STAGE_BYTES, STAGE_BYTES));
+async function readBlocks(direct: number, stage: Uint8Array, target: Uint8Array, position: number): Promise<number> {
+  let done = 0;
+  while (done < target.length) {
+    const skipped = (position + done) % DIRECT_BLOCK_BYTES;
+    const start = position + done - skipped;
+    const wanted = Math.min(stage.length, skipped + target.length - done);
+    const length = Math.ceil(wanted / DIRECT_BLOCK_BYTES) * DIRECT_BLOCK_BYTES;
+    const got = await new Promise<number>((resolve, reject) => {
+      read(direct, stage, 0, length, start, (error, bytes) => (error === null ? resolve(bytes) : reject(error)));
+    });
+    if (got <= skipped) break;
+    const part = stage.subarray(skipped, Math.min(got, wanted));
+    target.set(part, done);
+    done += part.length;
+  }
+  return done;
 }
 
 /** Copies as much of `buffers` as fits, and returns that length. */

@@ -18,7 +18,7 @@ const IN_USE = ['EPERM', 'EACCES', 'EBUSY'];
 const IN_USE_WAIT_MS = 10_000;
 const RETRY_MS_MAX = 100;
 /** No write access, or a file system without directory flushes. libuv reports ERROR_INVALID_FUNCTION as EISDIR. */
-const NOT_FLUSHABLE = [...IN_USE, 'EISDIR', 'EINVAL', 'ENOTSUP'];
+const NOT_FLUSHABLE = ['EPERM', 'EACCES', 'EISDIR', 'EINVAL', 'ENOTSUP'];
 
 function hasCode(error: unknown, codes: readonly string[]): boolean {
   return codes.includes((error as NodeJS.ErrnoException).code ?? '');
@@ -71,12 +71,14 @@ export function removeTree(path: string): Promise<void> {
 }
 
 /** Does nothing where Windows refuses to flush the directory: it has no other way to make a name durable. */
-export function syncDirectory(path: string): Promise<void> {
+export function syncDirectory(path: string, flush: (path: string) => Promise<void> = flushDirectory): Promise<void> {
   // `C:` alone is the working directory on that drive.
-  return flush(path.endsWith(':') ? `${path}/` : path).catch(ignoring(NOT_FLUSHABLE));
+  const directory = path.endsWith(':') ? `${path}/` : path;
+  // EBUSY is ERROR_SHARING_VIOLATION: another program has the directory open, and nothing was flushed.
+  return retryWhileInUse(() => flush(directory), ['EBUSY']).catch(ignoring(NOT_FLUSHABLE));
 }
 
-async function flush(path: string): Promise<void> {
+async function flushDirectory(path: string): Promise<void> {
   const directory = await fs.open(path, 'r+');
   try {
     await directory.sync();

@@ -8,6 +8,7 @@
  */
 import {
   close,
+  closeSync,
   constants,
   fdatasync,
   fstat,
@@ -22,7 +23,7 @@ import {
 import { access, mkdir, readdir, readFile, rename, rm, statfs, unlink } from 'node:fs/promises';
 import { DiskError } from './disk.ts';
 import type { DirectoryEntry, Disk, DiskErrorKind, DiskFile, OpenMode, Pending } from './disk.ts';
-import { DIRECT_BLOCK_BYTES, DIRECT_BYTES_MIN, DirectWriter } from './node-disk-direct.ts';
+import { DIRECT_BLOCK_BYTES, DIRECT_BYTES_MIN, DirectIo } from './node-disk-direct.ts';
 import * as windows from './node-disk-windows.ts';
 import { remainingBuffers } from './remaining-buffers.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
@@ -101,9 +102,9 @@ export class NodeDiskFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   readonly #timing: SyncTiming | null;
-  readonly #direct: DirectWriter;
+  readonly #direct: DirectIo;
 
-  constructor(path: string, descriptor: number, timing: SyncTiming | null, direct: DirectWriter) {
+  constructor(path: string, descriptor: number, timing: SyncTiming | null, direct: DirectIo) {
     this.#direct = direct;
     this.path = path;
     this.#timing = timing;
@@ -162,8 +163,21 @@ export class NodeDiskFile implements DiskFile {
     });
   }
 
-  read(target: Uint8Array, position: number): Promise<number> {
+  read(target: Uint8Array, position: number, isUncached = false): Promise<number> {
     if (target.length === 0) return Promise.resolve(0);
+    const direct = isUncached ? this.#direct.open(this.#descriptor, constants.O_RDONLY) : null;
+    if (direct === null) return this.#readCached(target, position);
+    return this.readDirectly(direct, target, position).finally(() => closeSync(direct));
+  }
+
+  protected readDirectly(direct: number, target: Uint8Array, position: number): Promise<number> {
+    return this.#direct.read(direct, target, position).then(undefined, (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EINVAL') throw diskError(error, this.path);
+      return this.#readCached(target, position);
+    });
+  }
+
+  #readCached(target: Uint8Array, position: number): Promise<number> {
     return new Promise((resolve, reject) => {
       const proceed = (done: number): void => {
         read(this.#descriptor, target, done, target.length - done, position + done, (error, more) => {
@@ -207,7 +221,7 @@ export class NodeDiskFile implements DiskFile {
 /** The file systems of this machine. Everything rejects with {@link DiskError}. */
 export class NodeDisk implements Disk {
   readonly syncLatency = new LatencyHistogram();
-  readonly #direct = new DirectWriter();
+  readonly #direct = new DirectIo();
   readonly #timing: SyncTiming | null;
 
   /** Syncs are timed only with a clock. */

@@ -45,3 +45,9 @@ test('a directory that cannot be flushed is no error, but a missing one is', asy
   await rig.close();
   await expect(syncDirectory(rig.directory)).rejects.toMatchObject({ code: 'ENOENT' });
 });
+
+test('a directory that another program has open is flushed later', async () => {
+  const flush = vi.fn<() => Promise<void>>().mockRejectedValueOnce(failure('EBUSY')).mockResolvedValue();
+  await syncDirectory('C:/data', flush);
+  expect(flush).toHaveBeenCalledTimes(2);
+});

@@ -59,3 +59,20 @@ test('uncached writes store exactly their bytes, at any alignment and in many fi
   await Promise.all([0, 1, 511, 4095, 4096, 4097].map(appendAll));
   await rig.close();
 });
+
+test('uncached reads see unsynced writes, at any position and length, and many at once', async () => {
+  const rig = await temporaryRig(new NodeDisk());
+  const content = randomBytes((3 << 20) + 77);
+  const writer = await rig.port.open(`${rig.directory}/a`, 'create');
+  await writer.write([content], 0);
+  const file = await rig.port.open(writer.path, 'read');
+  const check = async (position: number, length: number): Promise<void> => {
+    const target = Buffer.alloc(length);
+    const got = await file.read(target, position, true);
+    expect(target.subarray(0, got).equals(content.subarray(position, position + length))).toBe(true);
+  };
+  for (const position of [0, 1, 4095, 4096, content.length - 1, content.length, content.length + 5000])
+    await Promise.all([0, 1, 4096, 4097, 1 << 20, 4 << 20].map((length) => check(position, length)));
+  await Promise.all([file.close(), writer.close()]);
+  await rig.close();
+});

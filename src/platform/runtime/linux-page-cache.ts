@@ -1,6 +1,7 @@
 /** The system calls behind zero-copy reads. Numbers and layouts are those of Linux on x64 and arm64. */
 import { accessSync, closeSync, constants } from 'node:fs';
 import { open, readFile, stat, statfs } from 'node:fs/promises';
+import { release } from 'node:os';
 import type { SocketSink } from '../../../storage/index.ts';
 import { alignedMemory, descriptorPath, DIRECT_BLOCK_BYTES, DIRECT_FILE_SYSTEMS } from '../../../storage/node-disk.ts';
 import { loadLibc } from './libc.ts';
@@ -12,8 +13,13 @@ const SHUT_RDWR = 2;
 const SEEK_END = 2;
 const EAGAIN = 11;
 const IN_NONBLOCK_CLOEXEC = 0x8_0800;
-/** IN_CLOSE, IN_OPEN and IN_ONESHOT. */
-const WATCHED_EVENTS = 0x8000_0038;
+const IN_CLOSE_WRITE = 0x8;
+const OWN_EVENTS = { close: 0x10, open: 0x20 } as const;
+const WATCHED_EVENTS = IN_CLOSE_WRITE | OWN_EVENTS.close | OWN_EVENTS.open;
+const AT_EMPTY_PATH = 0x1000;
+const STATX_DIOALIGN = 0x2000;
+/** Of `stx_dio_offset_align` in `struct statx`. */
+const DIO_ALIGN_AT = 0x9c;
 /** An event of a watched file has no name. */
 const EVENT_BYTES = 16;
 const QUEUE_OVERFLOW = -1;
@@ -57,6 +63,14 @@ export async function detachPage(descriptor: number, position: number): Promise<
   }
 }
 
+/** The error number cannot tell the causes apart: a seccomp filter may answer ENOSYS, like an old kernel. */
+export function cachestatFailure(kernel: string): string {
+  const [major = 0, minor = 0] = kernel.split('.').map((part) => Number.parseInt(part, 10));
+  return major > 6 || (major === 6 && minor >= 5)
+    ? `cachestat failed on Linux ${kernel}; allow it in the seccomp profile, or enable CONFIG_CACHESTAT_SYSCALL`
+    : `cachestat failed on Linux ${kernel}; it needs Linux 6.5`;
+}
+
 function bytesSent({ value, errnoCode }: CallResult): number | null {
   if (value > 0) return value;
   return value < 0 && errnoCode === EAGAIN ? 0 : null;
@@ -77,7 +91,7 @@ export class LinuxPageCache {
   constructor(probe: number) {
     // Without it, `blocksRead` is always 0.
     accessSync('/proc/self/io');
-    if (this.#cachedPages(probe, 0, 1) < 0) throw new Error('cachestat failed; it needs Linux 6.5');
+    if (this.#cachedPages(probe, 0, 1) < 0) throw new Error(cachestatFailure(release()));
     this.#inotify = this.#libc.call('inotify_init1', IN_NONBLOCK_CLOEXEC);
     if (this.#inotify < 0) throw new Error('inotify_init1 failed; see fs.inotify.max_user_instances');
   }
@@ -87,12 +101,22 @@ export class LinuxPageCache {
     return this.#cachedPages(descriptor, position, length) === pages;
   }
 
+  /** With `data=journal` or software encryption, ext4 accepts `O_DIRECT` and uses the cache anyway. It then reports no alignment. */
+  hasDirectIo(descriptor: number): boolean {
+    const stats = this.#result;
+    if (this.#libc.call('statx', descriptor, Buffer.from('\0'), AT_EMPTY_PATH, STATX_DIOALIGN, stats) < 0) return false;
+    const alignment = (stats.readUInt32LE(0) & STATX_DIOALIGN) === 0 ? 0 : stats.readUInt32LE(DIO_ALIGN_AT);
+    return alignment > 0 && alignment <= DIRECT_BLOCK_BYTES;
+  }
+
   /** Not `fstat`, after which the next write must store a new timestamp. */
   sizeOf(descriptor: number): number {
     return this.#libc.call('lseek', descriptor, 0, SEEK_END);
   }
 
   watch(descriptor: number): number {
+    // Ends the watch of an earlier handle, whose number the kernel would return again.
+    this.#readEvents();
     const watch = this.#libc.call(
       'inotify_add_watch',
       this.#inotify,
@@ -106,21 +130,33 @@ export class LinuxPageCache {
 
   /** Whether nobody has opened or closed the file since `watch`. */
   isQuiet(watch: number): boolean {
-    const events = this.#result;
-    while (this.#quiet.has(watch)) {
-      const bytes = this.#libc.call('read', this.#inotify, events, events.length);
-      if (bytes <= 0) return true;
-      for (let at = 0; at < bytes; at += EVENT_BYTES) {
-        if (events.readInt32LE(at) === QUEUE_OVERFLOW) this.#quiet.clear();
-        else this.#quiet.delete(events.readInt32LE(at));
-      }
-    }
-    return false;
+    if (this.#quiet.has(watch)) this.#readEvents();
+    return this.#quiet.has(watch);
+  }
+
+  /** Runs `action`, which opens or closes the file once, read-only. The watch stays quiet if it reports nothing else. */
+  ignoringOwn<T>(watch: number, event: keyof typeof OWN_EVENTS, action: () => T): T {
+    this.#readEvents();
+    const result = action();
+    this.#readEvents({ watch, mask: OWN_EVENTS[event] });
+    return result;
   }
 
   unwatch(watch: number): void {
-    if (this.isQuiet(watch)) this.#libc.call('inotify_rm_watch', this.#inotify, watch);
-    this.#quiet.delete(watch);
+    if (this.#quiet.delete(watch)) this.#libc.call('inotify_rm_watch', this.#inotify, watch);
+  }
+
+  #readEvents(own?: { readonly watch: number; readonly mask: number }): void {
+    const events = this.#result;
+    for (let expected = own; ;) {
+      const bytes = this.#libc.call('read', this.#inotify, events, events.length);
+      if (bytes <= 0) return;
+      for (let at = 0; at < bytes; at += EVENT_BYTES) {
+        const watch = events.readInt32LE(at);
+        if (watch === expected?.watch && events.readUInt32LE(at + 4) === expected.mask) expected = undefined;
+        else for (const each of watch === QUEUE_OVERFLOW ? this.#quiet : [watch]) this.unwatch(each);
+      }
+    }
   }
 
   send(sink: SocketSink, descriptor: number, position: number, length: number): number | null {

@@ -4,8 +4,11 @@
  * That a page is cached does not show that it is the one we wrote: it may have been changed, or evicted and read back from a bad disk.
  * Another process must open the file for that, which inotify reports. Our own disk reads show in the process's I/O counter.
  */
+import { closeSync, constants, fstatSync } from 'node:fs';
+import type { BigIntStats } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { DiskError } from '../../../storage/index.ts';
-import type { DiskFile, FilePages, Pending, SocketSink } from '../../../storage/index.ts';
+import type { DiskFile, FilePages, OpenMode, Pending, SocketSink } from '../../../storage/index.ts';
 import { NodeDisk, NodeDiskFile } from '../../../storage/node-disk.ts';
 import type { Clock, LogSink } from '../ports/index.ts';
 import { blocksRead, detachPage, isOnSupportedFileSystem, LinuxPageCache, readAheadBytes } from './linux-page-cache.ts';
@@ -24,6 +27,8 @@ type FileArguments = ConstructorParameters<typeof NodeDiskFile>;
 interface Shared {
   readonly clock: Clock;
   readonly log: LogSink;
+  /** By the path with which they were opened. */
+  readonly watched: Map<string, SegmentFile>;
   cache: LinuxPageCache | null;
   hasReported: boolean;
 }
@@ -33,11 +38,48 @@ export class SendfileDisk extends NodeDisk {
 
   constructor(clock: Clock, log: LogSink) {
     super(clock);
-    this.#shared = { clock, log, cache: null, hasReported: false };
+    this.#shared = { clock, log, watched: new Map(), cache: null, hasReported: false };
+  }
+
+  override open(path: string, mode: OpenMode): Promise<DiskFile> {
+    const writer = mode === 'read' ? this.#shared.watched.get(path) : undefined;
+    if (writer === undefined) return super.open(path, mode);
+    return stat(path, { bigint: true }).then(
+      (named) => writer.openReader(named) ?? super.open(path, mode),
+      () => super.open(path, mode),
+    );
   }
 
   protected override fileOf(...file: FileArguments): DiskFile {
     return file[0].endsWith('.log') ? new SegmentFile(this.#shared, file) : super.fileOf(...file);
+  }
+}
+
+interface Watch {
+  readonly cache: LinuxPageCache;
+  readonly id: number;
+}
+
+/** A second handle of a watched segment, such as the scrub's. All its reads are direct, so the cached pages stay as they were written. */
+class DirectReader extends NodeDiskFile {
+  readonly #watch: Watch;
+  readonly #descriptor: number;
+
+  constructor(watch: Watch, file: FileArguments) {
+    super(...file);
+    this.#watch = watch;
+    this.#descriptor = file[1];
+  }
+
+  override read(target: Uint8Array, position: number): Promise<number> {
+    return this.readDirectly(this.#descriptor, target, position);
+  }
+
+  override close(): Promise<void> {
+    const { cache, id } = this.#watch;
+    // The last close of a deleted file frees its blocks, which is too slow for this thread.
+    if (!cache.isQuiet(id)) return super.close();
+    return Promise.resolve(cache.ignoringOwn(id, 'close', () => closeSync(this.#descriptor)));
   }
 }
 
@@ -46,8 +88,9 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   readonly sendBytesMin = 256 << 10;
   readonly #shared: Shared;
   readonly #descriptor: number;
+  readonly #file: FileArguments;
   #state: 'small' | 'large' | 'retired' = 'small';
-  #watched: { readonly cache: LinuxPageCache; readonly id: number } | null = null;
+  #watched: Watch | null = null;
   /** This handle wrote [from, end). */
   #from = 0;
   #end = 0;
@@ -65,6 +108,18 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     super(...file);
     this.#shared = shared;
     this.#descriptor = file[1];
+    this.#file = file;
+  }
+
+  /** Null unless this is the file `named`, and is still watched. */
+  openReader(named: BigIntStats): DiskFile | null {
+    const watch = this.#watched;
+    if (watch === null) return null;
+    const [path, descriptor, timing, io] = this.#file;
+    const { dev, ino } = fstatSync(descriptor, { bigint: true });
+    if (dev !== named.dev || ino !== named.ino) return null;
+    const direct = watch.cache.ignoringOwn(watch.id, 'open', () => io.open(descriptor, constants.O_RDONLY));
+    return direct === null ? null : new DirectReader(watch, [path, direct, timing, io]);
   }
 
   areIntact(position: number, length: number): boolean {
@@ -107,9 +162,9 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     return pending.finally(() => (this.#writesInPool -= 1));
   }
 
-  override read(target: Uint8Array, position: number): Promise<number> {
-    if (this.#state !== 'large') return super.read(target, position);
-    return this.#reading(position, target.length, () => super.read(target, position));
+  override read(target: Uint8Array, position: number, isUncached = false): Promise<number> {
+    if (this.#state !== 'large') return super.read(target, position, isUncached);
+    return this.#reading(position, target.length, () => super.read(target, position, isUncached));
   }
 
   override async truncate(size: number): Promise<void> {
@@ -133,7 +188,10 @@ class SegmentFile extends NodeDiskFile implements FilePages {
       this.#readAheadBytes = await readAheadBytes(this.path);
       if (this.#state !== 'large') return;
       const cache = (shared.cache ??= new LinuxPageCache(this.#descriptor));
+      if (!cache.hasDirectIo(this.#descriptor))
+        throw new Error('the file has no direct I/O in 4 KiB blocks, as with data=journal or software encryption');
       this.#watched = { cache, id: cache.watch(this.#descriptor) };
+      shared.watched.set(this.path, this);
       this.#from = this.#end;
     } catch (error) {
       if (shared.hasReported || this.#state !== 'large') return;
@@ -145,6 +203,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   #unwatch(state: 'small' | 'retired'): void {
     this.#watched?.cache.unwatch(this.#watched.id);
     this.#watched = null;
+    if (this.#shared.watched.get(this.path) === this) this.#shared.watched.delete(this.path);
     this.#state = state;
   }
 

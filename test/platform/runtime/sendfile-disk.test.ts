@@ -10,6 +10,7 @@ import {
   readlinkSync,
   realpathSync,
   rmSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { connect } from 'node:net';
@@ -19,6 +20,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Connection, LogSink } from '../../../src/platform/ports/index.ts';
 import { loadLibc } from '../../../src/platform/runtime/libc.ts';
+import { cachestatFailure, LinuxPageCache } from '../../../src/platform/runtime/linux-page-cache.ts';
 import { NodeClock } from '../../../src/platform/runtime/node-clock.ts';
 import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
 import { SendfileDisk } from '../../../src/platform/runtime/sendfile-disk.ts';
@@ -31,7 +33,8 @@ async function segment() {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'flotilla-test-')));
   const errors: unknown[] = [];
   const log: LogSink = { log: (_level, _message, fields) => void errors.push(fields?.error), child: () => log };
-  const file = await new SendfileDisk(new NodeClock(), log).open(join(directory, '0.log'), 'exclusive');
+  const disk = new SendfileDisk(new NodeClock(), log);
+  const file = await disk.open(join(directory, '0.log'), 'exclusive');
   onTestFinished(() => file.close().then(() => rmSync(directory, { recursive: true })));
   let at = -DATA.length;
   const isIntact = (): boolean => file.pages.areIntact(at, DATA.length);
@@ -40,14 +43,14 @@ async function segment() {
     expect(isIntact() || errors.length > 0).toBe(true);
   };
   await vi.waitFor(append, 20_000);
-  return { file, at, isIntact, errors };
+  return { disk, file, at, isIntact, errors };
 }
 
 function withSegment(name: string, body: (made: Awaited<ReturnType<typeof segment>>) => Promise<void> | void): void {
   it(name, async () => {
     const made = await segment();
     if (made.errors.length === 0) return body(made);
-    expect(made.errors[0]).toMatch(/neither ext4|needs Linux|inotify|proc\/self\/io|Cannot find module/);
+    expect(made.errors[0]).toMatch(/neither ext4|cachestat|no direct I|inotify|proc\/self\/io|Cannot find module/);
     expect(made.isIntact()).toBe(false);
   });
 }
@@ -131,4 +134,39 @@ withSegment('a truncation by path is noticed, also after the next append', async
   expect(isIntact()).toBe(false);
   await file.write([DATA], at + DATA.length);
   expect(isIntact()).toBe(false);
+});
+
+withSegment('a scrub leaves the segment intact, and hides no other open', async ({ disk, file, at, isIntact }) => {
+  const scrub = async (): Promise<void> => {
+    const reader = await disk.open(file.path, 'read');
+    const bytes = Buffer.alloc(DATA.length);
+    await reader.read(bytes, at, true);
+    await reader.close();
+    expect(bytes.equals(DATA)).toBe(true);
+  };
+  await Promise.all([scrub(), scrub()]);
+  expect(isIntact()).toBe(true);
+  const other = openSync(file.path, 'r');
+  await scrub();
+  expect(isIntact()).toBe(false);
+  closeSync(other);
+});
+
+withSegment('a scrub sees that an open segment was removed or replaced', async ({ disk, file }) => {
+  rmSync(file.path);
+  await expect(disk.open(file.path, 'read')).rejects.toMatchObject({ kind: 'missing' });
+  writeFileSync(file.path, 'new');
+  expect(await disk.readFile(file.path)).toHaveLength(3);
+});
+
+withSegment('a file without direct I/O is never sent', async () => {
+  const hasDirectIo = vi.spyOn(LinuxPageCache.prototype, 'hasDirectIo').mockReturnValue(false);
+  onTestFinished(() => hasDirectIo.mockRestore());
+  const { errors, isIntact } = await segment();
+  expect([errors, isIntact()]).toEqual([[expect.stringContaining('data=journal')], false]);
+});
+
+it('blames the kernel version only if it is too old', () => {
+  for (const old of ['5.15.0-91-generic', '6.4.16']) expect(cachestatFailure(old)).toContain('needs Linux 6.5');
+  for (const recent of ['6.5-rc1', '6.12.3', '7.0.0']) expect(cachestatFailure(recent)).toContain('seccomp');
 });
