@@ -4,7 +4,7 @@ export * from './ids.ts';
 export type { Random } from './random.ts';
 export { seededRandom } from './seeded-random.ts';
 export type { BatchPosition, Control, LogBase, LogPosition, TermStart, Voter } from './batch-position.ts';
-export { NO_TERMS } from './log-view.ts';
+export { isUpToDate, lastPosition, NO_TERMS } from './log-view.ts';
 export type { GroupConfig, Policy, RecoveredLog } from './config.ts';
 export type { Effect, HardState, Outgoing, Persist, Refusal, Role } from './effect.ts';
 export type { Assignment, Input, Member, Proposal } from './input.ts';

@@ -16,6 +16,7 @@ import type {
   GroupId,
   HardState,
   LogBase,
+  LogPosition,
   Offset,
   RecoveredLog,
   TermStart,
@@ -175,6 +176,8 @@ export interface TimestampedOffset {
 export interface LogFailure {
   /** `unmade`: the disk did not take a new log; there is none, and there never was. */
   readonly kind: 'damaged' | 'disk' | 'full' | 'unmade';
+  /** Of a `disk` failure that harms no data: the log can be reopened once its cause is gone. */
+  readonly transient?: 'denied' | 'handles' | 'full';
   readonly path: string;
   /** Byte position in the file, when known. */
   readonly position: number | null;
@@ -197,6 +200,8 @@ export interface ReplicaLog {
    * and the machine has booted since).
    */
   readonly lossy: boolean;
+  /** Where the log ended before a rebuild shortened it. Durable, until `noteCaughtUp`. */
+  readonly rebuildTo?: LogPosition | undefined;
   /** False until a deferred check of its files has ended (`StoreOptions.checkedLogsMax`). Reads and changes start it and wait for it. */
   readonly isChecked: boolean;
   /** Resolves when {@link isChecked}. Damage is a {@link failure}, not a rejection. */

@@ -170,6 +170,9 @@ export namespace flotilla {
             /** FoundReplica failed. */
             failed: boolean;
 
+            /** FoundReplica rebuilding. */
+            rebuilding: boolean;
+
             /**
              * Encodes the specified FoundReplica message. Does not implicitly {@link flotilla.controller.FoundReplica.verify|verify} messages.
              * @param message FoundReplica message or plain object to encode
@@ -211,6 +214,9 @@ export namespace flotilla {
 
                 /** FoundReplica failed */
                 failed?: (boolean|null);
+
+                /** FoundReplica rebuilding */
+                rebuilding?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -210,6 +210,7 @@ export const flotilla = $root.flotilla = (() => {
             FoundReplica.prototype.end = 0;
             FoundReplica.prototype.lossy = false;
             FoundReplica.prototype.failed = false;
+            FoundReplica.prototype.rebuilding = false;
             FoundReplica.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -229,6 +230,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 5, wireType 0 =*/40).bool(message.lossy);
                 if (message.failed != null && $Object.hasOwnProperty.call(message, "failed") && message.failed !== false)
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.failed);
+                if (message.rebuilding != null && $Object.hasOwnProperty.call(message, "rebuilding") && message.rebuilding !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.rebuilding);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -313,6 +316,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.failed = value;
                             else
                                 delete message.failed;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.rebuilding = value;
+                            else
+                                delete message.rebuilding;
                             continue;
                         }
                     }

@@ -177,7 +177,7 @@ export class ClusterNode implements NodeServices {
     const around = { self: life, client: this.#client, clock, sink, hosting: this.hosting, image };
     this.#throttle = new SendThrottle(clock, replicationLimits(config.node, image), () => this.#turns.onRoom());
     this.failed = new FailedReplicas({ ...around, fatal: (reason) => ports.host.exit(74, reason) });
-    this.losses = new LossAcceptance({ ...around, store, failed: this.failed, waiters: this.#waiters });
+    this.losses = new LossAcceptance({ ...around, store, waiters: this.#waiters });
     this.#voters = new VoterReconciler({ ...around, metadata: () => this.#metadata?.replica ?? null });
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
@@ -388,7 +388,7 @@ export class ClusterNode implements NodeServices {
       startReplica: (spec) => this.#startReplica(spec),
       metadataTruncated: () => this.#metadata?.replica.hasQuarantined === true,
       stopReplica: (group) => this.replicas.remove(group),
-      onUnusable: (partition) => this.failed.onUnusable(partition),
+      onRecovering: () => this.failed.onChange(),
     });
   }
 

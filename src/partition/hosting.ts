@@ -10,11 +10,21 @@
  * applied metadata *removed* its topic or assignment: an image that includes the own registration is never so old
  * that it does not know a partition which this directory learned of earlier.
  */
-import { assert, groupId, present, term } from '../../raft/index.ts';
-import type { Assignment, GroupId, Incarnation, Message, NodeId, RecoveredLog, Term, Voter } from '../../raft/index.ts';
+import { assert, groupId, isUpToDate, lastPosition, present, term } from '../../raft/index.ts';
+import type {
+  Assignment,
+  GroupId,
+  Incarnation,
+  LogPosition,
+  Message,
+  NodeId,
+  RecoveredLog,
+  Term,
+  Voter,
+} from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
-import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
-import { commitIsrSize, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
+import type { LogFailure, LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
+import { commitIsrSize, isOfflineReplica, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
@@ -25,6 +35,8 @@ import { quarantineRecords } from './orphan-logs.ts';
 import { Partition } from './partition.ts';
 import type { PartitionHooks } from './partition.ts';
 import type { PartitionSettings } from './partition-settings.ts';
+import { isRunning, nextState, OPENING } from './replica-stage.ts';
+import type { Activity, Outage, ReplicaEvent, ReplicaStage, ReplicaState } from './replica-stage.ts';
 import { Traffic } from './traffic.ts';
 import { UncheckedLogs } from './unchecked-logs.ts';
 
@@ -54,8 +66,8 @@ export interface HostingOptions {
   /** Whether this node has truncated metadata records that may have been committed. */
   readonly metadataTruncated?: () => boolean;
   readonly stopReplica: (group: GroupId) => void;
-  /** The log cannot be used, or not even be made: `partition` has failed, saying why. */
-  readonly onUnusable: (partition: Partition) => void;
+  /** The state of one of the `recovering` replicas has changed. */
+  readonly onRecovering: () => void;
 }
 
 /** One partition on its way to being hosted, or hosted. */
@@ -64,10 +76,16 @@ interface Entry {
   /** As of the last change to this partition or to the topic's configs. */
   topic: Topic;
   record: PartitionRecord;
-  /** Null while its log is being opened; one whose log cannot be used has failed. */
+  /** Null in the stage `opening`. Each reopening of the log replaces it. */
   partition: Partition | null;
-  /** Set when it was removed while its log was being opened. */
-  removed: boolean;
+  state: ReplicaState;
+}
+
+/** A replica that is blocked or failed, or that the metadata still shows as offline. */
+export interface RecoveringReplica {
+  readonly record: PartitionRecord;
+  readonly partition: Partition;
+  readonly state: ReplicaState;
 }
 
 /** A partition's settings, and all that they depend on. */
@@ -96,14 +114,16 @@ export class Hosting {
   readonly traffic = new Traffic();
   readonly #options: HostingOptions;
   readonly #entries = new Map<GroupId, Entry>();
-  /** The entries whose log has not been opened yet. */
-  readonly #opening = new Set<Entry>();
+  /** Indexes of `#entries`. */
   readonly #quorum = new Set<Entry>();
+  readonly #recovering = new Set<Entry>();
   /** Openings and deletions of each group's log under way: one after the other, since a partition may leave and come back. */
   readonly #work = new Map<GroupId, Promise<void>>();
   readonly #deferred: DeferredAssignments;
   readonly #loads = new BackgroundLoads();
-  readonly #unchecked = new UncheckedLogs(this.#loads);
+  readonly #unchecked = new UncheckedLogs(this.#loads, (group) => this.refreshStage(group));
+  #opening = 0;
+  #outages = 0;
   #image: MetadataImage | null = null;
   /** What `all` answers; null: to be gathered anew. */
   #hosted: readonly Partition[] | null = null;
@@ -184,7 +204,52 @@ export class Hosting {
 
   /** Partitions whose log is still being opened. */
   get opening(): number {
-    return this.#opening.size;
+    return this.#opening;
+  }
+
+  /** How often a replica became blocked or failed. */
+  get outages(): number {
+    return this.#outages;
+  }
+
+  stageOf(group: GroupId): ReplicaStage {
+    return this.#entries.get(group)?.state.stage ?? 'removed';
+  }
+
+  recovering(): readonly RecoveringReplica[] {
+    return [...this.#recovering].flatMap(({ record, partition, state }) =>
+      partition === null ? [] : { record, partition, state },
+    );
+  }
+
+  /** Call when the holes of the group's log have changed. */
+  refreshStage(group: GroupId): void {
+    const entry = this.#entries.get(group);
+    if (entry !== undefined) this.#refresh(entry);
+  }
+
+  #refresh(entry: Entry): void {
+    if (entry.partition !== null)
+      this.#advance(entry, { kind: 'changed', activity: this.#activity(entry.partition.replica) });
+  }
+
+  #activity({ group, log }: Replica): Activity {
+    return {
+      isDormant: this.#deferred.has(group) || !log.isChecked,
+      hasHoles: false,
+      isIncomplete: log.rebuildTo !== undefined,
+    };
+  }
+
+  #advance(entry: Entry, event: ReplicaEvent): void {
+    const before = entry.state;
+    const state = nextState(before, event);
+    entry.state = state;
+    if (before.stage === 'opening' && state.stage !== 'opening') this.#opening -= 1;
+    const isRecovering = isRunning(state) ? isOfflineReplica(entry.record, this.#options.self) : state.outage !== null;
+    if (!isRecovering) return void this.#recovering.delete(entry);
+    this.#recovering.add(entry);
+    if (state !== before) this.#options.onRecovering();
   }
 
   /** Brings what is hosted in line with `image`. Ignored until the image holds this life's registration, and once closed. */
@@ -212,7 +277,7 @@ export class Hosting {
         if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known, idle);
     }
     if (previous?.brokers !== image.brokers) this.#deferred.giveHeadStart();
-    if (idle.length > this.#deferred.atOnceMax) for (const { group } of idle) this.#deferred.add(group);
+    if (idle.length > this.#deferred.atOnceMax) for (const entry of idle) this.#defer(entry);
     else for (const entry of idle) this.#assign(entry, image);
     for (const change of changes) this.#removeUnassigned(change);
     if (previous === null) this.#deleteOrphans(image);
@@ -227,11 +292,10 @@ export class Hosting {
     this.#deferred.close();
     this.#unchecked.clear();
     for (const entry of this.#entries.values()) {
-      entry.removed = true;
+      this.#advance(entry, { kind: 'removed' });
       entry.partition?.close();
     }
     this.#entries.clear();
-    this.#opening.clear();
     this.#quorum.clear();
     this.#hosted = null;
   }
@@ -242,7 +306,7 @@ export class Hosting {
     const entry = this.#entries.get(group);
     const mine = record.replicas.includes(this.#options.self);
     if (!mine) return;
-    if (entry === undefined) return this.#open(group, topic, record, image, created);
+    if (entry === undefined) return this.#open(group, topic, record, created);
     entry.topic = topic;
     entry.record = record;
     const { partition } = entry;
@@ -254,84 +318,99 @@ export class Hosting {
     else this.#assign(entry, image);
   }
 
-  #open(group: GroupId, topic: Topic, record: PartitionRecord, image: MetadataImage, created: boolean): void {
-    const entry: Entry = { group, topic, record, partition: null, removed: false };
+  #open(group: GroupId, topic: Topic, record: PartitionRecord, created: boolean): void {
+    const entry: Entry = { group, topic, record, partition: null, state: OPENING };
     this.#entries.set(group, entry);
-    this.#opening.add(entry);
+    this.#opening += 1;
     if (record.replication === 'quorum') this.#quorum.add(entry);
-    this.#openLog(entry, image, created);
+    this.#after(group, () => this.#openLog(entry, created));
   }
 
-  #openLog(entry: Entry, image: MetadataImage, created: boolean): void {
+  async #openLog(entry: Entry, created: boolean): Promise<void> {
+    if (entry.state.stage === 'removed') return;
     const { group, topic, record } = entry;
-    const settings = this.#settingsOf(topic, record, image);
-    this.#after(group, async () => {
-      if (entry.removed) return;
-      const log = await this.#options.openLog(group, logDirectory(topic, record.index), settings.log);
-      const { budget, self } = this.#options;
-      if (!log.isChecked && !mayStayUnchecked(entry, self, log, settings)) await log.check();
-      if (!budget.exhausted()) return this.#opened(entry, log, settings, created);
-      // Starting thousands of replicas in one turn would take longer than an election timeout.
-      await new Promise<void>((resolve) => {
-        budget.later(() => {
-          this.#opened(entry, log, settings, created);
-          resolve();
-        });
+    const settings = this.#settingsOf(topic, record, present(this.#image, 'an image'));
+    const log = await this.#options.openLog(group, logDirectory(topic, record.index), settings.log);
+    const { budget, self } = this.#options;
+    if (!log.isChecked && !mayStayUnchecked(entry, self, log, settings)) await log.check();
+    if (!budget.exhausted()) return this.#opened(entry, log, settings, created);
+    // Starting thousands of replicas in one turn would take longer than an election timeout.
+    await new Promise<void>((resolve) => {
+      budget.later(() => {
+        this.#opened(entry, log, settings, created);
+        resolve();
       });
     });
   }
 
-  /**
-   * The replica serves nothing from now on, because of `reason`; its log stays as it is. Null when it is not hosted, or
-   * offline already.
-   */
+  /** Its log has failed, or else conflicts with its leader's. The files stay as they are. Null if the replica is not running. */
   takeOffline(group: GroupId, reason: string): Partition | null {
-    const partition = this.#entries.get(group)?.partition ?? null;
-    if (partition === null || partition.failed !== null) return null;
+    const entry = this.#entries.get(group);
+    if (entry === undefined || entry.partition === null || !isRunning(entry.state)) return null;
+    const failure = lastingFailure(entry.partition.replica.log);
+    this.#stop(entry, entry.partition, failure === null ? 'conflict' : causeOf(failure), reason);
+    return entry.partition;
+  }
+
+  /** Blocks a leader's replica until another node leads, or for a limited time. Does nothing on a follower. */
+  stepAside(group: GroupId, reason: string): void {
+    this.#deferred.run(group);
+    const entry = this.#entries.get(group);
+    if (entry === undefined || entry.partition === null || entry.partition.leading === null) return;
+    entry.partition.replica.input({ kind: 'resign' });
+    this.#stop(entry, entry.partition, 'stepped-aside', reason);
+  }
+
+  #stop(entry: Entry, partition: Partition, cause: Outage['cause'], reason: string): void {
+    const { group, state } = entry;
+    const { hooks, sink } = this.#options;
+    const counted = isRunning(state) ? partition.replica.term : null;
+    this.#advance(entry, { kind: 'fault', outage: { cause, reason, term: counted, since: hooks.now() } });
+    if (state.outage === null) this.#outages += 1;
+    const { topic, index } = partition.id;
+    sink.log('error', 'replica is offline', { topic, partition: index, stage: entry.state.stage, reason });
     partition.fail(reason);
+    this.#deferred.delete(group);
     this.#unchecked.delete(group);
     this.#options.stopReplica(group);
-    return partition;
   }
 
-  /** Deletes the log of a replica that is offline, and begins anew with an empty one: its leader sends everything again. */
+  /** Tries the log of a blocked or failed replica again. It gives up no record. */
+  reopen(group: GroupId): void {
+    this.#retry(group, () => this.#options.store.closeLog(group));
+  }
+
+  /** Like `reopen`, but continues with a shorter log if it must. The leader sends the rest again. */
   rebuild(group: GroupId): void {
-    const entry = this.#entries.get(group);
-    const image = this.#image;
-    if (entry === undefined || entry.partition === null || image === null) return;
-    assert(entry.partition.failed !== null, () => `${group} is to be rebuilt, but is well`);
-    this.#drop(entry, entry.partition);
-    this.#delete(group);
-    this.#openLog(entry, image, false);
+    const { store } = this.#options;
+    this.#retry(group, ({ replication }) =>
+      replication === 'quorum' ? store.closeLog(group) : store.deleteLog(group),
+    );
   }
 
-  /**
-   * Cuts the log of a replica that is offline before its damage, and begins again with what is left. Null: its log has not
-   * failed. Rejects with `DiskError`: then it is as it was.
-   */
+  #retry(group: GroupId, close: (record: PartitionRecord) => Promise<void>): void {
+    const entry = present(this.#entries.get(group), 'a replica to reopen');
+    assert(entry.state.outage !== null, () => `${group} is to be reopened, but is ${entry.state.stage}`);
+    this.#advance(entry, { kind: 'retry', now: this.#options.hooks.now() });
+    this.#after(group, async () => {
+      // It was salvaged or removed meanwhile.
+      if (!entry.state.isReopening) return;
+      await close(entry.record).then(undefined, this.#logDiskError(group, 'cannot rebuild replica'));
+      await this.#openLog(entry, false);
+    });
+  }
+
+  /** Reopens a failed replica with what `Store.salvageLog` leaves. Null: its log has not failed. Rejects with `DiskError`. */
   salvage(group: GroupId): Promise<Salvaged | null> {
-    const again = (): void => {
-      const entry = this.#entries.get(group);
-      if (entry === undefined || entry.partition === null || this.#image === null) return;
-      this.#drop(entry, entry.partition);
-      this.#openLog(entry, this.#image, false);
-    };
+    const entry = this.#entries.get(group);
     return new Promise((resolve, reject) => {
       this.#after(group, () =>
-        this.#options.store.salvageLog(group).then((salvaged) => {
-          // Else the log is open as it was, and its replica goes on.
-          if (salvaged !== null) again();
+        this.#options.store.salvageLog(group).then(async (salvaged) => {
+          if (salvaged !== null && entry !== undefined) await this.#openLog(entry, false);
           resolve(salvaged);
         }, reject),
       );
     });
-  }
-
-  /** Another replica is to take the place of one that was offline. */
-  #drop(entry: Entry, offline: Partition): void {
-    offline.close();
-    entry.partition = null;
-    this.#hosted = null;
   }
 
   /** Resolves when all that is under way with the group's log is done. */
@@ -351,23 +430,30 @@ export class Hosting {
 
   #delete(group: GroupId): void {
     this.#options.forgetLog(group);
-    const left = (error: unknown): void => {
-      if (!(error instanceof DiskError)) throw error;
-      this.#options.sink.log('error', 'cannot delete log files', { group, reason: error.message });
-    };
+    const left = this.#logDiskError(group, 'cannot delete log files');
     this.#after(group, () => this.#options.store.deleteLog(group).then(undefined, left));
   }
 
+  #logDiskError(group: GroupId, message: string): (error: unknown) => void {
+    return (error) => {
+      if (!(error instanceof DiskError)) throw error;
+      this.#options.sink.log('error', message, { group, reason: error.message });
+    };
+  }
+
   #opened(entry: Entry, log: ReplicaLog, settings: PartitionSettings, created: boolean): void {
-    // Removed, and its deletion waits for this opening; or the node closes.
-    if (entry.removed) return;
-    this.#opening.delete(entry);
+    const { stage, outage } = entry.state;
+    // Its deletion waits for this opening, or the node closes.
+    if (stage === 'removed') return;
+    const failure = lastingFailure(log);
+    if (failure !== null && outage?.cause === causeOf(failure) && outage.reason === describeFailure(failure))
+      return this.#advance(entry, { kind: 'fault', outage });
+    entry.partition?.close();
     const { topic, record } = entry;
     const image = this.#image;
     assert(image !== null, 'a log was opened without an image');
     const id = { topicId: topic.id, topic: topic.name, index: record.index };
     const partition = new Partition(id, settings, this.#options.hooks, this.traffic.of(id.topic));
-    const failure = lastingFailure(log);
     if (failure !== null) partition.fail(describeFailure(failure));
     const restarted = !created && (record.leaderTerm > 0 || log.recovered.hardState.term > 0);
     const replica = this.#options.startReplica({
@@ -380,18 +466,19 @@ export class Hosting {
         // The record that names the voters may lie below where its leader's log begins, and never come.
         if (notice.kind === 'log-cut' && record.replication === 'quorum' && log.logStart > 0)
           partition.replica.input({ kind: 'bootstrap', voters: record.voters });
+        if (notice.kind === 'durable' && entry.state.stage === 'rebuilding') this.#noteCaughtUp(entry, partition);
       },
     });
     partition.attach(replica);
     entry.partition = partition;
     this.#hosted = null;
-    if (failure !== null) {
-      this.#options.stopReplica(entry.group);
-      return this.#options.onUnusable(partition);
-    }
+    if (failure !== null) return this.#stop(entry, partition, causeOf(failure), describeFailure(failure));
+    this.#advance(entry, { kind: 'opened', activity: this.#activity(replica) });
+    if (outage !== null)
+      this.#options.sink.log('warn', 'replica reopened', { topic: id.topic, partition: id.index, end: log.logEnd });
     this.#configure(entry, partition, image);
     if (!created && image.brokers.get(this.#options.self)?.fenced === true) this.#deferred.restartWait();
-    const isOneOfMany = !created && this.#entries.size > this.#deferred.atOnceMax;
+    const isOneOfMany = !created && outage === null && this.#entries.size > this.#deferred.atOnceMax;
     const isDeferred = isOneOfMany && this.#mayDefer(entry, partition, image);
     if (!log.isChecked) this.#unchecked.add(partition);
     if (!isDeferred) partition.producers.load();
@@ -399,7 +486,12 @@ export class Hosting {
     // Where another node leads already, this one catches up while it is fenced, and rejoins as soon as it is ready.
     const { leader } = entry.record;
     if (!isDeferred || (log.isChecked && leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
-    else this.#deferred.add(entry.group);
+    else this.#defer(entry);
+  }
+
+  #defer(entry: Entry): void {
+    this.#deferred.add(entry.group);
+    this.#refresh(entry);
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
@@ -419,20 +511,27 @@ export class Hosting {
     return settings;
   }
 
-  #configure({ topic, record }: Entry, partition: Partition, image: MetadataImage): void {
-    const settings = this.#settingsOf(topic, record, image);
+  #configure(entry: Entry, partition: Partition, image: MetadataImage): void {
+    const settings = this.#settingsOf(entry.topic, entry.record, image);
     partition.configure(settings);
     if (!sameSettings(partition.replica.log.settings, settings.log)) void partition.replica.log.configure(settings.log);
-    // Whoever is in the ISR of metadata that knows this life of the node has caught up in this life, or was elected with loss.
-    if (partition.replica.log.lossy && record.isr.includes(this.#options.self)) partition.replica.log.noteCaughtUp();
+    this.#noteCaughtUp(entry, partition);
   }
 
-  #assign({ group, partition, record }: Entry, image: MetadataImage): void {
+  #noteCaughtUp(entry: Entry, { replica }: Partition): void {
+    if (!hasCaughtUp(entry.record, this.#options.self, replica)) return;
+    replica.log.noteCaughtUp();
+    this.#refresh(entry);
+  }
+
+  #assign(entry: Entry, image: MetadataImage): void {
+    const { group, partition, record } = entry;
     this.#deferred.delete(group);
     if (partition === null || partition.failed !== null) return;
+    this.#refresh(entry);
     if (this.#unchecked.has(group)) void this.#unchecked.check(group);
-    if (record.reportedVoters !== undefined)
-      partition.replica.input({ kind: 'election-floor', position: record.reportedVoters.position });
+    const floor = electionFloor(record, partition.replica.log);
+    if (floor !== undefined) partition.replica.input({ kind: 'election-floor', position: floor });
     if (record.replication === 'isr') {
       const required = commitIsrSize(image, record, partition.settings.minInsyncReplicas ?? 1);
       const assignment = assignmentOf(record, image, required);
@@ -452,12 +551,11 @@ export class Hosting {
       const entry = this.#entries.get(partitionGroup(old.topicId, old.index));
       if (entry === undefined) continue;
       this.#entries.delete(entry.group);
-      this.#opening.delete(entry);
       this.#quorum.delete(entry);
       this.#deferred.delete(entry.group);
       this.#unchecked.delete(entry.group);
       this.#hosted = null;
-      entry.removed = true;
+      this.#advance(entry, { kind: 'removed' });
       this.#options.sink.log('info', 'partition removed', { topic: entry.topic.name, partition: entry.record.index });
       entry.partition?.close();
       if (entry.partition !== null) this.#options.stopReplica(entry.group);
@@ -483,6 +581,27 @@ export class Hosting {
       this.#delete(group);
     }
   }
+}
+
+function causeOf({ kind, transient }: LogFailure): Outage['cause'] {
+  if (kind === 'unmade') return 'unmade';
+  return transient === undefined ? 'log-failed' : 'environment';
+}
+
+/** Whether a log that is marked as lossy or half rebuilt is complete again. */
+function hasCaughtUp({ replication, isr, elr }: PartitionRecord, self: NodeId, { log, core }: Replica): boolean {
+  // Whoever is in the ISR of metadata that knows this life of the node has caught up in this life, or was elected with loss.
+  if (log.rebuildTo === undefined) return log.lossy && isr.includes(self);
+  if (replication === 'quorum') return isUpToDate(lastPosition(core.log), log.rebuildTo);
+  // A crash can bring the mark back after the replica has joined the ISR.
+  return isr.includes(self) || elr.includes(self);
+}
+
+/** A half-rebuilt voter judges candidates, itself included, by the log that it had. */
+function electionFloor(record: PartitionRecord, { rebuildTo }: ReplicaLog): LogPosition | undefined {
+  const reported = record.reportedVoters?.position;
+  if (record.replication !== 'quorum' || rebuildTo === undefined) return reported;
+  return reported !== undefined && isUpToDate(reported, rebuildTo) ? reported : rebuildTo;
 }
 
 /**

@@ -23,6 +23,7 @@ export type { Leading } from './partition-writes.ts';
 export { AT_ONCE_MAX } from './deferred-assignments.ts';
 export { Hosting, logDirectory, partitionGroup } from './hosting.ts';
 export type { HostingOptions, ReplicaSpec } from './hosting.ts';
+export type { ReplicaStage } from './replica-stage.ts';
 export { partitionSettings } from './partition-settings.ts';
 export type { NodeTopicDefaults, PartitionSettings } from './partition-settings.ts';
 export { CLIENT_SETTINGS, ControllerRequests, REQUEST_TIMEOUT } from './controller-requests.ts';

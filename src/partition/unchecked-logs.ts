@@ -6,10 +6,12 @@ import type { Partition } from './partition.ts';
 
 export class UncheckedLogs {
   readonly #loads: BackgroundLoads;
+  readonly #onChecked: (group: GroupId) => void;
   readonly #partitions = new Map<GroupId, Partition>();
   #isCheckingAll = false;
 
-  constructor(loads: BackgroundLoads) {
+  constructor(loads: BackgroundLoads, onChecked: (group: GroupId) => void) {
+    this.#onChecked = onChecked;
     this.#loads = loads;
   }
 
@@ -38,6 +40,7 @@ export class UncheckedLogs {
     if (partition === undefined) return;
     await partition.replica.log.check();
     if (this.#partitions.delete(group)) this.#loads.add(partition.producers);
+    this.#onChecked(group);
   }
 
   /** A few at a time, so that a log which is needed does not wait for the others. */

@@ -102,7 +102,7 @@ class HostingRig {
         });
       },
       stopReplica: () => undefined,
-      onUnusable: () => undefined,
+      onRecovering: () => undefined,
     });
   }
 

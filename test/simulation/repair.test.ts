@@ -97,8 +97,8 @@ describe('a replica that cannot be rebuilt', () => {
       await cluster.until(() => ![null, leader].includes(cluster.leader('q', 0)), 10_000, 'another leader');
       const writer = stage.writer({ topic: 'q' }).start();
       await cluster.until(() => writer.acked > 20, 5000, 'records are committed');
-      expect(errors(stage, leader, 'has lost its vote')).toHaveLength(1);
       expect(failed(stage, leader)).toEqual({ total: 1, offline: 1 });
+      expect(cluster.record('q', 0)?.lossy).toMatchObject([{ node: leader, failed: true }]);
       await cluster.until(() => reader.count > 50, 5000, 'all are read');
       cluster.stopClients();
     });

@@ -99,6 +99,7 @@ function union<Value extends { readonly kind: string }>(shapes: Readonly<Record<
 }
 
 const life = { node: natural, incarnation: name };
+const logReport = object({ lastTerm: natural, end: natural, lossy: flag, failed: flag, rebuilding: optional(flag) });
 const reportedVoters = object({
   voters: list(object({ node: natural, directory: name })),
   position: object({ end: natural, term: natural }),
@@ -343,7 +344,7 @@ const COMMAND = union<JsonCommand>({
   }),
   'report-failed-replicas': object({
     ...life,
-    replicas: list(object({ topicId: text, partition: natural, version: natural })),
+    replicas: list(object({ topicId: text, partition: natural, version: natural, log: optional(logReport) })),
   }),
   'accept-loss': object({
     ...life,

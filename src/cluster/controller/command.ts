@@ -34,16 +34,21 @@ export interface BrokerLife {
 }
 
 /** What a broker found on its disk of one isr replica. */
-export interface FoundReplica {
+export interface FoundReplica extends LogReport {
   readonly topicId: string;
   readonly partition: number;
+}
+
+export interface LogReport {
   /** Term of the last batch, 0 when empty. */
   readonly lastTerm: Term;
   readonly end: Offset;
   /** Acknowledged records may have been lost since it was last open (docs/internals/controller.md). */
   readonly lossy: boolean;
-  /** It cannot be used at all: damage, or a fault of the disk. Then it is lossy too. */
+  /** It cannot be used. Unless it is lossy too, it is only blocked. */
   readonly failed: boolean;
+  /** A rebuild has shortened it, and it does not know that it has caught up. From feature level 5. */
+  readonly rebuilding?: true;
 }
 
 export interface RegisterBroker extends BrokerLife {
@@ -107,8 +112,8 @@ export interface ReportQuorumLeader extends BrokerLife {
 }
 
 /**
- * Replicas of the sender whose logs failed while it runs. Each is taken out of ISR and ELR and the partition gets a new
- * term, so that nothing that the failed log has acknowledged counts for anybody any more.
+ * Replicas of the sender that went offline while it runs, or came back. One that is offline leaves the ISR and the partition gets a
+ * new term, so that nothing that its log has acknowledged counts for anybody any more.
  */
 export interface ReportFailedReplicas extends BrokerLife {
   readonly kind: 'report-failed-replicas';
@@ -117,6 +122,8 @@ export interface ReportFailedReplicas extends BrokerLife {
     readonly partition: number;
     /** The partition version that the sender has applied; a report that was overtaken (a late copy, too) is refused. */
     readonly version: number;
+    /** Absent: failed and lossy. */
+    readonly log?: LogReport;
   }[];
 }
 

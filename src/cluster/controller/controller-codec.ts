@@ -121,6 +121,7 @@ function readRegister(message: flotilla.controller.Register.$Properties): Regist
       end: offset(each.end ?? 0),
       lossy: each.lossy ?? false,
       failed: each.failed ?? false,
+      ...(each.rebuilding === true && { rebuilding: true as const }),
     })),
   };
 }

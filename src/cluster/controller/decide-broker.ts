@@ -12,15 +12,15 @@
  */
 import { offset, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { applyRecords, CORDONED, isCordoned, uncheckedFlag } from '../metadata/index.ts';
+import { applyRecords, CORDONED, isCordoned, isOfflineReplica, uncheckedFlag } from '../metadata/index.ts';
 import type { Broker, MetadataImage, Partition, MetadataRecord } from '../metadata/index.ts';
 import { FeatureLevel, levelMismatch } from '../../platform/feature-level/index.ts';
 import { done } from './command.ts';
-import type { Answers, BrokerHeartbeat, BrokerLife, RegisterBroker, UnregisterBroker } from './command.ts';
+import type { Answers, BrokerHeartbeat, BrokerLife, LogReport, RegisterBroker, UnregisterBroker } from './command.ts';
 import { isNeeded } from './decide-demotion.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { isLive } from './election.ts';
-import { hasRestarted } from './log-comparison.ts';
+import { hasRestarted, isBlocked } from './log-comparison.ts';
 import { refuseMachine } from './machine-rules.ts';
 import { partitionChange } from './partition-change.ts';
 import type { PartitionTarget } from './partition-change.ts';
@@ -42,22 +42,32 @@ export function decideRegisterBroker(
   // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
   const own = before !== undefined && isOwnDirectory(before, command);
   const ends = new Map(found.map((each) => [`${each.topicId}:${each.partition}`, each]));
-  const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> => {
-    const log = ends.get(`${partition.topicId}:${partition.index}`);
-    const hadFailed = partition.lossy.some((each) => each.node === command.node && each.failed);
-    const left = { lastTerm: log?.lastTerm ?? term(0), end: log?.end ?? offset(0), failed: log?.failed ?? false };
-    const lossy = [{ node: command.node, ...left }];
-    const isAlone = partition.replicas.length === 1 && !hasRestarted(partition, command.node);
-    // It reports no loss and stays eligible, but its log is compared with the others before it leads. A missing log counts as empty.
-    if (own && !hadFailed && (log === undefined || !log.lossy)) return isAlone ? {} : { lossy };
-    // A log that had failed and is whole again holds everything that it ever took on. Of several replicas nobody knows what the
-    // others committed without it; the only one has missed nothing.
-    if (own && log !== undefined && !log.lossy && partition.replicas.length === 1) return { regained: command.node };
-    return { lost: [command.node], lossy };
-  };
+  const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> =>
+    eligibilityOf(partition, command.node, ends.get(`${partition.topicId}:${partition.index}`), own);
   const registered: MetadataRecord = { kind: 'broker-registered', ...life };
   const changes = changesWithout(image, [registered], [command.node], context, leavesBehind);
   return { records: [registered, ...changes], answer: done(null) };
+}
+
+/** What a node's report of its log means for elections. `own`: its data directory is the one that the metadata knows. */
+export function eligibilityOf(
+  partition: Partition,
+  node: NodeId,
+  log: LogReport | undefined,
+  own: boolean,
+): Omit<PartitionTarget, 'isr'> {
+  const hadFailed = isOfflineReplica(partition, node) && !isBlocked(partition, node);
+  // A half-rebuilt replica stays offline until it joins the ISR.
+  const failed = log !== undefined && (log.failed || (hadFailed && log.rebuilding === true));
+  const lossy = [{ node, lastTerm: log?.lastTerm ?? term(0), end: log?.end ?? offset(0), failed }];
+  const isOnly = partition.replicas.length === 1 && !failed;
+  const isAlone = isOnly && !hasRestarted(partition, node);
+  // It reports no loss and stays eligible, but its log is compared with the others before it leads. A missing log counts as empty.
+  if (own && !hadFailed && (log === undefined || !log.lossy)) return isAlone ? {} : { lossy };
+  // A log that had failed and is whole again holds everything that it ever took on. Of several replicas nobody knows what the
+  // others committed without it; the only one has missed nothing.
+  if (own && log !== undefined && !log.lossy && isOnly) return { regained: node };
+  return { lost: [node], lossy };
 }
 
 function refuseLevels(image: MetadataImage, { node, levels, listeners }: RegisterBroker): Refusal | null {

@@ -1,6 +1,6 @@
 /**
- * Replicas whose logs failed under a running broker: damage found by a read, a fault of the disk, a log that contradicts
- * its leader's.
+ * Replicas that go offline under a running broker, and their return. A blocked one has lost nothing, so it enters the ELR like a
+ * fenced one. A failed one may have:
  *
  * ```
  *  report ─▶ out of ISR and ELR, marked failed ─▶ another leader, or none ─▶ new term, always
@@ -13,10 +13,12 @@
  */
 import { offset, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { isOfflineReplica } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../metadata/index.ts';
 import { done } from './command.ts';
-import type { AcceptLoss, Answers, ReportFailedReplicas } from './command.ts';
-import { livingBroker } from './decide-broker.ts';
+import type { AcceptLoss, Answers, LogReport, ReportFailedReplicas } from './command.ts';
+import { eligibilityOf, livingBroker } from './decide-broker.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { ReportedPartition } from './decide-reports.ts';
 import type { Decision, DecisionContext } from './decision.ts';
@@ -26,13 +28,15 @@ import type { Refusal } from './refusal.ts';
 
 type Reported = ReportFailedReplicas['replicas'][number];
 
+const FAILED_LOG: LogReport = { lastTerm: term(0), end: offset(0), lossy: true, failed: true };
+
 export function decideReportFailedReplicas(
   image: MetadataImage,
   command: ReportFailedReplicas,
   context: DecisionContext,
 ): Decision<Answers['report-failed-replicas']> {
   const { node, replicas } = command;
-  return decideReports(image, command, replicas, (after, reported) => takeOut(after, node, reported, context));
+  return decideReports(image, command, replicas, (after, reported) => applyReport(after, node, reported, context));
 }
 
 /** Its broker had the log cut before the damage, because an operator said so. Never while somebody leads: then nothing need be lost. */
@@ -65,7 +69,7 @@ export function decideAcceptLoss(
 }
 
 /** Null: nothing is to be changed. */
-function takeOut(
+function applyReport(
   image: MetadataImage,
   node: NodeId,
   reported: Reported,
@@ -74,11 +78,15 @@ function takeOut(
   const place = findReplica(image, node, reported);
   if ('reason' in place) return place;
   const { topic, partition } = place;
-  if (partition.replication === 'quorum') return forgottenLeader(partition, node);
-  return partitionChange({ image, flush: context.defaults.flush }, topic, partition, {
+  const { log = FAILED_LOG } = reported;
+  if (partition.replication === 'quorum') return quorumChange(image, partition, node, log.failed);
+  const facts = { image, flush: context.defaults.flush };
+  const eligibility = eligibilityOf(partition, node, log, true);
+  if (!log.failed)
+    return isOfflineReplica(partition, node) ? partitionChange(facts, topic, partition, eligibility) : null;
+  return partitionChange(facts, topic, partition, {
     isr: partition.isr.filter((other) => other !== node),
-    lost: [node],
-    lossy: [{ node, lastTerm: term(0), end: offset(0), failed: true }],
+    ...eligibility,
     newTerm: true,
   });
 }
@@ -94,9 +102,20 @@ function findReplica(image: MetadataImage, node: NodeId, reported: Reported): Re
   return place;
 }
 
-/** The others elect by votes; the image only stops naming a leader that can not serve. */
-function forgottenLeader({ topicId, index, leader, leaderTerm }: Partition, node: NodeId): MetadataRecord | null {
-  if (leader !== node) return null;
+/** The others elect by votes. The image stops naming an offline leader, and the repeated report then marks the replica. */
+function quorumChange(
+  image: MetadataImage,
+  partition: Partition,
+  node: NodeId,
+  failed: boolean,
+): MetadataRecord | null {
+  const { topicId, index, leader, leaderTerm, version } = partition;
   const place = { topicId, partition: index };
-  return { kind: 'quorum-leader-reported', ...place, leader: null, leaderIncarnation: null, leaderTerm };
+  if (failed && leader === node)
+    return { kind: 'quorum-leader-reported', ...place, leader: null, leaderIncarnation: null, leaderTerm };
+  if (image.featureLevel < FeatureLevel.V5 || failed === isOfflineReplica(partition, node)) return null;
+  const others = partition.lossy.filter((each) => each.node !== node);
+  const lossy = failed ? [...others, { node, lastTerm: term(0), end: offset(0), failed }] : others;
+  const unchanged = { replicas: null, isr: null, elr: null, leadership: null };
+  return { kind: 'partition-changed', ...place, version: version + 1, ...unchanged, lossy };
 }

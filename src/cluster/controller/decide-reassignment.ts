@@ -187,7 +187,8 @@ export function withQuorumCompletions<Answer>(
     if (!reachesTarget(partition, record.reported.voters)) return [record];
     const { target } = reassignmentOf(partition);
     const reported = { ...partition, version: partition.version + 1 };
-    return [record, { ...unchanged(reported), replicas: target, isr: target, reassignment: null }];
+    const lossy = reported.lossy.length === 0 ? null : reported.lossy.filter(({ node }) => target.includes(node));
+    return [record, { ...unchanged(reported), replicas: target, isr: target, lossy, reassignment: null }];
   });
   return { records: completed, answer };
 }

@@ -28,6 +28,7 @@ export type {
   DeleteTopics,
   ElectLeaders,
   FoundReplica,
+  LogReport,
   IsrProposal,
   ItemResult,
   NewTopic,

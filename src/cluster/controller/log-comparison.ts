@@ -6,6 +6,7 @@
  * any two still does. With fewer than two, the other replicas are the only evidence, and all of them are compared.
  */
 import type { NodeId } from '../../../raft/index.ts';
+import { isOfflineReplica } from '../metadata/index.ts';
 import type { LossyReplica, Partition } from '../metadata/index.ts';
 
 export interface Comparison {
@@ -21,6 +22,11 @@ type Compared = Pick<Partition, 'replicas' | 'elr' | 'lossy' | 'uncleanTerm'>;
 
 export function hasRestarted({ lossy }: Pick<Partition, 'lossy'>, node: NodeId): boolean {
   return lossy.some((report) => report.node === node);
+}
+
+/** It holds every committed record, but cannot read its log or tell where that ends. */
+export function isBlocked(partition: Pick<Partition, 'elr' | 'lossy'>, node: NodeId): boolean {
+  return partition.elr.includes(node) && isOfflineReplica(partition, node);
 }
 
 /** Null: no restarted ELR member is live. */
@@ -39,7 +45,7 @@ export function compareLogs(partition: Compared, live: readonly NodeId[]): Compa
   const best = mostComplete(candidates.filter(({ node }) => live.includes(node)));
   if (best === null) return null;
   const unbeaten = !candidates.some((other) => isAhead(other, best));
-  const unreported = replicas.filter((node) => !hasRestarted(partition, node));
+  const unreported = replicas.filter((node) => !hasRestarted(partition, node) || isBlocked(partition, node));
   return {
     leader: best.node,
     complete: unbeaten && (enough || unreported.every((node) => live.includes(node))),

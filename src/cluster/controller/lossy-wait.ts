@@ -6,6 +6,7 @@
 import type { Millis } from '../../../raft/index.ts';
 import type { MetadataImage, Partition } from '../metadata/index.ts';
 import { isLive } from './election.ts';
+import { isBlocked } from './log-comparison.ts';
 
 type Waits = (partition: Partition, image: MetadataImage) => boolean;
 
@@ -48,8 +49,9 @@ export class LossyWait {
 }
 
 /** A live ELR member would lead already if it had not restarted. */
-export function awaitsComparison({ leader, elr }: Partition, image: MetadataImage): boolean {
-  return leader === null && elr.some((node) => isLive(image.brokers.get(node)));
+export function awaitsComparison(partition: Partition, image: MetadataImage): boolean {
+  const { leader, elr } = partition;
+  return leader === null && elr.some((node) => isLive(image.brokers.get(node)) && !isBlocked(partition, node));
 }
 
 export function awaitsLossy(partition: Partition): boolean {

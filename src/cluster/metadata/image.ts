@@ -58,7 +58,7 @@ export interface LossyReplica {
   /** Term of the last batch of its log, 0 when empty. */
   readonly lastTerm: Term;
   readonly end: Offset;
-  /** Its log cannot be used at all (damage, a fault of the disk): it never leads, whatever an operator allows. */
+  /** It is blocked, failed or rebuilding: it never leads, whatever an operator allows. Only a blocked one can be in the ELR. */
   readonly failed: boolean;
 }
 

@@ -48,6 +48,7 @@ export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVot
 export {
   controllerTolerance,
   countingReplicas,
+  isOfflineReplica,
   hasAbsentReplica,
   partitionTolerance,
   whyIrreplaceable,

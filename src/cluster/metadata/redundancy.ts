@@ -7,9 +7,15 @@ import { minInsyncReplicas } from './effective-config.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import { hasVote, liveVoters, majorityOf, partitionVoters } from './voters.ts';
 
-/** The replicas that count towards a commit: the ISR, or the live voters of a quorum partition. */
+/** Whether the replica is blocked, failed or rebuilding. Quorum partitions show this from feature level 5. */
+export function isOfflineReplica({ lossy }: Pick<Partition, 'lossy'>, node: NodeId): boolean {
+  return lossy.some((each) => each.node === node && each.failed);
+}
+
+/** The replicas that count towards a commit: the ISR, or the live voters of a quorum partition that are not offline. */
 export function countingReplicas(image: MetadataImage, partition: Partition): readonly NodeId[] {
-  return partition.replication === 'isr' ? partition.isr : liveVoters(image, partitionVoters(partition));
+  if (partition.replication === 'isr') return partition.isr;
+  return liveVoters(image, partitionVoters(partition)).filter((node) => !isOfflineReplica(partition, node));
 }
 
 /** Whether a replica is outside the ISR, or is no live voter of a quorum partition. */
@@ -39,7 +45,8 @@ export function whyIrreplaceable(image: MetadataImage, node: NodeId): string | n
 }
 
 function whyNeeded(image: MetadataImage, node: NodeId): string | null {
-  if (losesMajority(image, image.voters, node)) return 'the metadata quorum would lose its majority';
+  if (losesMajority(image, image.voters, liveVoters(image, image.voters), node))
+    return 'the metadata quorum would lose its majority';
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
       const harm = partition.replicas.includes(node) ? harmTo(image, topic, partition, node) : null;
@@ -49,17 +56,21 @@ function whyNeeded(image: MetadataImage, node: NodeId): string | null {
   return null;
 }
 
-function losesMajority(image: MetadataImage, voters: readonly Voter[], node: NodeId): boolean {
-  return (
-    hasVote(image, voters, node) &&
-    liveVoters(image, voters).filter((each) => each !== node).length < majorityOf(voters)
-  );
+function losesMajority(
+  image: MetadataImage,
+  voters: readonly Voter[],
+  counting: readonly NodeId[],
+  node: NodeId,
+): boolean {
+  return hasVote(image, voters, node) && counting.filter((each) => each !== node).length < majorityOf(voters);
 }
 
 function harmTo(image: MetadataImage, topic: Topic, partition: Partition, node: NodeId): string | null {
   const { replication, isr, replicas } = partition;
   if (replication === 'quorum')
-    return losesMajority(image, partitionVoters(partition), node) ? 'lose its majority' : null;
+    return losesMajority(image, partitionVoters(partition), countingReplicas(image, partition), node)
+      ? 'lose its majority'
+      : null;
   const others = isr.filter((each) => each !== node).length;
   if (others === 0) return 'have no in-sync replica';
   // If the minimum equals the replication factor, waiting would not help.

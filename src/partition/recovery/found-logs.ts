@@ -11,6 +11,7 @@ import { forEachConcurrently, PLAIN_LOG, lastingFailure, RECOVERY_CONCURRENCY } 
 import type { LogSettings, ReplicaLog, Store } from '../../../storage/index.ts';
 import type { FoundReplica } from '../../cluster/controller/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
+import { offlineReport, positionReport } from './log-report.ts';
 
 export class FoundLogs {
   /** Whether the registration reports logs whose files were not checked. */
@@ -69,9 +70,8 @@ export class FoundLogs {
 function foundReplica(group: GroupId, log: ReplicaLog): FoundReplica {
   const [topicId = '', index = ''] = group.split(':');
   const partition = Number(index);
-  if (lastingFailure(log) !== null)
-    return { topicId, partition, lastTerm: toTerm(0), end: toOffset(0), lossy: true, failed: true };
+  const failure = lastingFailure(log);
+  if (failure !== null) return { topicId, partition, ...offlineReport(log.lossy || failure.transient === undefined) };
   const { terms, logStartTerm } = log.recovered;
-  const lastTerm = terms.at(-1)?.term ?? logStartTerm;
-  return { topicId, partition, lastTerm, end: log.logEnd, lossy: log.lossy, failed: false };
+  return { topicId, partition, ...positionReport(log, terms.at(-1)?.term ?? logStartTerm) };
 }

@@ -18,7 +18,6 @@ import { REQUEST_TIMEOUT } from '../controller-requests.ts';
 import { partitionGroup } from '../hosting.ts';
 import type { Hosting } from '../hosting.ts';
 import type { Partition } from '../partition.ts';
-import type { FailedReplicas } from './failed-replicas.ts';
 import type { LossAccepted, LossOutcome } from './loss-outcome.ts';
 
 export interface LossAcceptancePorts {
@@ -26,7 +25,6 @@ export interface LossAcceptancePorts {
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly sink: LogSink;
   readonly hosting: Pick<Hosting, 'partition' | 'salvage' | 'settled'>;
-  readonly failed: Pick<FailedReplicas, 'forget'>;
   readonly image: () => MetadataImage;
   readonly waiters: Pick<ImageWaiters, 'until'>;
   readonly store: Pick<Store, 'checkpoint'>;
@@ -109,7 +107,6 @@ export class LossAcceptance {
       if (salvaged === null)
         return { kind: 'refused', status: 409, error: `its log cannot be truncated: ${failed ?? ''}` };
       this.#salvaged += 1;
-      this.#ports.failed.forget(group);
       const { end, lostTo, aside } = salvaged;
       const files = aside.join(' ');
       sink.log('error', 'data loss accepted by an operator', {

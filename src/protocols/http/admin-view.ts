@@ -231,6 +231,8 @@ export interface TopicView {
 /** One replica that the answering node holds, short. */
 export interface HostedReplica extends PartitionName {
   readonly role: string;
+  /** See docs/internals/replica-stages.md. Older nodes omit it. */
+  readonly stage?: string;
   readonly term: number;
   readonly highWatermark: number;
   readonly logStart: number;

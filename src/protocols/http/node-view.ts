@@ -294,6 +294,7 @@ export class NodeView implements AdminView {
         role: partition.failed === null ? replica.core.role.kind : 'offline',
         term: replica.term,
         ...hosting.deferredRole(partition),
+        stage: hosting.stageOf(replica.group),
         highWatermark: partition.highWatermark,
         logStart: partition.logStart,
         logEnd: partition.logEnd,

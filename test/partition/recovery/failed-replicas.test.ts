@@ -1,4 +1,4 @@
-/** When the log of a failed replica is reported, deleted and made anew, and when it is kept: gate by gate. */
+/** When the log of a failed replica is reported, reopened or rebuilt, and when it is kept: gate by gate. */
 import { describe, expect, it } from 'vitest';
 import { groupId, incarnation, METADATA_GROUP, nodeId } from '../../../raft/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
@@ -8,6 +8,8 @@ import type { MetadataImage, Partition as PartitionRecord } from '../../../src/c
 import { emptyImage } from '../../../src/cluster/metadata/index.ts';
 import { FailedReplicas } from '../../../src/partition/recovery/failed-replicas.ts';
 import type { FailedReplicasPorts } from '../../../src/partition/recovery/failed-replicas.ts';
+import { nextState, OPENING } from '../../../src/partition/replica-stage.ts';
+import type { Outage, ReplicaEvent, ReplicaState } from '../../../src/partition/replica-stage.ts';
 import { ManualClock } from '../../cluster/controller/manual-clock.ts';
 
 const GROUP = groupId('id:0');
@@ -18,20 +20,25 @@ const DAMAGE: LogFailure = {
   reason: 'the CRC does not match',
 };
 
+const MARKED = [{ node: 1, lastTerm: 0, end: 0, failed: true }];
+
 /** Node 1 with a replica of t-0 whose leader is in term 5, as seen by its metadata. */
 class Rig {
   readonly clock = new ManualClock();
   readonly reports: ReportFailedReplicas['replicas'][number][] = [];
   readonly rebuilt: GroupId[] = [];
   readonly rebuiltAt: number[] = [];
+  readonly reopenedAt: number[] = [];
   readonly lines: string[] = [];
   readonly deaths: string[] = [];
   readonly failed: FailedReplicas;
   #image: MetadataImage = emptyImage();
-  #offline: string | null = null;
+  state: ReplicaState = { ...OPENING, stage: 'active' };
+  featureLevel = 4;
 
   constructor() {
-    const partition = { id: { topicId: 'id', topic: 't', index: 0 }, replica: { term: 5 } };
+    const replica = { group: GROUP, log: { logEnd: 7, lossy: false }, core: { log: { terms: [{ term: 4 }] } } };
+    const partition = { id: { topicId: 'id', topic: 't', index: 0 }, replica };
     const ports = {
       self: { node: nodeId(1), incarnation: incarnation('life') },
       clock: this.clock,
@@ -48,15 +55,17 @@ class Rig {
         },
       },
       hosting: {
-        takeOffline: (_group: GroupId, reason: string) => {
-          if (this.#offline !== null) return null;
-          this.#offline = reason;
-          return { ...partition, failed: reason };
+        recovering: () => [{ partition, state: this.state, record: this.#image.topicsById.get('id')?.partitions[0] }],
+        takeOffline: () => this.state.outage === null && this.fail('log-failed'),
+        reopen: () => {
+          this.reopenedAt.push(this.clock.now());
+          this.#advance({ kind: 'retry', now: this.clock.now() });
         },
         rebuild: (group: GroupId) => {
-          this.#offline = null;
           this.rebuilt.push(group);
           this.rebuiltAt.push(this.clock.now());
+          this.#advance({ kind: 'retry', now: this.clock.now() });
+          this.open(true);
         },
       },
     };
@@ -64,9 +73,24 @@ class Rig {
     this.apply({});
   }
 
+  #advance(event: ReplicaEvent): void {
+    this.state = nextState(this.state, event);
+  }
+
+  fail(cause: Outage['cause']): void {
+    this.#advance({ kind: 'fault', outage: { cause, reason: cause, term: 5, since: this.clock.now() } });
+    this.failed.onImage();
+  }
+
+  open(isIncomplete = false): void {
+    this.#advance({ kind: 'opened', activity: { isDormant: false, hasHoles: false, isIncomplete } });
+  }
+
   apply(change: Partial<PartitionRecord>): void {
     const nodes = [1, 2, 3].map((node) => nodeId(node));
     const record = {
+      topicId: 'id',
+      index: 0,
       replicas: nodes,
       isr: nodes,
       elr: [],
@@ -79,6 +103,7 @@ class Rig {
     };
     this.#image = {
       ...emptyImage(),
+      featureLevel: this.featureLevel,
       topicsById: new Map([['id', { partitions: [record] }]]),
     } as unknown as MetadataImage;
     this.failed.onImage();
@@ -86,7 +111,7 @@ class Rig {
 
   /** Metadata as it is once the report is through. */
   applyTakenOut(change: Partial<PartitionRecord> = {}): void {
-    this.apply({ isr: [nodeId(2), nodeId(3)], leaderTerm: 6 as never, version: 9, ...change });
+    this.apply({ isr: [nodeId(2), nodeId(3)], leaderTerm: 6 as never, version: 9, lossy: MARKED, ...change });
   }
 }
 
@@ -95,13 +120,12 @@ describe('a log that failed', () => {
     const rig = new Rig();
     rig.failed.onLogFailure(GROUP, DAMAGE);
     expect(rig.reports).toEqual([{ topicId: 'id', partition: 0, version: 8 }]);
-    expect(rig.lines[0]).toContain('/data/logs/t-0/0.log at byte 77: the CRC does not match');
     await rig.clock.advance(200);
     expect(rig.reports).toHaveLength(2);
     expect(rig.rebuilt).toEqual([]);
     rig.applyTakenOut();
     expect(rig.rebuilt).toEqual([GROUP]);
-    expect([rig.failed.total, rig.failed.offline]).toEqual([1, 0]);
+    expect([rig.state.stage, rig.failed.offline]).toEqual(['rebuilding', 0]);
   });
 
   it.each<readonly [string, Partial<PartitionRecord>]>([
@@ -110,7 +134,7 @@ describe('a log that failed', () => {
     ['in the ELR', { elr: [nodeId(1)] }],
     ['its leader', { leader: nodeId(1) }],
     ['led in the term in which its old log was counted', { leaderTerm: 5 as never }],
-  ])('is not deleted while the replica is %s', (_, change) => {
+  ])('is not rebuilt while the replica is %s', (_, change) => {
     const rig = new Rig();
     rig.failed.onLogFailure(GROUP, DAMAGE);
     rig.applyTakenOut(change);
@@ -122,11 +146,12 @@ describe('a log that failed', () => {
   it.each<readonly [string, Partial<PartitionRecord>, string]>([
     ['while nobody leads', { leader: null }, 'run an unclean election'],
     ['when it is the only one', { replicas: [nodeId(1)], isr: [], leader: null }, 'it is the only replica'],
-    ['when its replicas vote', { replication: 'quorum' }, 'has lost its vote'],
+    ['when its replicas vote, below level 5', { replication: 'quorum' }, 'move it to another node'],
   ])('is kept %s, and the operator is told once', (_, change, text) => {
     const rig = new Rig();
     rig.failed.onLogFailure(GROUP, DAMAGE);
     rig.applyTakenOut(change);
+    rig.fail('log-failed');
     rig.applyTakenOut(change);
     expect(rig.rebuilt).toEqual([]);
     expect(rig.lines.filter((line) => line.includes(text))).toHaveLength(1);
@@ -134,7 +159,7 @@ describe('a log that failed', () => {
 
   it('because it contradicts its leader is reported and kept: it may be right', () => {
     const rig = new Rig();
-    rig.failed.onViolation({ id: { topicId: 'id', topic: 't', index: 0 }, replica: { term: 5 } } as never, 'cut below');
+    rig.fail('conflict');
     expect(rig.reports).toHaveLength(1);
     rig.applyTakenOut();
     expect(rig.rebuilt).toEqual([]);
@@ -156,21 +181,14 @@ describe('a log that failed', () => {
     const rig = new Rig();
     rig.failed.onLogFailure(METADATA_GROUP, { ...DAMAGE, kind: 'full' });
     rig.failed.onLogFailure(GROUP, { ...DAMAGE, kind: 'full' });
-    expect([rig.deaths, rig.reports, rig.failed.total]).toEqual([[], [], 0]);
+    expect([rig.deaths, rig.reports, rig.failed.offline]).toEqual([[], [], 0]);
     rig.failed.onLogFailure(METADATA_GROUP, DAMAGE);
     expect(rig.deaths[0]).toContain('/data/logs/t-0/0.log at byte 77');
   });
 });
 
 describe('a log that could not be made', () => {
-  const unmade = (rig: Rig): void => {
-    const partition = {
-      id: { topicId: 'id', topic: 't', index: 0 },
-      replica: { term: 0, log: { failure: { kind: 'unmade' } } },
-      failed: '/data/logs/t-0: no space',
-    };
-    rig.failed.onUnusable(partition as unknown as Parameters<FailedReplicas['onUnusable']>[0]);
-  };
+  const unmade = (rig: Rig): void => rig.fail('unmade');
   const alone = { replicas: [nodeId(1)], isr: [nodeId(1)], leader: nodeId(1) };
 
   it('is tried again, later and later, where it is the only replica, and not reported', async () => {
@@ -181,21 +199,51 @@ describe('a log that could not be made', () => {
       await rig.clock.advance(pause);
     }
     expect(rig.reports).toEqual([]);
-    expect(rig.rebuiltAt).toEqual([1000, 2000, 4000]);
-    expect(rig.lines.at(-1)).toContain('recreating log');
+    expect(rig.reopenedAt).toEqual([1000, 2000, 4000]);
   });
 
   it('is reported like any other where others can take its place', () => {
     const rig = new Rig();
     unmade(rig);
-    expect(rig.reports).toEqual([{ topicId: 'id', partition: 0, version: 8 }]);
-    expect(rig.rebuilt).toEqual([]);
+    expect(rig.reports).toMatchObject([{ topicId: 'id', partition: 0, version: 8 }]);
+    expect(rig.reopenedAt).toEqual([]);
   });
 
   it('is tried again where its replicas vote and another leads: it never has', () => {
     const rig = new Rig();
     rig.apply({ replication: 'quorum', leader: nodeId(2) });
     unmade(rig);
-    expect([rig.reports, rig.rebuilt]).toEqual([[], [GROUP]]);
+    expect([rig.reports, rig.reopenedAt]).toEqual([[], [1000]]);
+  });
+});
+
+describe('a blocked replica', () => {
+  it('reports no loss, waits for a new term, and is never rebuilt', async () => {
+    const rig = new Rig();
+    rig.fail('environment');
+    expect([rig.reports, rig.reopenedAt]).toMatchObject([[{ log: { failed: true, lossy: false } }], []]);
+    rig.applyTakenOut({ elr: [nodeId(1)] });
+    for (let second = 0; second < 25; second += 1) {
+      rig.fail('environment');
+      await rig.clock.advance(1000);
+    }
+    expect([rig.reports.length, rig.rebuilt]).toEqual([1, []]);
+    expect(rig.reopenedAt).toEqual([1000, 2000, 4000, 8000, 16_000, 24_000]);
+  });
+
+  it.each([
+    [5, { leader: null }, false, 1],
+    [5, { leader: null }, true, 0],
+    [5, {}, false, 0],
+    [5, { replication: 'quorum' }, false, 1],
+    [5, { replication: 'quorum' }, true, 0],
+    [4, { leader: null }, false, 0],
+    [4, { leader: null, elr: [1] }, false, 1],
+  ])('at level %i, with %j and half rebuilt %s, reports its return %i times', (level, change, isIncomplete, count) => {
+    const rig = new Rig();
+    rig.featureLevel = level;
+    rig.open(isIncomplete);
+    rig.applyTakenOut(change);
+    expect(rig.reports).toMatchObject(Array(count).fill({ log: { failed: false, lastTerm: 4, end: 7 } }));
   });
 });

@@ -2,7 +2,7 @@
  * DescribeTopicPartitions: topics with their partitions and ELR, page by page (KIP-966). Topics come sorted by name; the
  * cursor names the first partition of the next page.
  */
-import { invalidTopicName } from '../../../cluster/metadata/index.ts';
+import { invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
@@ -81,7 +81,7 @@ function describe(
       isrNodes: record.isr,
       eligibleLeaderReplicas: record.elr,
       lastKnownElr: [],
-      offlineReplicas: record.replicas.filter((node) => !live.includes(node)),
+      offlineReplicas: record.replicas.filter((node) => !live.includes(node) || isOfflineReplica(record, node)),
     };
   });
   return {

@@ -5,7 +5,7 @@
  * 3 meanwhile and clients ask again, as with Kafka. However often a topic is asked for, it is told once.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { brokersOn, invalidTopicName } from '../../../cluster/metadata/index.ts';
+import { brokersOn, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
 import type { Partition, Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, RequestContext } from '../server/index.ts';
@@ -34,7 +34,7 @@ export interface MetadataOptions {
 }
 
 function partitionResponse(record: Partition, live: readonly number[], version: number): PartitionResponse {
-  const offline = record.replicas.filter((node) => !live.includes(node));
+  const offline = record.replicas.filter((node) => !live.includes(node) || isOfflineReplica(record, node));
   const { leader } = record;
   const available = leader !== null && live.includes(leader);
   // Version 0 also complains of offline replicas; newer clients read the list instead.

@@ -1,0 +1,89 @@
+/** What the applied metadata allows for a replica that is offline, or is shown as offline. See docs/internals/replica-stages.md. */
+import type { NodeId } from '../../../raft/index.ts';
+import { countingReplicas, isOfflineReplica, isUncheckedIsr } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { Outage, ReplicaState } from '../replica-stage.ts';
+
+/** A replica that stepped aside returns after this long even if nobody took over. */
+const STEP_ASIDE_MS_MAX = 10_000;
+/** The other voters may need a failed one for their election. It waits this long for a leader. */
+const LEADER_WAIT_MS = 10_000;
+
+const ADVICE = {
+  blocked: 'correct the owner, permissions or mount of the file: the replica then returns by itself',
+  conflict:
+    'its log conflicts with that of the leader: if the leader is right, stop the node and remove the log directory',
+  alone:
+    'it is the only replica: restore the file from a backup and restart the node, or accept the loss: ' +
+    '`flotilla partition recover`',
+  noLeader: 'no other replica can lead without data loss: restart one, or run an unclean election',
+  noQuorumLeader: 'it is rebuilt when another replica is available',
+  uncheckedLeader: 'it is rebuilt when its leader has checked its own logs',
+  unknownVote: 'a quorum replica that lost records below feature level 5 cannot be rebuilt: move it to another node',
+};
+
+export interface Situation {
+  readonly self: NodeId;
+  readonly image: MetadataImage;
+  readonly record: PartitionRecord;
+  readonly state: ReplicaState;
+  readonly now: number;
+}
+
+export interface RecoveryStep {
+  /** `reopen` keeps every record. `rebuild` may shorten the log. */
+  readonly action: 'reopen' | 'rebuild' | 'wait';
+  readonly notBefore?: number;
+  /** For the operator. */
+  readonly advice?: string;
+}
+
+/** Whether the metadata disagrees with the replica's stage. */
+export function needsReport({ self, image, record, state }: Situation): boolean {
+  const { isr, elr, leader, leaderTerm, replication, replicas } = record;
+  const { outage, stage } = state;
+  const isShown = isOfflineReplica(record, self);
+  const isLevel5 = image.featureLevel >= FeatureLevel.V5;
+  if (outage === null) {
+    if (!isShown || stage === 'opening' || stage === 'rebuilding') return false;
+    // Under a leader, it returns by joining the ISR. An older controller takes every report for a failure, and clears the ELR.
+    return replication === 'quorum' || (leader === null && (isLevel5 || elr.includes(self)));
+  }
+  if (outage.cause === 'unmade' && replicas.length === 1) return false;
+  if (leader === self || (isLevel5 && !isShown)) return true;
+  if (replication === 'quorum') return false;
+  if (isr.includes(self) || (elr.includes(self) && (stage === 'failed' || !isShown))) return true;
+  // The position reported at registration must not outlive the log.
+  if (!isShown && record.lossy.some(({ node }) => node === self)) return true;
+  return outage.term !== null && leaderTerm <= outage.term;
+}
+
+export function recoveryStep(situation: Situation, { cause, since }: Outage): RecoveryStep {
+  const { self, image, record, now } = situation;
+  const isQuorum = record.replication === 'quorum';
+  // A reopened log may lack its unsynced tail, so it must neither lead nor be counted in the old term. Voters need no controller for that.
+  if (!isQuorum && needsReport(situation)) return { action: 'wait' };
+  const hasLeader = record.leader !== null && record.leader !== self;
+  switch (cause) {
+    case 'environment':
+      return { action: 'reopen', advice: ADVICE.blocked };
+    case 'unmade':
+      return { action: 'reopen' };
+    case 'stepped-aside':
+      return { action: 'reopen', notBefore: hasLeader ? since : since + STEP_ASIDE_MS_MAX };
+    case 'conflict':
+      return { action: 'wait', advice: ADVICE.conflict };
+    case 'log-failed': {
+      if (record.replicas.length === 1) return { action: 'wait', advice: ADVICE.alone };
+      if (isQuorum) {
+        if (image.featureLevel < FeatureLevel.V5) return { action: 'reopen', advice: ADVICE.unknownVote };
+        const hasSource =
+          now >= since + LEADER_WAIT_MS && countingReplicas(image, record).some((node) => node !== self);
+        return hasLeader || hasSource ? { action: 'rebuild' } : { action: 'reopen', advice: ADVICE.noQuorumLeader };
+      }
+      if (isUncheckedIsr(image, record.isr)) return { action: 'reopen', advice: ADVICE.uncheckedLeader };
+      return hasLeader ? { action: 'rebuild' } : { action: 'reopen', advice: ADVICE.noLeader };
+    }
+  }
+}
