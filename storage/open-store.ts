@@ -1,7 +1,7 @@
 /**
  * Opening a data directory: lock, identity, standing, journal replay.
  */
-import type { NodeId, Random } from '../raft/index.ts';
+import type { GroupId, NodeId, Random } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
 import type { Disk } from './disk.ts';
 import type { KeyValueOpener } from './key-value.ts';
@@ -25,6 +25,8 @@ export interface StoreOptions {
   readonly fatal: (reason: string) => void;
   /** Whether an I/O error during a log's recovery marks it as damaged, so that it is rebuilt from its peers. Default: true. */
   readonly ioErrorIsDamage?: boolean;
+  /** Whether damage in the group's segments becomes holes (`log-integrity.ts`). Default: it fails the log. */
+  readonly isRepairable?: (group: GroupId) => boolean;
   /** With more logs than these, from format 4 on, the idle ones open without a look at their files. Default: no limit. */
   readonly checkedLogsMax?: number;
   /** Receives warnings for the operator. */

@@ -22,6 +22,7 @@ import type {
   TermStart,
   ByteCount,
 } from '../raft/index.ts';
+import type { LogIntegrity } from './log-integrity.ts';
 
 /**
  * When an acknowledged record is durable: `always` after fdatasync; `interval` and `os` when write() returned (the
@@ -154,6 +155,8 @@ export interface ReadLimit {
   /** At most this many bytes, but always the first batch when `atLeastOne`. */
   readonly bytesMax: ByteCount;
   readonly atLeastOne: boolean;
+  /** A read that begins in a hole rejects with `RangeDamaged`. By default it waits for the repair. */
+  readonly failsAtHole?: boolean;
 }
 
 /** An aborted transaction, from its producer's first record to its marker. */
@@ -212,11 +215,12 @@ export interface ReplicaLog {
    * again (failure is then null again); the driver must propose and accept no batches meanwhile, or memory grows.
    */
   readonly failure: LogFailure | null;
+  readonly integrity: LogIntegrity;
 
   persist(change: LogChange, done: () => void): void;
   /**
    * Batches from the one that contains or follows `from`. Answers at once from the in-memory tail, otherwise with a
-   * promise (which rejects with the log's failure when a batch does not check). Empty when `from` ≥ limit.end.
+   * promise (which rejects with the log's failure). Stops before a hole. Empty when `from` ≥ limit.end.
    */
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun>;
   /** The batches from `from` on, if they are many and can be sent without being read. Null: use `read`. */

@@ -136,6 +136,8 @@ export interface Store {
    * comes back with `failure` set.
    */
   openLog(group: GroupId, directory: string, settings: LogSettings): Promise<ReplicaLog>;
+  /** The group's log, if it is open. */
+  logOf(group: GroupId): ReplicaLog | null;
   closeLog(group: GroupId): Promise<void>;
   /** Deletes the group's files and hard state; called when it was *removed* in applied metadata, or to rebuild it from peers. */
   deleteLog(group: GroupId): Promise<void>;
@@ -154,6 +156,10 @@ export interface Store {
    * with the process. Null: any log that writes through the journal, and the others' cuts and terms.
    */
   onHeldUp(listener: (group: GroupId | null, reason: string) => void): void;
+  /** Calls `listener` when the holes of an open log change. */
+  onHoles(listener: (group: GroupId) => void): void;
+  /** Calls `listener` when records of a log were replaced by others. State that was derived from them must be rebuilt. */
+  onRewritten(listener: (group: GroupId) => void): void;
   status(): StoreStatus;
   /** Measures the free space again within a second. Every write does so too. */
   watchSpace(): void;

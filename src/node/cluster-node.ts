@@ -87,6 +87,8 @@ import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
 import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
+import type { LogRepairs } from '../replication/repair/index.ts';
+import { makeRepairs } from './repair-wiring.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
 const EAGER_INTERVAL = millis(5);
@@ -101,6 +103,7 @@ export class ClusterNode implements NodeServices {
   readonly history: MetadataHistory;
   readonly hosting: Hosting;
   readonly failed: FailedReplicas;
+  readonly repairs: LogRepairs;
   readonly losses: LossAcceptance;
   readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
@@ -170,6 +173,7 @@ export class ClusterNode implements NodeServices {
     this.#client = this.#makeControllerClient(life);
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
+    this.repairs = makeRepairs(this);
     this.backups = this.#makeBackups();
     const image = (): MetadataImage => this.image();
     this.queueEngine = this.#makeQueueEngine();
@@ -546,6 +550,7 @@ export class ClusterNode implements NodeServices {
     this.routing.close();
     this.queues.close();
     this.backups.stop();
+    this.repairs.stop();
     await this.maintenance.stop();
     this.coordinators.close();
     this.hosting.close();
@@ -607,6 +612,7 @@ export class ClusterNode implements NodeServices {
         this.#bootstrap.onConnected(peer);
         this.replicas.onConnected(peer);
         this.rpc.streams.onConnected(peer.node);
+        this.repairs.onConnected();
       },
       onDisconnected: (node) => {
         this.options.ports.clock.onDisconnected(node);
@@ -671,10 +677,12 @@ export class ClusterNode implements NodeServices {
       throttle: this.#throttle,
       sink: ports.log,
       snapshots: null,
+      maySkip: (hole) => this.image().featureLevel >= FeatureLevel.V5 && this.repairs.isUnfilled(spec.group, hole),
       notify: spec.notify,
       onDue: (due, replica) => this.replicas.noteDue(due, replica),
     });
     this.replicas.add(started);
+    if (spec.log.integrity.holes.length > 0) this.repairs.onHoles(spec.group);
     return started;
   }
 

@@ -4,7 +4,8 @@
  * Whatever keeps a node from starting is an answer for the operator with an exit code (sysexits: 78 configuration and
  * environment, 65 damaged or foreign data) and the next step, never a stack trace.
  */
-import { incarnation as toIncarnation } from '../../raft/index.ts';
+import { METADATA_GROUP, incarnation as toIncarnation } from '../../raft/index.ts';
+import type { GroupId } from '../../raft/index.ts';
 import { openStore, quarantineDirectory, ReceiveBuffers, WorkBudget } from '../../storage/index.ts';
 import type { Store, StoreOptions, StoreRefusal } from '../../storage/index.ts';
 import { memoryBudget } from '../config/index.ts';
@@ -97,7 +98,13 @@ export async function openDataDirectory(config: NodeConfig, ports: Ports): Promi
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
   const ports = { ...machine, clock: new ClusterClock(machine.clock) };
   WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
-  const options = { ...storeOptions(config, ports), checkedLogsMax: config.thresholds?.assignmentSlice ?? AT_ONCE_MAX };
+  let hasStarted = false;
+  const options = {
+    ...storeOptions(config, ports),
+    checkedLogsMax: config.thresholds?.assignmentSlice ?? AT_ONCE_MAX,
+    // A node finds its peers in the metadata, so it cannot wait for them to repair that.
+    isRepairable: (group: GroupId) => group !== METADATA_GROUP || hasStarted,
+  };
   ReceiveBuffers.of(ports.clock).limits = {
     bufferBytesMin: config.thresholds?.reusedBuffer ?? REUSED_BUFFER_BYTES_MIN,
     freeBytesMax: options.limits.tailBytesMax,
@@ -106,6 +113,7 @@ export async function startNode(config: NodeConfig, machine: Ports): Promise<Sta
   const opened = await openStore(options);
   const started = await startOn(config, ports, opened);
   const hasPeers = config.voters.length !== 1 || config.voters[0]?.node !== config.machine;
+  hasStarted = true;
   if (!config.rebuildOnDamage || !hasPeers) return started;
   const reason = await damageAtStart(opened, started);
   if (reason === null) return started;

@@ -343,7 +343,7 @@ export class Partition {
       const aborted = committed ? abortedIn(entries, from, run.positions) : null;
       return { ...nothing, run, aborted };
     };
-    const read = log.read(toOffset(from), { end, bytesMax, atLeastOne });
+    const read = log.read(toOffset(from), { end, bytesMax, atLeastOne, failsAtHole: true });
     if (!(read instanceof Promise)) return filled(read);
     const onRead = (run: BatchRun): PartitionRead | PartitionRefusal => {
       const first = run.positions[0]?.base ?? Infinity;

@@ -38,6 +38,15 @@ export { storedRecords, walkRawRecords } from './raw-records.ts';
 export type { RawRecord } from './raw-records.ts';
 export { readRecord, readRecords, refuseCompressed } from './records.ts';
 export type { Decompress, LogRecord, ReadRecords, RecordHeader } from './records.ts';
+export {
+  clipEmptyBatch,
+  emptyBatch,
+  GAP_SEQUENCE,
+  holeMark,
+  isEmptyBatch,
+  isGapBatch,
+  isHoleMark,
+} from './empty-batch.ts';
 export { ERASURE_MARK, isErasureMark } from './erasure-mark.ts';
 export { isSyncBarrier, SYNC_BARRIER } from './sync-barrier.ts';
 export { varintSize, VarintCursor, writeVarint } from './varint.ts';

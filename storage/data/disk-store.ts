@@ -64,6 +64,8 @@ export interface DiskStoreParts {
 
 export interface StoreListeners {
   readonly failure: ((group: GroupId, failure: LogFailure) => void)[];
+  readonly holes: ((group: GroupId) => void)[];
+  readonly rewritten: ((group: GroupId) => void)[];
   readonly heldUp: ((group: GroupId | null, reason: string) => void)[];
 }
 
@@ -178,6 +180,10 @@ export class DiskStore implements Store {
     });
   }
 
+  logOf(group: GroupId): ReplicaLog | null {
+    return this.#logs.get(group) ?? null;
+  }
+
   closeLog(group: GroupId): Promise<void> {
     return this.#serially(group, async () => {
       const log = this.#logs.get(group);
@@ -288,6 +294,14 @@ export class DiskStore implements Store {
 
   onHeldUp(listener: (group: GroupId | null, reason: string) => void): void {
     this.#parts.listeners.heldUp.push(listener);
+  }
+
+  onHoles(listener: (group: GroupId) => void): void {
+    this.#parts.listeners.holes.push(listener);
+  }
+
+  onRewritten(listener: (group: GroupId) => void): void {
+    this.#parts.listeners.rewritten.push(listener);
   }
 
   watchSpace(): void {

@@ -51,6 +51,8 @@ export interface LogHostOptions {
   readonly onFailure: (log: HostedLog, failure: LogFailure) => void;
   /** The disk is full: all logs refuse from now on. */
   readonly onFull: (failure: LogFailure) => void;
+  readonly onHoles: (group: GroupId) => void;
+  readonly onRewritten: (group: GroupId) => void;
   /** See `Store.onHeldUp`. */
   readonly onHeldUp: (group: GroupId | null, reason: string) => void;
 }
@@ -188,6 +190,14 @@ export class LogHost implements LogEnvironment {
 
   failed(log: HostedLog, failure: LogFailure): void {
     this.#options.onFailure(log, failure);
+  }
+
+  holesChanged(log: HostedLog): void {
+    this.#options.onHoles(log.group);
+  }
+
+  rewritten(log: HostedLog): void {
+    this.#options.onRewritten(log.group);
   }
 
   full(log: HostedLog): void {

@@ -157,7 +157,10 @@ async function checkIdleFiles(
     const { set } = await recoverFiles(ports, directory, record, plan, shape, true, false);
     if (plan.touchesFiles) set.distrustCache();
     if (set.dirty) await set.sync();
-    for (const last of segments.slice(-1)) last.isProven = true;
+    for (const [index, segment] of segments.entries()) {
+      const { holes, isProven } = set.segments[index] ?? segment;
+      Object.assign(segment, { holes, isProven });
+    }
     return null;
   } catch (error) {
     const failure = failureOf(error);

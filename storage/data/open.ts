@@ -283,7 +283,7 @@ async function construct(
   const { meta, sequences } = constructMeta(options, opened, life, (error) => host.noteSpace('key-value store', error));
   const segments = new FileCache(disk, limits.openFilesMax);
   const logs = new Map<GroupId, DiskLog>();
-  const listeners: StoreListeners = { failure: [], heldUp: [] };
+  const listeners: StoreListeners = { failure: [], heldUp: [], holes: [], rewritten: [] };
   const journal: Journal = new Journal({
     files,
     clock,
@@ -314,7 +314,7 @@ async function construct(
   const host: LogHost = new LogHost({
     quarantine,
     directory,
-    ports: { disk, clock, files: segments, buffers },
+    ports: { disk, clock, files: segments, buffers, isRepairable: options.isRepairable },
     clock,
     disk,
     journal,
@@ -345,7 +345,7 @@ function tellers(
   listeners: StoreListeners,
   fatal: StoreOptions['fatal'],
   checkpoint: () => void,
-): Pick<LogHostOptions, 'onFailure' | 'onFull' | 'onHeldUp'> {
+): Pick<LogHostOptions, 'onFailure' | 'onFull' | 'onHeldUp' | 'onHoles' | 'onRewritten'> {
   return {
     onFailure: (log, failure) => {
       // Nothing can be done without it, and the journal still holds what its files have lost: the next start writes it again.
@@ -357,6 +357,12 @@ function tellers(
     },
     onFull: (failure) => {
       for (const listener of listeners.failure) listener(METADATA_GROUP, failure);
+    },
+    onHoles: (group) => {
+      for (const listener of listeners.holes) listener(group);
+    },
+    onRewritten: (group) => {
+      for (const listener of listeners.rewritten) listener(group);
     },
     onHeldUp: (group, reason) => {
       for (const listener of listeners.heldUp) listener(group, reason);

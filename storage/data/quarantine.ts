@@ -73,7 +73,7 @@ export class Quarantine {
     const path = await this.#newPath('truncated-suffix');
     const unfinished = `${path}${UNFINISHED}`;
     try {
-      await this.#requireSpace(bytes);
+      await this.requireSpace(bytes);
       await this.#disk.makeDirectory(`${unfinished}/${log}`);
       await write(`${unfinished}/${log}`);
       await this.#disk.syncDirectory(`${unfinished}/${log}`);
@@ -96,7 +96,7 @@ export class Quarantine {
   }
 
   /** A copy must not use the reserve, which would stop writes to all other logs. */
-  async #requireSpace(bytes: number): Promise<void> {
+  async requireSpace(bytes: number): Promise<void> {
     const { directory, limits } = this.#options;
     // Where the file system does not report free space, the writes will.
     const free = await orOnDiskError(this.#disk.freeBytes(directory), Infinity);

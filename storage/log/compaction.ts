@@ -13,7 +13,7 @@
  */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { readBatchHeader } from '../batch/index.ts';
+import { isHoleMark, readBatchHeader } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import type { DiskFile } from '../disk.ts';
 import { CompactionNeedsSpace } from '../replica-log.ts';
@@ -22,8 +22,8 @@ import { proveEnd, removeIfThere, removeIndex } from '../segment/segment-index.t
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import { unlessRemoved } from '../segment/segment-set.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
-import { emptySummary, Segment } from '../segment/segment.ts';
-import { misplaced } from '../segment/segment-read.ts';
+import { emptySummary, HOLE_MARK_REASON, Segment } from '../segment/segment.ts';
+import { misplaced } from '../segment/batch-place.ts';
 import { walkBatches } from '../segment/segment-walk.ts';
 import type { BatchVisitor } from '../segment/segment-walk.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -160,6 +160,7 @@ export function needOf(
 /** Below the last stable offset, and old enough; what was cleaned once is. */
 function isRipe(segment: Segment, cleaned: Offset, { wallNow, minLagMs, stableEnd }: CleanableMoment): boolean {
   if (segment.end > stableEnd) return false;
+  if (segment.holes.length > 0) return false;
   if (minLagMs === 0 || segment.end <= cleaned) return true;
   return segment.largest === null || segment.age(wallNow) >= minLagMs;
 }
@@ -226,7 +227,7 @@ async function changes(pass: Pass, segment: Segment, clean: (batch: Buffer) => S
   return isChanged;
 }
 
-function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
+export function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
   return removeIfThere(set.ports.disk, `${cleaned.path}${CLEANED_SUFFIX}`);
 }
 
@@ -235,7 +236,7 @@ function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
  * 3. it does; 4. the record says that nothing is to be moved any more. Only then may another file of that name be written. What
  * a crash leaves of the group's other files is in no record, and goes at the next start.
  */
-async function swap({ log, end }: Pass, group: Group, cleaned: Segment): Promise<void> {
+export async function swap({ log, end }: Pick<Pass, 'log' | 'end'>, group: Group, cleaned: Segment): Promise<void> {
   const { set } = log;
   const { disk, files } = set.ports;
   const move = { before: group.map((segment) => segment.summary()), after: cleaned.summary() };
@@ -354,6 +355,7 @@ async function walk(
       // Offsets lie outside of a batch's CRC.
       const reason = misplaced(segment, header, previousEnd, false);
       if (reason !== null) throw new DamageError(segment.path, position, reason);
+      if (isHoleMark(source, at)) throw new DamageError(segment.path, position, HOLE_MARK_REASON);
       previousEnd = header.end;
       const goesOn = log.budget.run(visit(source.subarray(at, at + header.bytes)));
       if (typeof goesOn === 'boolean') return goesOn;

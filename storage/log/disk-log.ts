@@ -8,6 +8,11 @@
  */
 import { assert, byteCount, offset } from '../../raft/index.ts';
 import type { ByteCount, GroupId, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
+import { isHoleMark } from '../batch/index.ts';
+import type { LogIntegrity } from '../log-integrity.ts';
+import { holdAll } from '../receive-buffers.ts';
+import { DiskIntegrity } from '../repair/disk-integrity.ts';
+import { LogHoles } from '../repair/log-holes.ts';
 import type {
   BatchRun,
   CompactionNeed,
@@ -19,23 +24,22 @@ import type {
   StoredBatch,
   TimestampedOffset,
 } from '../replica-log.ts';
-import { holdAll } from '../receive-buffers.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
-import { compactedAtMost, encodeGroupRecord, groupKey } from './group-record.ts';
-import type { GroupRecord } from './group-record.ts';
-import { FileMoves } from './file-moves.ts';
-import type { FileMove } from './file-moves.ts';
-import { effectiveSettings, recoveredOf } from './log-beginning.ts';
-import type { HostedLog, LogEnvironment } from './log-environment.ts';
-import { captureOf } from './log-capture.ts';
-import type { LogCapture } from './log-capture.ts';
-import { LogHealth } from './log-health.ts';
-import { failureOf, LogFailed } from './log-failed.ts';
-import { LogPipeline } from './log-pipeline.ts';
-import type { LogStep } from './log-pipeline.ts';
-import { LogCleaner } from './log-cleaner.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { FileRegion } from '../zero-copy.ts';
+import { FileMoves } from './file-moves.ts';
+import type { FileMove } from './file-moves.ts';
+import { compactedAtMost, encodeGroupRecord, groupKey, rewrittenFrom } from './group-record.ts';
+import type { GroupRecord } from './group-record.ts';
+import { effectiveSettings, recoveredOf } from './log-beginning.ts';
+import { captureOf } from './log-capture.ts';
+import type { LogCapture } from './log-capture.ts';
+import { LogCleaner } from './log-cleaner.ts';
+import type { HostedLog, LogEnvironment } from './log-environment.ts';
+import { failureOf, LogFailed } from './log-failed.ts';
+import { LogHealth } from './log-health.ts';
+import { LogPipeline } from './log-pipeline.ts';
+import type { LogStep } from './log-pipeline.ts';
 import { LogReader } from './log-reader.ts';
 import { applyOperation, invalidOperation, reaches, termBefore, wipedTo, withoutLost } from './log-state.ts';
 import type { LogFacts, LogOperation } from './log-state.ts';
@@ -51,6 +55,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   readonly recovered: RecoveredLog;
   readonly set: SegmentSet;
   readonly pipeline: LogPipeline;
+  readonly holes: LogHoles = new LogHoles(this);
+  #integrity: DiskIntegrity | null = null;
   readonly #environment: LogEnvironment;
   readonly #tail: Tail;
   readonly #reader: LogReader;
@@ -88,6 +94,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const { group, log } = record;
     this.group = group;
     this.set = set;
+    set.isRepairable = () => environment.ports.isRepairable?.(group) === true;
     this.#record = compactedAtMost(record, kept);
     this.#facts = withoutLost(facts);
     this.#settings = { ...settings, flush: record.flush };
@@ -108,16 +115,42 @@ export class DiskLog implements ReplicaLog, HostedLog {
     );
     const onWritten = (batches: readonly StoredBatch[]): void => {
       this.#tail.markWritten(batches);
+      this.holes.onWritten(batches);
       environment.tails.trim(this.#tail);
     };
     const onError = (error: unknown): void => this.onDiskError(error);
-    const whileReadsWait = (cut: () => Promise<void>): Promise<void> => this.#moves.during(cut);
+    const whileReadsWait = (cut: () => Promise<void>): Promise<void> =>
+      this.#moves.during(cut).then(() => this.holes.onFilesCut());
     this.pipeline = new LogPipeline({ environment, owner: this, group, log, set, onWritten, whileReadsWait, onError });
     this.#cleaner = new LogCleaner(this, this.#moves, environment, {
       closed: () => this.#closed || !this.isChecked || this.#policy.copy !== null,
       store: (changed, move) => this.#store(changed, move),
-      onFault: (error) => this.#onFault(error),
+      onReadError: (error) => this.#reader.onError(error, 0),
     });
+    this.holes.update();
+  }
+
+  get integrity(): LogIntegrity {
+    return (this.#integrity ??= new DiskIntegrity({
+      log: this,
+      holes: this.holes,
+      cleaner: this.#cleaner,
+      environment: this.#environment,
+      dropStates: (from) => {
+        this.#states.truncate(from);
+        this.#record = rewrittenFrom(this.#record, from);
+      },
+      onFault: (error) => this.#onFault(error),
+    }));
+  }
+
+  unusable(): LogFailed | null {
+    if (!this.#closed) return this.health.offlineError();
+    return new LogFailed({ kind: 'disk', path: this.set.directory, position: null, reason: 'the log is closed' });
+  }
+
+  onHoles(): void {
+    this.#environment.holesChanged(this);
   }
 
   get facts(): LogFacts {
@@ -133,7 +166,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   get cuts(): number {
-    return this.#cuts + this.#moves.turns;
+    return this.#cuts + this.#moves.turns + this.holes.version;
   }
 
   get moving(): Promise<void> | null {
@@ -187,6 +220,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
       const failure = this.pipeline.stopped ? null : await check();
       this.#deferredCheck = null;
       if (failure !== null && !this.pipeline.stopped) this.#fail(failure);
+      this.holes.update();
     });
     return this.#checking;
   }
@@ -206,6 +240,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
       this.#environment.tails.shrank(this.#tail.reset(change.reset.end));
       this.#record = compactedAtMost(this.#record, offset(0));
       this.#states.truncate(offset(0));
+      this.holes.onCut(offset(0));
       this.#cleaner.noteCut();
       this.#cuts += 1;
       this.noteHighWatermark(change.reset.end);
@@ -215,6 +250,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     if (change.logStart !== null && change.logStart > this.logStart) {
       this.#step(steps, { kind: 'log-start', to: change.logStart, before: termBefore(this.#facts, change.logStart) });
       this.#cuts += 1;
+      if (this.holes.list.length > 0) this.holes.update();
     }
     // The tail may evict a batch that is in its segment, but not yet in the journal.
     const release = holdAll(change.append.map(({ bytes }) => bytes));
@@ -395,6 +431,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   /** Ends everything; resolves when nothing touches the files any more. */
   stop(): Promise<void> {
     this.#closed = true;
+    this.holes.wake();
     this.#environment.tails.forget(this.#tail);
     const stopped = this.pipeline.stop();
     return this.#checking?.then(() => stopped) ?? stopped;
@@ -429,6 +466,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
 
   #truncate(steps: LogStep[], to: Offset): void {
     this.#step(steps, { kind: 'truncate', to });
+    this.holes.onCut(to);
     this.#environment.tails.shrank(this.#tail.truncate(to));
     this.#states.truncate(to);
     this.#highWatermark = offset(Math.min(this.#highWatermark, to));
@@ -455,6 +493,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
       this.#step(steps, { kind: 'voters', entry: { base: position.base, voters: position.control.voters } });
     this.#step(steps, { kind: 'append', position }, batch);
     this.#tail.push(batch);
+    if (isHoleMark(batch.bytes)) this.holes.onMark(batch);
     this.#environment.tails.grew(this.#tail, memoryOf(batch));
   }
 
@@ -476,13 +515,14 @@ export class DiskLog implements ReplicaLog, HostedLog {
    */
   #onFault(error: unknown): unknown {
     const failure = failureOf(error);
-    if (failure === null) return error;
+    if (failure === null || error instanceof LogFailed) return error;
     if (!this.pipeline.stopped) this.#fail(failure);
     return new LogFailed(failure, { cause: error });
   }
 
   #fail(failure: LogFailure): void {
     if (!this.health.fail(failure)) return;
+    this.holes.wake();
     this.#environment.changed(this);
     this.#environment.failed(this, failure);
   }

@@ -55,6 +55,12 @@ export function compactedAtMost(record: GroupRecord, end: Offset): GroupRecord {
   return { ...record, cleaned: atMost(record.cleaned), compactedEnd: atMost(record.compactedEnd) };
 }
 
+/** The record of a log whose records from `from` on were replaced: no pass has cleaned them, and no saved state has seen them. */
+export function rewrittenFrom(record: GroupRecord, from: Offset): GroupRecord {
+  const states = record.states.map(([name, ends]) => [name, ends.filter((end) => end <= from)] as const);
+  return { ...record, states, cleaned: offset(Math.min(record.cleaned, from)) };
+}
+
 export function groupKey(group: GroupId): string {
   return `${GROUP_PREFIX}${group}`;
 }

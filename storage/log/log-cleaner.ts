@@ -5,6 +5,8 @@
  */
 import type { Offset } from '../../raft/index.ts';
 import { syncFault } from '../disk.ts';
+import type { Pending } from '../disk.ts';
+import { InTurn } from '../repair/in-turn.ts';
 import { CompactionNeedsSpace, CompactionStopped } from '../replica-log.ts';
 import type { AbortedRange, CompactionLimits, CompactionNeed } from '../replica-log.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
@@ -33,8 +35,8 @@ export interface CleanerHooks {
   /** Nothing is accepted any more. */
   readonly closed: () => boolean;
   readonly store: (record: GroupRecord, move?: FileMove) => Promise<void>;
-  /** A fault was met: the log goes offline; answers what to reject with. */
-  readonly onFault: (error: unknown) => unknown;
+  /** Resolves if the error has become a hole. Otherwise the log goes offline, and it rejects. */
+  readonly onReadError: (error: unknown) => Promise<void>;
 }
 
 /** One per log. */
@@ -45,6 +47,9 @@ export class LogCleaner {
   readonly #hooks: CleanerHooks;
   /** Since the last pass began. */
   #isCut = false;
+  readonly #rewrites = new InTurn();
+  /** Repairs that wait for the pass to stop. */
+  #waiting = 0;
 
   constructor(
     log: CleanedLog,
@@ -66,7 +71,9 @@ export class LogCleaner {
     const log = this.#log;
     const { compact: isCompacted, life } = log.settings;
     if (!isCompacted || this.#ended) return null;
-    return needOf(log.set, { wallNow, minLagMs: life.minLagMs, stableEnd }, log.record.cleaned, life);
+    const need = needOf(log.set, { wallNow, minLagMs: life.minLagMs, stableEnd }, log.record.cleaned, life);
+    // A repair may have brought back records that an earlier pass had removed.
+    return need !== null && log.record.cleaned < log.record.compactedEnd ? { ...need, isDue: true } : need;
   }
 
   /** The end of the log is cut off, or all of it. */
@@ -83,6 +90,31 @@ export class LogCleaner {
     this.#environment.changed(log);
   }
 
+  /** Stops a running pass, and lets `work` replace segments instead. */
+  async exclusively(work: (files: Compactable) => Promise<void>): Promise<void> {
+    this.#waiting += 1;
+    try {
+      await this.#rewrites.run(() => work(this.#begin()));
+    } finally {
+      this.#waiting -= 1;
+    }
+  }
+
+  #begin(): Compactable {
+    const { set, pipeline } = this.#log;
+    this.#isCut = false;
+    return {
+      set,
+      budget: WorkBudget.of(this.#environment.clock),
+      settled: () => pipeline.barrier(() => undefined),
+      record: () => this.#log.record,
+      store: (record, move) => this.#hooks.store(record, move),
+      isCut: () => this.#isCut,
+      exclusively: (action) => pipeline.exclusively(action),
+      whileMoving: (action) => this.#moves.during(action),
+    };
+  }
+
   async compact(
     wallNow: number,
     stableEnd: Offset,
@@ -91,31 +123,24 @@ export class LogCleaner {
     keepsTombstones = false,
   ): Promise<number> {
     const log = this.#log;
-    const { set, pipeline } = log;
+    const { set } = log;
     const { deleteRetentionMs, compact: isCompacted, life } = log.settings;
     if (this.#ended || !isCompacted) return 0;
     const moment = { wallNow, minLagMs: life.minLagMs, stableEnd };
     if (!isCovered(set, log.record, moment)) await this.#environment.checkpoint();
+    if (this.#waiting > 0) return 0;
     const cuts = log.cuts;
-    this.#isCut = false;
-    const files: Compactable = {
-      set,
-      budget: WorkBudget.of(this.#environment.clock),
-      settled: () => pipeline.barrier(() => undefined),
-      record: () => log.record,
-      store: (record, move) => this.#hooks.store(record, move),
-      isCut: () => this.#isCut,
-      exclusively: (action) => pipeline.exclusively(action),
-      whileMoving: (action) => this.#moves.during(action),
-    };
+    const pace = (bytes: number): Pending =>
+      this.#waiting > 0 ? Promise.reject(new CompactionStopped()) : limits.pace(bytes);
     try {
-      return await compact(files, { ...moment, deleteRetentionMs, keepsTombstones, aborted, ...limits });
+      const options = { ...moment, deleteRetentionMs, keepsTombstones, aborted, ...limits, pace };
+      return await this.#rewrites.run(() => compact(this.#begin(), options));
     } catch (error) {
       if (error instanceof CompactionStopped || this.#ended) return 0;
       if (error instanceof CompactionNeedsSpace) throw error;
       // Files that were cut or removed under it are no damage; the next pass sees what is really there. A disk that is full while files
       // take each other's place is a fault: nobody would try again.
-      if (cuts === log.cuts) throw this.#hooks.onFault(syncFault(error));
+      if (cuts === log.cuts) await this.#hooks.onReadError(syncFault(error));
       return 0;
     }
   }

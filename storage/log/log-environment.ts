@@ -52,6 +52,7 @@ export interface LogEnvironment {
   /** See `data/quarantine.ts`. */
   readonly quarantine: {
     copy(log: string, bytes: number, write: (directory: string) => Promise<void>): Promise<boolean>;
+    requireSpace(bytes: number): Promise<void>;
   };
   /** Calls `log.pipeline.flush()` at the end of this turn. */
   touch(log: HostedLog): void;
@@ -62,6 +63,9 @@ export interface LogEnvironment {
   /** The log differs from its last checkpoint. */
   changed(log: HostedLog): void;
   failed(log: HostedLog, failure: LogFailure): void;
+  /** See `Store.onHoles` and `Store.onRewritten`. */
+  holesChanged(log: HostedLog): void;
+  rewritten(log: HostedLog): void;
   /** The disk has refused a write for want of space: call `log.retry()` when there is some. */
   full(log: HostedLog): void;
   /** Not null while the disk has less room than it must; the metadata log may use the reserve, so that topics can be deleted. */

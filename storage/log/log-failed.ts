@@ -2,6 +2,7 @@
  * The error with which reads of a failed log reject; `failure` is what the log says of itself.
  */
 import { DiskError } from '../disk.ts';
+import type { Hole } from '../log-integrity.ts';
 import type { LogFailure } from '../replica-log.ts';
 import { DamageError } from '../segment/damage.ts';
 
@@ -12,6 +13,17 @@ export class LogFailed extends Error {
   constructor(failure: LogFailure, options?: ErrorOptions) {
     super(`${failure.path}: ${failure.reason}`, options);
     this.failure = failure;
+  }
+}
+
+/** A read of a hole. The log is online, and the read may succeed after a repair. */
+export class RangeDamaged extends LogFailed {
+  readonly hole: Hole;
+
+  constructor(hole: Hole) {
+    const { path, position, base, end } = hole;
+    super({ kind: 'damaged', path, position, reason: `offsets [${base}, ${end}) are damaged: ${hole.reason}` });
+    this.hole = hole;
   }
 }
 

@@ -9,11 +9,13 @@ import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { BatchRun, ReadLimit, TimestampedOffset } from '../replica-log.ts';
 import { EMPTY_RUN, readSegments, segmentFor } from '../segment/segment-read.ts';
-import type { KnownTerms, ReadHint, SegmentRun } from '../segment/segment-read.ts';
+import type { LogHoles } from '../repair/log-holes.ts';
+import type { KnownTerms } from '../segment/batch-place.ts';
+import type { ReadHint, SegmentRun } from '../segment/segment-read.ts';
 import { findRegion } from '../segment/segment-region.ts';
 import type { FileRegion, RegionLoss } from '../zero-copy.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
-import { LogFailed } from './log-failed.ts';
+import { LogFailed, RangeDamaged } from './log-failed.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { Tail } from './tail.ts';
 import type { WorkBudget } from '../work-budget.ts';
@@ -29,7 +31,8 @@ export interface ReadView {
   readonly logStart: Offset;
   readonly logEnd: Offset;
   readonly facts: KnownTerms;
-  /** Cuts, raises of the log start and moves of files so far. */
+  readonly holes: LogHoles;
+  /** Cuts, raises of the log start, changes of holes and moves of files so far. */
   readonly cuts: number;
   /** Not null while files are moved: wait for it before reading any. Never rejects. */
   readonly moving: Promise<void> | null;
@@ -65,17 +68,26 @@ export class LogReader {
   }
 
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
-    const end = offset(Math.min(limit.end, this.#view.logEnd));
     const start = offset(Math.max(from, this.#view.logStart));
+    const hole = this.#view.holes.next(start);
+    if (hole !== undefined && hole.base <= start && start < limit.end) {
+      if (limit.failsAtHole === true) return Promise.reject(new RangeDamaged(hole));
+      return this.#view.holes.changed().then(() => this.read(from, limit));
+    }
+    const end = offset(Math.min(limit.end, hole?.base ?? this.#view.logEnd));
     if (start >= end) return EMPTY_RUN;
-    if (start >= this.#tail.begin) return this.#tail.read(start, { ...limit, end });
+    if (start >= this.#tail.begin) {
+      const run = this.#tail.read(start, { ...limit, end });
+      // Only a gap lies before the hole.
+      return run === EMPTY_RUN && end === hole?.base && limit.atLeastOne ? this.read(end, limit) : run;
+    }
     return this.#readSegments(start, { ...limit, end: offset(Math.min(end, this.#tail.begin)) }, limit);
   }
 
   /** See {@link findRegion}. */
   region(from: Offset, limit: ReadLimit, whyOffline: () => RegionLoss | null): FileRegion | null {
     const { cuts, moving, logStart, logEnd } = this.#view;
-    const end = offset(Math.min(limit.end, logEnd, this.#tail.begin));
+    const end = offset(Math.min(limit.end, this.#view.holes.next(from)?.base ?? logEnd, this.#tail.begin));
     if (from >= end || from < logStart || moving !== null || whyOffline() !== null) return null;
     const hint = cuts === this.#hintCuts ? this.#hints.find((each) => each.offset === from) : undefined;
     return findRegion(this.#set, from, { ...limit, end }, hint ?? null, async (start, exact) => {
@@ -86,6 +98,8 @@ export class LogReader {
         const [bytes] = run.buffers;
         if (cuts === this.#view.cuts && run.bytes === exact.bytesMax && bytes !== undefined) return bytes;
       } catch (error) {
+        // The consumer's next fetch finds the hole.
+        if (cuts === this.#view.cuts && this.#view.holes.segmentOf(error) !== undefined) return 'log-failed';
         if (cuts === this.#view.cuts && !(this.#onFault(error) instanceof LogFailed)) throw error;
       }
       // Without a cut, a short read has stopped at a damaged batch.
@@ -116,9 +130,22 @@ export class LogReader {
         const found = await search();
         if (cuts === this.#view.cuts) return found;
       } catch (error) {
-        if (cuts === this.#view.cuts) throw this.#onFault(error);
+        if (cuts !== this.#view.cuts) continue;
+        const path = this.#view.holes.segmentOf(error)?.path;
+        const hole = this.#view.holes.list.find((each) => each.path === path);
+        if (hole !== undefined) throw new RangeDamaged(hole);
+        await this.onError(error, 0);
       }
     }
+  }
+
+  /** Resolves if a read from `from` may be repeated, because its error has become a hole. Otherwise the log goes offline. */
+  async onError(error: unknown, from: number): Promise<void> {
+    const { holes } = this.#view;
+    const segment = holes.segmentOf(error);
+    if (segment === undefined) throw this.#onFault(error);
+    const [located] = await Promise.allSettled([holes.locate(segment, from)]);
+    if (located.status === 'rejected') throw this.#onFault(located.reason);
   }
 
   async #readSegments(start: Offset, bounded: ReadLimit, limit: ReadLimit): Promise<BatchRun> {
@@ -141,13 +168,13 @@ export class LogReader {
         if (next !== null) this.#hints = [next, ...this.#hints].slice(0, HINTS_MAX);
         if (hint !== null && next !== null && next.offset < bounded.end && run.bytes >= READ_AHEAD_BYTES_MIN)
           this.#ahead.start(next, this.#readInTurn(next.offset, bounded, next, cuts));
-        if (run.positions.length > 0 || !(await this.#isHole(start, bounded))) return run;
+        if (run.positions.length > 0 || !(await this.#isGap(start, bounded))) return run;
         // Compaction has left nothing before the tail: what follows is there.
         return bounded.end < limit.end ? this.read(bounded.end, limit) : run;
       }
       run.release();
     } catch (error) {
-      if (cuts === this.#view.cuts) throw this.#onFault(error);
+      if (cuts === this.#view.cuts) await this.onError(error, start);
     }
     return this.read(start, limit);
   }
@@ -162,7 +189,7 @@ export class LogReader {
   }
 
   /** Whether the segments hold nothing of [start, end): an empty run may also mean that the first batch is too large. */
-  async #isHole(start: Offset, bounded: ReadLimit): Promise<boolean> {
+  async #isGap(start: Offset, bounded: ReadLimit): Promise<boolean> {
     if (!this.#set.hasGaps) return false;
     if (bounded.atLeastOne) return true;
     const { run } = await readSegments(this.#set, start, { ...bounded, atLeastOne: true }, null, this.#view.facts);

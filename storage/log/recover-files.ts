@@ -11,20 +11,22 @@ import { offset } from '../../raft/index.ts';
 import type { BatchPosition, Offset, TermStart } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
 import type { DirectoryEntry } from '../disk.ts';
-import { DamageError } from '../segment/damage.ts';
+import { misnamed } from '../segment/batch-place.ts';
+import { DamageError, orDamage } from '../segment/damage.ts';
 import { removeIfThere, removeIndex, unknownEnd } from '../segment/segment-index.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import { segmentBaseOf, segmentFileName } from '../segment/segment-name.ts';
-import { misnamed, positionOf } from '../segment/segment-read.ts';
+import { positionOf } from '../segment/segment-read.ts';
 import { SegmentSet } from '../segment/segment-set.ts';
 import type { SegmentShape } from '../segment/segment-set.ts';
+import { hasWrongLength, walkBatches } from '../segment/segment-walk.ts';
 import { emptySummary, RELATIVE_MAX, Segment } from '../segment/segment.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
-import { hasWrongLength, walkBatches } from '../segment/segment-walk.ts';
 import { finishCleaning } from './cleaned-files.ts';
 import type { GroupRecord } from './group-record.ts';
 import { applyOperation } from './log-state.ts';
 import type { LogFacts } from './log-state.ts';
+import { createIfMissing, extendOverHoles, surveyEnd } from './recover-holes.ts';
 import { recoverReferenced, referencedFiles } from './recover-referenced.ts';
 import type { RecoveryPlan } from './recovery-plan.ts';
 
@@ -54,6 +56,7 @@ export async function recoverFiles(
   const kept = before.filter((segment) => isKept(segment, before, plan, plan.scan === null ? withReferences : bases));
   const set = new SegmentSet(ports, directory, shape, kept, plan.from);
   set.hasGaps ||= record.gaps;
+  set.isRepairable = () => ports.isRepairable?.(record.group) === true;
   await finishCleaning(ports.disk, directory, record.moving, kept, entries);
   const lastBefore = before.at(-1)?.base ?? -1;
   const limit = plan.scan?.limit ?? null;
@@ -63,17 +66,20 @@ export async function recoverFiles(
     if (kept.some((segment) => segment.base === base) || toScan.includes(base)) continue;
     await removeFiles(set, new Segment(directory, emptySummary(base)));
   }
-  await checkFiles(set, bases, thorough);
+  await checkFiles(set, plan, bases, thorough);
   if (keep !== null) await set.truncate(keep, plan.scan === null && referenced === null);
   let last = set.segments.at(-1);
-  let fileBytes = last === undefined ? 0 : await checkLast(set, last, facts);
+  // The truncation fell into a hole, so the place of the batches after it is unknown.
+  if (plan.scan !== null && last?.lastBatch === last?.bytes && last?.largest != null)
+    throw new DamageError(last.path, last.bytes, `the batch before offset ${keep} is damaged`);
+  let fileBytes = last === undefined ? 0 : await recoverLast(set, last, plan);
   if (referenced !== null) {
     await recoverReferenced(set, toScan, referenced, facts);
     last = set.segments.at(-1);
     fileBytes = last === undefined ? 0 : await ports.files.sizeOf(last.path);
   }
   if (plan.scan === null) {
-    if (last !== undefined && fileBytes > last.bytes) await cutFile(set, last);
+    if (last?.isDoubted === false && fileBytes > last.bytes) await cutFile(set, last);
     // The old file may be why they had to be rescued.
     if (record.rescued && plan.batches !== null) await set.close();
     // Batches below the log start are not replayed. Appending after an older end would mark the log as having gaps.
@@ -125,16 +131,40 @@ async function listEntries(
   }
 }
 
-async function checkFiles(set: SegmentSet, bases: readonly Offset[], thorough: boolean): Promise<void> {
+async function checkFiles(
+  set: SegmentSet,
+  plan: RecoveryPlan,
+  bases: readonly Offset[],
+  thorough: boolean,
+): Promise<void> {
   for (const segment of set.segments) {
-    if (!bases.includes(segment.base)) throw new DamageError(segment.path, null, 'the file is missing');
+    const isLast = segment === set.segments.at(-1);
     // A file that was cut by a truncation may be shorter than the checkpoint says; then `keep` lies below its end.
-    if (!thorough || segment === set.segments.at(-1)) continue;
-    const size = await set.ports.files.sizeOf(segment.path);
-    if (size < segment.bytes) {
-      throw new DamageError(segment.path, size, `the file is truncated; expected ${segment.bytes} bytes`);
-    }
+    const damage = await orDamage(checkFile(set, segment, bases, thorough && !isLast));
+    if (damage === undefined) continue;
+    if (!set.isRepairable() || (isLast && plan.unsynced)) throw damage;
+    await (isLast ? createIfMissing(set, segment) : surveyEnd(set, segment, plan.facts));
   }
+}
+
+async function checkFile(set: SegmentSet, segment: Segment, bases: readonly Offset[], bySize: boolean): Promise<void> {
+  if (!bases.includes(segment.base)) throw new DamageError(segment.path, null, 'the file is missing');
+  if (!bySize) return;
+  const size = await set.ports.files.sizeOf(segment.path);
+  if (size < segment.bytes) {
+    throw new DamageError(segment.path, size, `the file is truncated; expected ${segment.bytes} bytes`);
+  }
+}
+
+/** {@link checkLast}, with holes for its damage. If the damage may hide unjournaled batches, the log's end is unknown, and it fails. */
+async function recoverLast(set: SegmentSet, segment: Segment, plan: RecoveryPlan): Promise<number> {
+  const checked = await orDamage(checkLast(set, segment, plan.facts));
+  if (typeof checked === 'number') return checked;
+  if (!set.isRepairable()) throw checked;
+  await surveyEnd(set, segment, plan.facts);
+  const size = await set.ports.files.sizeOf(segment.path);
+  if (plan.unsynced && (size < segment.bytes || segment.isDoubted)) throw checked;
+  return size;
 }
 
 /**
@@ -184,9 +214,21 @@ async function scan(
     }
     return true;
   };
+  const termAt = (at: number): number =>
+    (state.opened.findLast(({ start }) => start <= at) ?? state.facts.terms.at(-1))?.term ?? state.facts.logStartTerm;
+  const scanOverHoles = async (segment: Segment, to: number, fileBytes: number): Promise<boolean> => {
+    const scanned = await orDamage(scanFile(set, segment, to, fileBytes, believe, isWritten));
+    if (typeof scanned === 'boolean') return scanned;
+    if (!set.isRepairable() || !isWritten) throw scanned;
+    // Only the batches tell the terms here, so a hole needs the same term on both sides.
+    await extendOverHoles(set, segment, offset(segment.base + RELATIVE_MAX), null, (header, hole) => {
+      return (hole === null || termAt(hole.base) === header.term) && believe(positionOf(header));
+    });
+    return scanFile(set, segment, to, fileBytes, believe, isWritten);
+  };
   let whole = limit === null || plan.facts.logEnd < limit;
-  if (last !== undefined)
-    whole = await scanFile(set, last, whole ? lastBytes : last.bytes, lastBytes, believe, isWritten);
+  if (last !== undefined && !last.isDoubted && lastBytes >= last.bytes)
+    whole = await scanOverHoles(last, whole ? lastBytes : last.bytes, lastBytes);
   let read = last ?? null;
   for (const base of bases) {
     const segment = new Segment(set.directory, emptySummary(base));
@@ -198,7 +240,7 @@ async function scan(
     if (whole && (follows || isAround) && size > 0) {
       set.adopt(segment);
       read = segment;
-      whole = await scanFile(set, segment, size, size, believe, isWritten);
+      whole = await scanOverHoles(segment, size, size);
       if (segment.bytes > 0) continue;
       set.disown(segment);
     }

@@ -2,13 +2,15 @@
  * Recovers the batches that the journal only refers to. They were synced, so anything missing or wrong is damage, never a torn tail.
  */
 import type { Offset } from '../../raft/index.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
+import { misnamed } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
-import { misnamed } from '../segment/segment-read.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import { walkBatches } from '../segment/segment-walk.ts';
 import { emptySummary, RELATIVE_MAX, Segment } from '../segment/segment.ts';
 import type { LogFacts } from './log-state.ts';
+import { createIfMissing, extendOverHoles } from './recover-holes.ts';
 import type { Referenced } from './recovery-plan.ts';
 
 /** The files from the one that holds the log start up to the one that holds the last referenced batch. */
@@ -27,16 +29,43 @@ export async function recoverReferenced(
   referenced: Referenced,
   facts: LogFacts,
 ): Promise<void> {
+  const lacksFirstFile = set.segments.length === 0 && (bases[0] ?? Infinity) > Math.max(set.end, facts.logStart);
+  if (lacksFirstFile && set.isRepairable()) {
+    const segment = new Segment(set.directory, emptySummary(set.end));
+    await createIfMissing(set, segment);
+    set.adopt(segment);
+  }
   const last = set.segments.at(-1);
-  if (last !== undefined) await extend(set, last, referenced, facts);
-  for (const base of bases) {
+  if (last !== undefined) await extendTo(set, last, bases[0] ?? referenced.end, referenced, facts);
+  for (const [index, base] of bases.entries()) {
     const follows = set.segments.length === 0 ? base <= Math.max(set.end, facts.logStart) : base === set.end;
     if (!follows) throw incomplete(set, base);
     const segment = new Segment(set.directory, emptySummary(base));
     set.adopt(segment);
-    await extend(set, segment, referenced, facts);
+    await extendTo(set, segment, bases[index + 1] ?? referenced.end, referenced, facts);
   }
   if (set.end !== referenced.end) throw incomplete(set, referenced.end);
+}
+
+/** In a repairable log, what the file lacks up to `end` becomes holes. The journal has their offsets and terms. */
+async function extendTo(
+  set: SegmentSet,
+  segment: Segment,
+  end: Offset,
+  referenced: Referenced,
+  facts: LogFacts,
+): Promise<void> {
+  if (!set.isRepairable()) return extend(set, segment, referenced, facts);
+  if (segment.end >= end) return;
+  const start = segment.bytes;
+  const damage = await extendOverHoles(set, segment, end, facts, (header) => {
+    if ((referenced.crcs.get(header.end) ?? header.crc) === header.crc) return true;
+    throw new DamageError(segment.path, start, `batch ${header.base} is not the one that the journal refers to`);
+  });
+  if (segment.end >= end) return;
+  const from = segment.bytes;
+  const to = Math.max(await set.ports.files.sizeOf(segment.path), from + BATCH_HEADER_BYTES);
+  segment.noteHole({ kind: 'bytes', from, to, base: segment.end, end, reason: damage ?? incomplete(set, end).reason });
 }
 
 async function extend(set: SegmentSet, segment: Segment, { end, crcs }: Referenced, facts: LogFacts): Promise<void> {

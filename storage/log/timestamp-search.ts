@@ -81,7 +81,7 @@ export async function findLargest(
       await walkFromOffset(
         set.ports,
         segment,
-        segment.base,
+        Math.max(segment.base, old.start),
         segment.bytes,
         set.shape.indexIntervalBytes,
         ({ header }) => see(header, old),

@@ -18,6 +18,8 @@ export const UNCOVERED_BYTES = 21;
 /** No batch is larger; a length above it is damage, and is refused before anything is allocated. */
 export const BATCH_BYTES_MAX = 256 * 1024 * 1024;
 
+const DELETE_HORIZON_BIT = 0x40;
+
 export interface BatchHeader {
   readonly base: number;
   /** One past the last record. */
@@ -66,6 +68,11 @@ export function readBatchHeader(source: Buffer, at: number): BatchHeader {
     maxTimestamp: readInt64(source, at + 35),
     count: source.readInt32BE(at + 57),
   };
+}
+
+/** Whether the batch is as its leader wrote it: a cleaner would have removed records or set the delete horizon. */
+export function isUncompacted({ base, end, count, attributes }: BatchHeader): boolean {
+  return count === end - base && (attributes & DELETE_HORIZON_BIT) === 0;
 }
 
 /** Whether the whole batch `source[at, at + bytes)` has the CRC that it names. */

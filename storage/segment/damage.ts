@@ -1,6 +1,8 @@
 /**
  * Damage found in a file below the durable point: the exact place, and why.
  */
+import { DiskError } from '../disk.ts';
+
 export class DamageError extends Error {
   override readonly name = 'DamageError';
   readonly path: string;
@@ -13,5 +15,19 @@ export class DamageError extends Error {
     this.path = path;
     this.position = position;
     this.reason = reason;
+  }
+}
+
+/** Whether a read failed because of the file's contents, as opposed to permissions, handles or a bug. */
+export function isDamage(error: unknown): error is DamageError | DiskError {
+  return error instanceof DamageError || (error instanceof DiskError && ['io', 'missing'].includes(error.kind));
+}
+
+export async function orDamage<T>(read: Promise<T>): Promise<T | DamageError | DiskError> {
+  try {
+    return await read;
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return error;
   }
 }

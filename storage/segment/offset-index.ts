@@ -47,6 +47,15 @@ export class OffsetIndex {
     return { relative: this.#offsets[low - 1] ?? 0, position: this.#positions[low - 1] ?? 0 };
   }
 
+  /** The entries whose batch begins after byte `from` and before byte `to`. */
+  *between(from: number, to: number): Generator<{ readonly relative: number; readonly position: number }> {
+    for (let index = this.#positions.findIndex((position) => position > from); index >= 0; index += 1) {
+      const position = this.#positions[index];
+      if (position === undefined || position >= to) return;
+      yield { relative: this.#offsets[index] ?? 0, position };
+    }
+  }
+
   /** Forgets all entries whose batch begins at or after byte `position`. */
   truncate(position: number): void {
     while (this.#positions.length > 0 && this.lastPosition >= position) {

@@ -5,12 +5,13 @@
  * out (it does not decode, or its entries do not lead to their batches) and rebuilt from the segment.
  */
 import { assert } from '../../raft/index.ts';
+import type { GroupId } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
 import type { Clock } from '../clock.ts';
 import { BATCH_HEADER_BYTES, readBatchHeader } from './batch-header.ts';
-import { DamageError } from './damage.ts';
+import { DamageError, orDamage } from './damage.ts';
 import { decodeOffsetIndex, OffsetIndex } from './offset-index.ts';
 import { segmentFileName } from './segment-name.ts';
 import type { SegmentFileKind } from './segment-name.ts';
@@ -25,6 +26,8 @@ const UNINDEXED_BYTES_MAX = 64 * 1024;
 export interface IndexPorts extends WalkPorts {
   readonly disk: Disk;
   readonly clock: Pick<Clock, 'wallNow' | 'isProvisional'>;
+  /** See `StoreOptions`. */
+  readonly isRepairable?: ((group: GroupId) => boolean) | undefined;
 }
 
 function indexPath(segment: Segment, kind: SegmentFileKind): string {
@@ -32,7 +35,7 @@ function indexPath(segment: Segment, kind: SegmentFileKind): string {
 }
 
 /** Why a batch with this CRC is not the last one of the segment; null when it may be. */
-export function unknownEnd({ lastCrc }: Segment, crc: number): string | null {
+export function unknownEnd({ lastCrc }: Pick<Segment, 'lastCrc'>, crc: number): string | null {
   return lastCrc === null || lastCrc === crc ? null : 'the last batch differs from the one that was written';
 }
 
@@ -79,24 +82,33 @@ export async function loadIndex(ports: IndexPorts, segment: Segment, indexInterv
   const trusted = offsets.length > 0 && upTo - offsets.lastPosition <= UNINDEXED_BYTES_MAX;
   // Somebody may have done it, or cut the segment, while the files were read.
   if (segment.indexedFrom !== upTo) return loadIndex(ports, segment, indexIntervalBytes);
-  if (!trusted && upTo > UNINDEXED_BYTES_MAX) return rebuildIndex(ports, segment, indexIntervalBytes);
+  if (!trusted && upTo > UNINDEXED_BYTES_MAX) return rebuildIndex(ports, segment, indexIntervalBytes, offsets);
   adopt(segment, offsets, times);
 }
 
 /**
  * Walks over the whole segment and makes its indexes anew; the files are written at the next save. Bytes that are no
- * batch end the index there and are no failure of its own: whoever reads them finds them.
+ * batch end the index there and are no failure of its own: whoever reads them finds them. The `old` entries after such bytes
+ * stay, because only they show where the damage ends.
  */
-export async function rebuildIndex(ports: IndexPorts, segment: Segment, indexIntervalBytes: number): Promise<void> {
+export async function rebuildIndex(
+  ports: IndexPorts,
+  segment: Segment,
+  indexIntervalBytes: number,
+  old: OffsetIndex = segment.offsets,
+): Promise<void> {
   const { cuts } = segment;
   const upTo = segment.indexedFrom === 0 ? segment.bytes : segment.indexedFrom;
   const twin = new Segment(segment.directory, emptySummary(segment.base));
-  await walkBatches(ports, segment.path, 0, upTo, ({ header }) => {
+  const walk = walkBatches(ports, segment.path, 0, upTo, ({ header }) => {
     if (header.base < twin.end || header.end > segment.end) return false;
     twin.note(header, indexIntervalBytes);
     return true;
   });
+  await orDamage(walk);
   if (segment.cuts !== cuts) return rebuildIndex(ports, segment, indexIntervalBytes);
+  segment.isIndexPartial = twin.bytes < upTo;
+  for (const { relative, position } of old.between(twin.bytes, upTo)) twin.offsets.add(relative, position);
   if (segment.indexedFrom === 0) {
     // A rebuild of a distrusted index: entries added meanwhile lie behind `upTo` and are lost, which only costs time.
     segment.offsets = twin.offsets;

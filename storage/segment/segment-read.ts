@@ -6,13 +6,17 @@
  * log without its files. A caller that cut the log meanwhile must throw the answer away and ask again.
  */
 import { assert, byteCount, offset, term } from '../../raft/index.ts';
-import type { BatchPosition, Offset, Term, TermStart } from '../../raft/index.ts';
+import type { BatchPosition, Offset } from '../../raft/index.ts';
+import { isHoleMark } from '../batch/index.ts';
 import type { BatchRun, ReadLimit } from '../replica-log.ts';
 import type { BatchHeader } from './batch-header.ts';
+import { misnamed, misplaced } from './batch-place.ts';
+import type { KnownTerms } from './batch-place.ts';
 import { scanBatch } from './batch-scan.ts';
 import { DamageError } from './damage.ts';
 import { seekOffset } from './segment-seek.ts';
 import type { SegmentSet } from './segment-set.ts';
+import { HOLE_MARK_REASON } from './segment.ts';
 import type { Segment } from './segment.ts';
 
 export const EMPTY_RUN: BatchRun = { positions: [], buffers: [], bytes: byteCount(0), release: () => undefined };
@@ -25,14 +29,6 @@ export interface ReadHint {
   readonly segment: Segment;
   readonly offset: Offset;
   readonly position: number;
-}
-
-/** Where the terms of a log begin. */
-export interface KnownTerms {
-  readonly logStart: Offset;
-  readonly logStartTerm: Term;
-  /** Ascending. */
-  readonly terms: readonly TermStart[];
 }
 
 export interface SegmentRun {
@@ -96,12 +92,12 @@ async function collect(
 ): Promise<SegmentRun> {
   const { files, buffers } = set.ports;
   const open = await files.use(segment.path, 'write');
-  const remaining = segment.bytes - start.position;
+  const remaining = segment.intactUntil(start.position) - start.position;
   let buffer = buffers.take(Math.min(limit.bytesMax, remaining, buffers.largeBytes), remaining);
   try {
     let { position, end, isNext } = start;
-    while (position < segment.bytes) {
-      const wanted = Math.min(buffer.length, segment.bytes - position);
+    while (position < segment.intactUntil(position)) {
+      const wanted = Math.min(buffer.length, segment.intactUntil(position) - position);
       const got = await open.file.read(buffer.subarray(0, wanted), position);
       const places = { terms, hasGaps: set.hasGaps };
       const piece = pick(segment, buffer.subarray(0, got), { position, end, isNext }, from, limit, places);
@@ -149,6 +145,7 @@ function pick(
   let skipped = 0;
   let bytes = 0;
   let previousEnd = end;
+  let followsGap = false;
   let isExact = isNext && !places.hasGaps;
   for (let at = 0; at < source.length;) {
     const step = scanBatch(source, at, source.length);
@@ -161,10 +158,13 @@ function pick(
       return { positions, skipped, passed: previousEnd, bytes, ended: false, needed: step.bytes };
     const { header } = step;
     const reason = misplaced(segment, header, previousEnd, isExact) ?? misnamed(header, places.terms);
-    if (reason !== null) {
+    if (reason !== null || (header.count === 0 && isHoleMark(source, at))) {
+      // After a gap, the previous batch may be the one with the wrong offset.
+      if (followsGap && header.base < previousEnd) bytes -= positions.pop()?.bytes ?? 0;
       if (positions.length > 0) break;
-      throw new DamageError(segment.path, position + at, reason);
+      throw new DamageError(segment.path, position + at, reason ?? HOLE_MARK_REASON);
     }
+    followsGap = places.hasGaps && header.base > previousEnd;
     previousEnd = header.end;
     isExact = !places.hasGaps;
     at += header.bytes;
@@ -187,23 +187,6 @@ interface Places {
   readonly terms: KnownTerms;
   /** A batch may begin above the end of the one before it. */
   readonly hasGaps: boolean;
-}
-
-/**
- * Why a batch cannot lie there: it must lie between the batch before it and the end of the segment; `isExact`: at the
- * end of the one before it.
- */
-export function misplaced(segment: Segment, header: BatchHeader, previousEnd: number, isExact: boolean): string | null {
-  const fits = isExact ? header.base === previousEnd : header.base >= previousEnd;
-  if (fits && header.end <= segment.end) return null;
-  return `a batch of [${header.base}, ${header.end}) lies between ${previousEnd} and ${segment.end}`;
-}
-
-/** Why a batch cannot have its term; nothing is known any more of one that lies below the log start. */
-export function misnamed(header: BatchHeader, { logStart, logStartTerm, terms }: KnownTerms): string | null {
-  if (header.end <= logStart) return null;
-  const term = terms.findLast(({ start }) => start < header.end)?.term ?? logStartTerm;
-  return header.term === term ? null : `batch has term ${header.term}, expected ${term}`;
 }
 
 function finish(set: SegmentSet, segment: Segment, buffer: Buffer, piece: Piece, position: number): SegmentRun {

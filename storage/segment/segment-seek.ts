@@ -4,13 +4,18 @@
  * The entry found must lead to the batch that it names; if it does not, the index (a torn or stale file) is rebuilt
  * from the segment, and only what is wrong with the segment itself counts as damage.
  */
+import { offset } from '../../raft/index.ts';
+import { isHoleMark } from '../batch/index.ts';
+import type { Boundary } from './batch-boundaries.ts';
 import { BATCH_HEADER_BYTES, invalidBatchHeader, readBatchHeader } from './batch-header.ts';
-import { DamageError } from './damage.ts';
+import type { BatchHeader } from './batch-header.ts';
+import { DamageError, orDamage } from './damage.ts';
 import { loadIndex, rebuildIndex } from './segment-index.ts';
 import type { IndexPorts } from './segment-index.ts';
-import type { Segment } from './segment.ts';
 import { walkBatches } from './segment-walk.ts';
 import type { BatchVisitor } from './segment-walk.ts';
+import { HOLE_MARK_REASON } from './segment.ts';
+import type { Segment } from './segment.ts';
 import type { TimeIndex } from './time-index.ts';
 
 /** A byte where a batch begins that ends at or below `target + 1`, as close to `target` as the index knows; 0 at worst. */
@@ -20,12 +25,29 @@ export async function seekOffset(
   target: number,
   indexIntervalBytes: number,
 ): Promise<number> {
+  return (await seekBoundary(ports, segment, target, indexIntervalBytes)).position;
+}
+
+/** {@link seekOffset} with the offset there. It lies after all known holes below `target`. */
+export async function seekBoundary(
+  ports: IndexPorts,
+  segment: Segment,
+  target: number,
+  indexIntervalBytes: number,
+): Promise<Boundary> {
   await loadIndex(ports, segment, indexIntervalBytes);
-  const entry = segment.offsets.lookup(target - segment.base);
-  if (entry === null) return 0;
-  if (await leadsTo(ports, segment, entry.position, segment.base + entry.relative)) return entry.position;
-  await rebuildIndex(ports, segment, indexIntervalBytes);
-  return segment.offsets.lookup(target - segment.base)?.position ?? 0;
+  const hole = segment.holes.findLast(({ end }) => end <= target);
+  const floor = { position: hole?.to ?? 0, offset: hole?.end ?? segment.base };
+  // An entry that is still wrong after a rebuild lies in damage. Earlier ones are tried at growing distances.
+  for (let back = 0, relative = target - segment.base; ; back = 2 * back + 1) {
+    const entry = segment.offsets.lookup(relative);
+    if (entry === null || entry.position <= floor.position) return floor;
+    const header = await orDamage(headerAt(ports, segment, entry.position));
+    if (!(header instanceof Error) && header?.end === segment.base + entry.relative + 1)
+      return { position: entry.position, offset: offset(header.base) };
+    if (back > 0) relative = entry.relative - back;
+    else if (!segment.isIndexPartial) await rebuildIndex(ports, segment, indexIntervalBytes);
+  }
 }
 
 /** Walks from {@link seekOffset} of `target` to byte `to`. Rejects with {@link DamageError} at bytes that are no batch. */
@@ -38,8 +60,13 @@ export async function walkFromOffset(
   visit: BatchVisitor,
 ): Promise<void> {
   const from = Math.min(await seekOffset(ports, segment, target, indexIntervalBytes), to);
-  const end = await walkBatches(ports, segment.path, from, to, visit);
+  const intact = Math.min(to, segment.intactUntil(from));
+  const end = await walkBatches(ports, segment.path, from, intact, (batch, source, at) => {
+    if (isHoleMark(source, at)) throw new DamageError(segment.path, batch.position, HOLE_MARK_REASON);
+    return visit(batch, source, at);
+  });
   if (end.kind === 'bad') throw new DamageError(segment.path, end.position, end.reason);
+  if (end.kind === 'end' && intact < to) throw new DamageError(segment.path, intact, 'the batch is damaged');
 }
 
 /** Looks an entry up in the time index. The index is rebuilt when the entry does not match its batch. */
@@ -54,6 +81,7 @@ export async function seekTime(
   // Only entries that were read from a file can be wrong.
   if (entry === null || !segment.isFound) return entry;
   const target = segment.base + entry.relative;
+  if (segment.holes.some(({ base, end }) => base <= target && target < end)) return null;
   let matches = false;
   await walkFromOffset(ports, segment, target, segment.bytes, indexIntervalBytes, ({ header }) => {
     matches = header.end === target + 1 && header.maxTimestamp === entry.timestamp;
@@ -63,13 +91,12 @@ export async function seekTime(
   return lookup(segment.times);
 }
 
-async function leadsTo(ports: IndexPorts, segment: Segment, position: number, last: number): Promise<boolean> {
+async function headerAt(ports: IndexPorts, segment: Segment, position: number): Promise<BatchHeader | null> {
   const open = await ports.files.use(segment.path, 'write');
   try {
     const header = Buffer.allocUnsafe(BATCH_HEADER_BYTES);
     const got = await open.file.read(header, position);
-    if (got < BATCH_HEADER_BYTES || invalidBatchHeader(header, 0) !== null) return false;
-    return readBatchHeader(header, 0).end === last + 1;
+    return got < BATCH_HEADER_BYTES || invalidBatchHeader(header, 0) !== null ? null : readBatchHeader(header, 0);
   } finally {
     open.release();
   }

@@ -12,12 +12,14 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { isErasureMark } from '../batch/index.ts';
+import { isErasureMark, isHoleMark } from '../batch/index.ts';
 import { DiskError, syncFault } from '../disk.ts';
 import type { Pending } from '../disk.ts';
 import { asBuffer, readInt64 } from '../int64.ts';
 import type { StoredBatch } from '../replica-log.ts';
-import { DamageError } from './damage.ts';
+import { DamageError, orDamage } from './damage.ts';
+import { findDamagedCut } from './damaged-cut.ts';
+import type { SegmentCut } from './damaged-cut.ts';
 import type { OpenFile } from './file-cache.ts';
 import { loadIndex, removeIfThere, removeIndex, saveIndex } from './segment-index.ts';
 import type { IndexPorts } from './segment-index.ts';
@@ -37,6 +39,8 @@ export interface SegmentShape {
 const WRITE_BYTES_MAX = 8 * 1024 * 1024;
 const WRITE_BUFFERS_MAX = 512;
 
+const never = (): boolean => false;
+
 /** One per log. */
 export class SegmentSet {
   readonly ports: IndexPorts;
@@ -45,6 +49,8 @@ export class SegmentSet {
   directoryDirty = false;
   /** Batches were taken out, here or by who sent them: one may begin above the end of the one before it. Never false again. */
   hasGaps: boolean;
+  /** Whether damage becomes holes instead of failing the log. */
+  isRepairable: () => boolean = never;
   #shape: SegmentShape;
   readonly #segments: Segment[];
   /** The last sync. */
@@ -131,10 +137,15 @@ export class SegmentSet {
     if (segment === undefined) this.#emptyEnd = to;
     if (segment === undefined || segment.end <= to) return;
     // Of a file that recovery cuts the end may have been written anew when the node died: there is nothing to compare it with.
-    segment.isProven = true;
-    const cut = await this.#findCut(segment, to);
+    segment.isProven = !segment.isDoubted;
+    let cut = await orDamage(this.#findCut(segment, to));
+    if (cut instanceof Error) {
+      if (!this.isRepairable()) throw cut;
+      cut = await findDamagedCut(this, segment, to, physical ? 'keep' : 'drop');
+      if (physical) (await this.ports.files.use(segment.path, 'create')).release();
+    }
     // May leave an empty file: a segment is named by an end that its first batch need not begin at.
-    if (physical) await this.#cutFile(segment, cut.bytes);
+    if (physical && !segment.isDoubted) await this.#cutFile(segment, cut.bytes);
     segment.cuts += 1;
     segment.bytes = cut.bytes;
     segment.lastBatch = cut.lastBatch;
@@ -142,6 +153,9 @@ export class SegmentSet {
     segment.largest = cut.largest;
     // Not `to`, which may lie behind a gap: whoever reads on from the last batch must find the next segment.
     segment.end = cut.end;
+    segment.holes = segment.holes
+      .filter(({ from }) => from < segment.bytes)
+      .map((hole) => ({ ...hole, end: offset(Math.min(hole.end, segment.end)) }));
     segment.offsets.truncate(cut.bytes);
     segment.times.truncate(to - segment.base);
     await this.#removeIndex(segment);
@@ -225,6 +239,8 @@ export class SegmentSet {
 
   /** How many of `batches`, from the first, go into `active` before it must be rolled. */
   #run(active: Segment, batches: readonly StoredBatch[]): number {
+    // After a restart, nothing would show where the damage ends and the new batches begin.
+    if (active.holes.length > 0 && active.endsInHole) return 0;
     let bytes = active.bytes;
     let count = 0;
     for (const { position, bytes: batch } of batches) {
@@ -277,11 +293,13 @@ export class SegmentSet {
       for (const batch of batches) {
         const { base, end, bytes } = batch.position;
         const source = asBuffer(batch.bytes);
+        const previousEnd = segment.end;
         this.hasGaps ||= base > segment.end;
         segment.note(
           { base, end, bytes, crc: source.readUInt32BE(17), maxTimestamp: readInt64(source, 35) },
           this.shape.indexIntervalBytes,
         );
+        if (isHoleMark(source)) segment.noteHoleMark(previousEnd);
         open.boundaries?.add(end, segment.bytes);
       }
       const { clock } = this.ports;
@@ -315,7 +333,7 @@ export class SegmentSet {
     }
   }
 
-  async #findCut(segment: Segment, to: Offset): Promise<Omit<SegmentSummary, 'base' | 'writtenAt'>> {
+  async #findCut(segment: Segment, to: Offset): Promise<SegmentCut> {
     const { end, lastCrc, largest } = emptySummary(segment.base);
     const found = { end, bytes: 0, lastBatch: 0, lastCrc, largest };
     const { indexIntervalBytes } = this.shape;
@@ -381,8 +399,9 @@ export class SegmentSet {
     const { disk } = this.ports;
     const { cuts } = segment;
     try {
-      await loadIndex(this.ports, segment, this.shape.indexIntervalBytes);
-      if (!segment.removed) await saveIndex(disk, segment);
+      const damage = await orDamage(loadIndex(this.ports, segment, this.shape.indexIntervalBytes));
+      if (damage !== undefined && !this.isRepairable()) throw damage;
+      if (damage === undefined && !segment.removed) await saveIndex(disk, segment);
     } catch (error) {
       if (!(error instanceof DiskError && error.kind === 'full')) throw error;
       segment.indexSaved = false;

@@ -34,6 +34,24 @@ export interface SegmentSummary {
   readonly writtenAt: number | null;
 }
 
+/** The bytes `[from, to)` should hold the offsets `[base, end)`. */
+export interface SegmentHole {
+  /**
+   * `bytes`: the batches were here. `mark`: a hole mark stands for some of them. `foreign`: the whole file is another one.
+   * `short`: the file is undamaged but ends early, so it may be another one.
+   */
+  readonly kind: 'bytes' | 'mark' | 'foreign' | 'short';
+  readonly from: number;
+  readonly to: number;
+  readonly base: Offset;
+  readonly end: Offset;
+  readonly reason: string;
+}
+
+export const HOLE_MARK_REASON = 'no replica had an intact copy when this file was written';
+
+const NO_HOLES: readonly SegmentHole[] = [];
+
 /** Relative offsets are int32. */
 export const RELATIVE_MAX = 0x7fff_ffff;
 
@@ -70,6 +88,12 @@ export class Segment {
   indexedFrom: number;
   /** Whether the index files hold the whole index. */
   indexSaved = false;
+  /** Damage has kept entries out of the indexes. */
+  isIndexPartial = false;
+  /** The known ones, ascending. */
+  holes = NO_HOLES;
+  /** Failed reads for which no hole was found. */
+  unconfirmedErrors = 0;
   #sinceEntry = 0;
 
   constructor(directory: string, summary: SegmentSummary) {
@@ -122,6 +146,51 @@ export class Segment {
     if (timestamp >= 0 && timestamp <= wallNow) return wallNow - timestamp;
     this.writtenAt ??= wallNow;
     return wallNow - this.writtenAt;
+  }
+
+  get endsInHole(): boolean {
+    return this.holes.at(-1)?.to === this.bytes;
+  }
+
+  /** The file may be another log's. */
+  get isDoubted(): boolean {
+    return this.holes.some(({ kind }) => kind === 'foreign' || kind === 'short');
+  }
+
+  /** The first byte from `position` on that lies in a hole, or the end. */
+  intactUntil(position: number): number {
+    if (this.holes.length === 0) return this.bytes;
+    return Math.max(position, this.holes.find(({ to }) => to > position)?.from ?? this.bytes);
+  }
+
+  /** Replaces the holes of the bytes `[from, to)`, and joins those that touch. */
+  setHoles(part: { readonly from: number; readonly to: number; readonly holes: readonly SegmentHole[] }): void {
+    const before = this.holes.filter(({ to }) => to <= part.from);
+    const after = this.holes.filter(({ from }) => from >= part.to);
+    const joined: SegmentHole[] = [];
+    for (const hole of [...before, ...part.holes, ...after]) {
+      const last = joined.at(-1);
+      if (last?.to !== hole.from) joined.push(hole);
+      else joined.splice(-1, 1, { ...last, to: hole.to, end: hole.end, ...(hole.kind === 'mark' && { kind: 'mark' }) });
+    }
+    this.holes = joined;
+  }
+
+  /** Takes note of damage that recovery found at the segment's end. */
+  noteHole(hole: SegmentHole): void {
+    this.setHoles({ ...hole, holes: [hole] });
+    this.lastBatch = hole.from;
+    this.lastCrc = null;
+    this.largest ??= { timestamp: -1, offset: hole.base };
+    this.bytes = hole.to;
+    this.end = hole.end;
+    this.isIndexPartial = true;
+  }
+
+  /** The batch that was just noted is a hole mark, and the one before it ends at `base`. */
+  noteHoleMark(base: Offset): void {
+    const bytes = { from: this.lastBatch, to: this.bytes };
+    this.setHoles({ ...bytes, holes: [{ kind: 'mark', ...bytes, base, end: this.end, reason: HOLE_MARK_REASON }] });
   }
 
   summary(): SegmentSummary {

@@ -45,7 +45,7 @@ export async function readCut(
   const partition = hosted();
   const refusal = refusalOf(request, image(), partition);
   if (refusal !== null || partition === null) return refusal ?? elsewhere(request, image());
-  const limit = { end: offset(end), bytesMax: byteCount(bytesMax), atLeastOne: true };
+  const limit = { end: offset(end), bytesMax: byteCount(bytesMax), atLeastOne: true, failsAtHole: true };
   const [read] = await Promise.allSettled([partition.replica.log.read(offset(from), limit)]);
   // The log reports its own failure, which takes the replica offline.
   if (read.status === 'rejected') return elsewhere(request, image());

@@ -44,8 +44,8 @@ import type {
   Term,
 } from '../../../raft/index.ts';
 import { buildControl, keepable, stampBatch } from './batch-bytes.ts';
-import { ReceiveBuffers } from '../../../storage/index.ts';
-import type { BatchRun, Clock, ReplicaLog, StoredBatch } from '../../../storage/index.ts';
+import { RangeDamaged, ReceiveBuffers } from '../../../storage/index.ts';
+import type { BatchRun, OffsetRange, Clock, ReplicaLog, StoredBatch } from '../../../storage/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Notice } from './notice.ts';
@@ -57,6 +57,7 @@ import type { SnapshotSender } from './snapshot-transfer.ts';
 import type { TurnQueue } from './turn-queue.ts';
 import { ElectionLog } from './election-log.ts';
 import type { Reservation, SendThrottle } from './send-throttle.ts';
+import { fromInsideGap, holeMarkRun } from './stand-in-batches.ts';
 
 type SendBatches = Extract<Effect, { kind: 'send-batches' }>;
 
@@ -88,6 +89,8 @@ export interface ReplicaOptions {
   readonly sink: LogSink;
   /** Null for groups without snapshots. */
   readonly snapshots: SnapshotSender | null;
+  /** Whether followers may get a hole mark in place of this hole. Default: they wait for its repair. */
+  readonly maySkip?: (hole: OffsetRange) => boolean;
   readonly notify: (notice: Notice) => void;
   /** The core of `replica` wants a tick no later than `due`. */
   readonly onDue: (due: Millis, replica: Replica) => void;
@@ -388,12 +391,18 @@ export class Replica {
   #sendBatches(effect: SendBatches, reservation: Reservation | undefined): void {
     const { bytesMax } = reservation ?? effect;
     const from = effect.header.prevOffset;
-    const run = this.log.read(from, { end: this.log.logEnd, bytesMax, atLeastOne: true });
-    if (!(run instanceof Promise)) return this.#sendRun(effect, run, reservation);
+    const run = this.log.read(from, { end: this.log.logEnd, bytesMax, atLeastOne: true, failsAtHole: true });
+    if (!(run instanceof Promise)) return this.#sendRun(effect, fromInsideGap(run, from), reservation);
     run.then(
-      (batches) => this.#sendRun(effect, batches, reservation),
+      (batches) => this.#sendRun(effect, fromInsideGap(batches, from), reservation),
       (error: unknown) => {
         if (this.#closed) return;
+        if (error instanceof RangeDamaged) {
+          const mark = this.#options.maySkip?.(error.hole) === true ? holeMarkRun(this.#core, from, error.hole) : null;
+          if (mark !== null) return this.#sendRun(effect, mark, reservation);
+          reservation?.settle(0);
+          return this.#nothingSent(effect);
+        }
         this.#options.sink.log('error', 'cannot read batches for a follower', {
           group: this.group,
           reason: String(error),

@@ -97,6 +97,7 @@ export class MemoryReplicaLog implements ReplicaLog {
   readonly recovered: RecoveredLog;
   readonly lossy = false;
   readonly isChecked = true;
+  readonly integrity = { holes: [] } as unknown as ReplicaLog['integrity'];
   readonly check = () => Promise.resolve();
   readonly compactedEnd = offset(0);
   readonly #clock: Clock;

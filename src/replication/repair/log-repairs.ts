@@ -1,0 +1,237 @@
+/** Fills the holes of this node's logs from the other replicas, and serves their requests. See docs/internals/repair.md. */
+import { millis } from '../../../raft/index.ts';
+import type { GroupId, NodeId } from '../../../raft/index.ts';
+import { describeFailure, isName, isWhole, lastingFailure, LogFailed } from '../../../storage/index.ts';
+import type {
+  Clock,
+  CopyRequest,
+  CopyResponse,
+  Donor,
+  Hole,
+  OffsetRange,
+  ReplicaLog,
+  Timer,
+} from '../../../storage/index.ts';
+import type { LogSink } from '../../platform/ports/index.ts';
+import { hasFields } from '../rpc/index.ts';
+import type { RpcResult, StreamMethod, Streams } from '../rpc/index.ts';
+
+/** The value is null if the node has no usable log of the group. */
+const COPY: StreamMethod<CopyRequest & { readonly group: GroupId }, RpcResult<CopyResponse | null>> = {
+  name: 'repair.copy',
+  isRequest: hasFields({ group: isName, base: isWhole, end: isWhole, term: isWhole }),
+};
+
+const COPY_TIMEOUT_MS = 10_000;
+const RETRY_MIN_MS = 100;
+const RETRY_MAX_MS = 5000;
+/** An attempt that achieves nothing may read a whole segment, so the pause after a slow one is longer. */
+const SLOW_RETRY_MAX_MS = 60_000;
+/** Each may need space for a segment. */
+const ATTEMPTS_AT_ONCE = 2;
+
+export interface RepairOutcome {
+  /** Those that remain. */
+  readonly holes: readonly Hole[];
+  /** The nodes that are unreachable, run an older release, or whose log is offline. */
+  readonly unasked: readonly NodeId[];
+  /** The nodes that have never received a part of the remaining holes. */
+  readonly lacking: readonly NodeId[];
+  /** What this node's disk refused. */
+  readonly error: string | null;
+}
+
+export interface LogRepairsOptions {
+  readonly streams: Streams;
+  readonly clock: Clock;
+  readonly sink: LogSink;
+  readonly logOf: (group: GroupId) => ReplicaLog | null;
+  /** The other nodes with a replica. */
+  readonly peersOf: (group: GroupId) => readonly NodeId[];
+  /** False if the node is not connected, or cannot read the request. */
+  readonly mayAsk: (node: NodeId) => boolean;
+  /** An attempt has left holes. */
+  readonly onUnfilled?: (group: GroupId, outcome: RepairOutcome) => void;
+}
+
+interface Damage {
+  /** As last logged. */
+  holes: readonly Hole[];
+  /** What the last attempt left. */
+  unfilled: readonly Hole[];
+  failures: number;
+  timer: Timer | null;
+  warning: string;
+}
+
+export class LogRepairs {
+  /** Damaged ranges, and bytes received for them, since the start. */
+  readonly totals = { found: 0, repaired: 0, copiedBytes: 0 };
+  readonly #options: LogRepairsOptions;
+  readonly #damage = new Map<GroupId, Damage>();
+  readonly #due = new Set<GroupId>();
+  readonly #running = new Set<GroupId>();
+  /** Also those that were asked for. */
+  readonly #attempts = new Set<{ readonly log: ReplicaLog }>();
+  #stopped = false;
+
+  constructor(options: LogRepairsOptions) {
+    this.#options = options;
+    options.streams.serve(COPY, async ({ group, base, end, term }) => {
+      const copy = base < end ? this.#usableLog(group)?.integrity.copy({ base, end, term }) : undefined;
+      const response = copy === undefined ? null : await orLogFailed(copy);
+      return { kind: 'ok', value: response instanceof LogFailed ? null : response } as const;
+    });
+  }
+
+  damaged(): readonly GroupId[] {
+    return [...this.#damage.keys()].filter((group) => this.#holesOf(group).length > 0);
+  }
+
+  /** Whether the last attempt could not fill this hole. */
+  isUnfilled(group: GroupId, hole: OffsetRange): boolean {
+    return this.#damage.get(group)?.unfilled.some(({ base, end }) => base <= hole.base && hole.end <= end) === true;
+  }
+
+  /** Call when the log's holes have changed, or it was opened with some. */
+  onHoles(group: GroupId): void {
+    const damage = this.#damage.get(group) ?? { holes: [], unfilled: [], failures: 0, timer: null, warning: '' };
+    this.#damage.set(group, damage);
+    const holes = this.#holesOf(group);
+    for (const hole of outside(holes, damage.holes)) {
+      this.totals.found += 1;
+      damage.failures = 0;
+      this.#options.sink.log('error', 'log is damaged', { group, ...fieldsOf(hole) });
+    }
+    const log = this.#usableLog(group);
+    // A hole also ends by retention, a truncation or an accepted loss.
+    if (log !== null && [...this.#attempts].some((attempt) => attempt.log === log))
+      for (const hole of outside(damage.holes, holes)) {
+        if (hole.end <= log.logStart || hole.base >= log.logEnd) continue;
+        this.totals.repaired += 1;
+        this.#options.sink.log('warn', 'damaged range repaired', { group, ...fieldsOf(hole) });
+      }
+    damage.holes = holes;
+    this.#schedule(group, damage, 0);
+  }
+
+  /** A node that may have good copies has connected. */
+  onConnected(): void {
+    for (const [group, damage] of this.#damage) {
+      damage.failures = 0;
+      this.#schedule(group, damage, RETRY_MIN_MS);
+    }
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#due.clear();
+    for (const { timer } of this.#damage.values()) timer?.cancel();
+  }
+
+  /** Makes one attempt, after any that is under way. */
+  async repairNow(group: GroupId): Promise<RepairOutcome> {
+    const log = this.#usableLog(group);
+    if (log === null) return { holes: [], unasked: [], lacking: [], error: 'the log is offline' };
+    const unasked = new Set<NodeId>();
+    const absences: (OffsetRange & { readonly node: NodeId })[] = [];
+    const donors = this.#options.peersOf(group).map((node): Donor => async (request) => {
+      const response = unasked.has(node) ? null : await this.#ask(node, group, request);
+      if (response === null) unasked.add(node);
+      if (response?.kind === 'absent') absences.push({ ...request, node });
+      if (response?.kind === 'batches') this.totals.copiedBytes += response.bytes.length;
+      return response;
+    });
+    const attempt = { log };
+    this.#attempts.add(attempt);
+    const repaired = await orLogFailed(log.integrity.repair(donors));
+    this.#attempts.delete(attempt);
+    const { holes } = log.integrity;
+    const lacking = new Set(absences.filter((range) => outside([range], holes).length === 0).map(({ node }) => node));
+    const error = repaired instanceof LogFailed ? repaired.message : null;
+    return { holes, unasked: [...unasked], lacking: [...lacking], error };
+  }
+
+  async #ask(node: NodeId, group: GroupId, request: CopyRequest): Promise<CopyResponse | null> {
+    if (this.#stopped || !this.#options.mayAsk(node)) return null;
+    const result = await this.#options.streams.call(node, COPY, { group, ...request }, COPY_TIMEOUT_MS);
+    return result.kind === 'ok' ? result.value : null;
+  }
+
+  #usableLog(group: GroupId): ReplicaLog | null {
+    const log = this.#options.logOf(group);
+    return log === null || lastingFailure(log) !== null ? null : log;
+  }
+
+  #holesOf(group: GroupId): readonly Hole[] {
+    return this.#usableLog(group)?.integrity.holes ?? [];
+  }
+
+  #schedule(group: GroupId, damage: Damage, delay: number): void {
+    if (this.#stopped || this.#running.has(group)) return;
+    damage.timer?.cancel();
+    damage.timer = this.#options.clock.setTimer(millis(delay), () => {
+      this.#due.add(group);
+      this.#startDue();
+    });
+  }
+
+  #startDue(): void {
+    for (const group of this.#due) {
+      if (this.#running.size >= ATTEMPTS_AT_ONCE) return;
+      this.#due.delete(group);
+      const damage = this.#damage.get(group);
+      if (damage !== undefined && !this.#running.has(group)) void this.#attempt(group, damage);
+    }
+  }
+
+  async #attempt(group: GroupId, damage: Damage): Promise<void> {
+    const { clock, onUnfilled } = this.#options;
+    const began = clock.now();
+    const tried = this.#holesOf(group);
+    this.#running.add(group);
+    const outcome = await this.repairNow(group);
+    this.#running.delete(group);
+    if (this.#stopped) return;
+    damage.unfilled = outcome.holes.filter((hole) => outside([hole], tried).length === 0);
+    const backoff = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** damage.failures);
+    const rest = damage.failures < 3 ? 0 : Math.min(SLOW_RETRY_MAX_MS, 4 * (clock.now() - began));
+    damage.failures += 1;
+    if (this.#holesOf(group).length === 0) this.#damage.delete(group);
+    else this.#schedule(group, damage, Math.max(backoff, rest));
+    if (damage.unfilled.length > 0) {
+      this.#warn(group, damage, outcome);
+      onUnfilled?.(group, outcome);
+    }
+    this.#startDue();
+  }
+
+  #warn(group: GroupId, damage: Damage, { unasked, error }: RepairOutcome): void {
+    const asked = unasked.length === 0 ? '' : `; node ${unasked.join(', ')} could not be asked`;
+    const reason = error ?? `no replica has provided an intact copy${asked}`;
+    if (damage.warning === reason) return;
+    damage.warning = reason;
+    this.#options.sink.log('error', 'damage cannot be repaired yet', { group, ranges: damage.unfilled.length, reason });
+  }
+}
+
+/** Those of `ranges` that overlap none of `others`. */
+function outside<Range extends OffsetRange>(
+  ranges: readonly Range[],
+  others: readonly OffsetRange[],
+): readonly Range[] {
+  return ranges.filter((range) => !others.some(({ base, end }) => base < range.end && range.base < end));
+}
+
+function fieldsOf(hole: Hole): Readonly<Record<string, string | number>> {
+  return { firstOffset: hole.base, endOffset: hole.end, reason: describeFailure({ kind: 'damaged', ...hole }) };
+}
+
+async function orLogFailed<T>(work: Promise<T>): Promise<T | LogFailed> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!(error instanceof LogFailed)) throw error;
+    return error;
+  }
+}

@@ -1,0 +1,174 @@
+/** The `LogIntegrity` of a log on disk: which kind of repair is tried when. */
+import { DiskError } from '../disk.ts';
+import type { CopyRequest, CopyResponse, Donor, Hole, LogIntegrity, OffsetRange, Verified } from '../log-integrity.ts';
+import { failureOf, LogFailed } from '../log/log-failed.ts';
+import { DamageError } from '../segment/damage.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import { searchHole } from '../segment/next-boundary.ts';
+import { rebuildIndex } from '../segment/segment-index.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
+import { donate, Donations } from './donations.ts';
+import { RewritingFill } from './fill-by-rewrite.ts';
+import type { Effort } from './fill-by-rewrite.ts';
+import { fillInPlace } from './fill-in-place.ts';
+import { InTurn } from './in-turn.ts';
+import type { SurveyRequest } from './log-holes.ts';
+import { LogVerifier } from './log-verifier.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+import { replaceRange } from './replace-range.ts';
+
+export class DiskIntegrity implements LogIntegrity {
+  readonly #target: RepairedLog;
+  readonly #verifier: LogVerifier;
+  readonly #changes = new InTurn();
+
+  constructor(target: RepairedLog) {
+    this.#target = target;
+    this.#verifier = new LogVerifier(target);
+  }
+
+  get holes(): readonly Hole[] {
+    return this.#target.holes.list;
+  }
+
+  verify(range: OffsetRange, bytesMax: number): Promise<Verified> {
+    return this.#guarded(() => this.#verifier.verify(range, bytesMax));
+  }
+
+  copy(request: CopyRequest): Promise<CopyResponse> {
+    return this.#guarded(() => donate(this.#target, request));
+  }
+
+  repair(donors: readonly Donor[]): Promise<void> {
+    return this.#changes.run(() => this.#guarded(() => this.#repair(donors)));
+  }
+
+  narrow(): Promise<void> {
+    return this.#changes.run(() => this.#guarded(() => this.#narrow()));
+  }
+
+  replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void> {
+    return this.#changes.run(() => this.#guarded(() => replaceRange(this.#target, range, batches)));
+  }
+
+  /** Only a denied access takes the log offline. After any other error it is as usable as before. */
+  async #guarded<T>(work: () => Promise<T>): Promise<T> {
+    const { log, holes, onFault } = this.#target;
+    try {
+      await log.check();
+      holes.requireUsable();
+      return await work();
+    } catch (error) {
+      if (error instanceof DiskError && error.kind === 'denied') throw onFault(error);
+      const cause = error instanceof RepairAbandoned ? new DamageError(log.set.directory, null, error.message) : error;
+      const failure = failureOf(cause);
+      throw failure === null ? error : new LogFailed(failure, { cause: error });
+    }
+  }
+
+  #damagedSegments(): readonly Segment[] {
+    return this.#target.log.set.segments.filter(({ holes, removed }) => holes.length > 0 && !removed);
+  }
+
+  async #repair(given: readonly Donor[]): Promise<void> {
+    const { log } = this.#target;
+    const reached = new Set<Donor>();
+    const donors = given.map((donor): Donor => async (request) => {
+      const response = await donor(request);
+      if (response !== null) reached.add(donor);
+      return response;
+    });
+    // Hole marks may still be on their way to the files.
+    await log.pipeline.barrier(() => undefined);
+    const damaged = this.#damagedSegments();
+    await this.#fillInPlace(donors);
+    await this.#recheck();
+    await this.#fillByRewrite(donors, 'whole');
+    if (reached.size > 0) {
+      await this.#narrow();
+      await this.#fillInPlace(donors);
+      await this.#fillByRewrite(donors, 'partial');
+      if (reached.size === given.length && log.set.hasGaps) await this.#fillByRewrite(donors, 'last-resort');
+    }
+    for (const segment of damaged)
+      if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
+        await rebuildIndex(log.set.ports, segment, log.set.shape.indexIntervalBytes);
+  }
+
+  /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */
+  async #fillInPlace(donors: readonly Donor[]): Promise<void> {
+    const { log, holes } = this.#target;
+    const damagedOffsets = (): number => this.holes.reduce((sum, { base, end }) => sum + end - base, 0);
+    for (let before = Infinity; damagedOffsets() < before;) {
+      before = damagedOffsets();
+      for (const donor of donors)
+        for (const segment of this.#damagedSegments())
+          for (const { from } of segment.holes) {
+            await holes.untilSteady();
+            const hole = segment.holes.find((each) => each.from === from);
+            if (hole === undefined || log.set.hasGaps) continue;
+            await unlessAbandoned(fillInPlace(this.#target, segment, hole, new Donations(this.#target, [donor])));
+          }
+    }
+  }
+
+  async #fillByRewrite(donors: readonly Donor[], effort: Effort): Promise<void> {
+    const isOneAtATime = this.#target.log.set.hasGaps && donors.length > 0;
+    for (const { base } of this.#damagedSegments())
+      for (const some of isOneAtATime ? donors.map((donor) => [donor]) : [donors]) {
+        const segment = this.#damagedSegments().find((each) => each.base === base);
+        if (segment === undefined) break;
+        await unlessAbandoned(
+          new RewritingFill(this.#target, segment, new Donations(this.#target, some), effort).run(),
+        );
+      }
+  }
+
+  /** A read error may have passed, or an operator may have restored the file. */
+  async #recheck(): Promise<void> {
+    const { holes } = this.#target;
+    for (const segment of this.#damagedSegments()) {
+      const { version } = holes;
+      for (const hole of segment.holes) await this.#resurvey(segment, hole);
+      if (holes.version !== version) await holes.withoutHandle(segment, () => Promise.resolve());
+    }
+  }
+
+  async #narrow(): Promise<void> {
+    const { set } = this.#target.log;
+    for (const segment of this.#damagedSegments()) {
+      const [first] = segment.holes;
+      if (first?.kind === 'short') {
+        segment.isProven = true;
+        await this.#resurvey(segment, first);
+      }
+      for (const hole of segment.holes.filter(({ kind }) => kind === 'bytes')) {
+        const window = await FileWindow.open(set.ports, segment.path);
+        const found = await window.use(() => searchHole(window, hole, set.hasGaps));
+        if (found !== null) await this.#resurvey(segment, hole, [found]);
+      }
+    }
+  }
+
+  async #resurvey(segment: Segment, hole: SegmentHole, anchors: SurveyRequest['anchors'] = []): Promise<void> {
+    if (!segment.holes.some(({ from }) => from === hole.from)) return;
+    const from = { position: hole.from, offset: hole.base };
+    await this.#target.holes.survey(segment, {
+      from,
+      anchors,
+      isUncached: true,
+      checksCacheToo: true,
+      visit: () => false,
+    });
+  }
+}
+
+/** The holes remain, for the next donor or the next attempt. */
+async function unlessAbandoned(step: Promise<void>): Promise<void> {
+  try {
+    await step;
+  } catch (error) {
+    if (!(error instanceof RepairAbandoned)) throw error;
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * Both ends of a copy between replicas.
+ *
+ * Two logs with the same term at an offset have the same batch there (Raft thesis 3.5), unless one has compacted it.
+ */
+import { byteCount, offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import { clipEmptyBatch, isEmptyBatch, isHoleMark } from '../batch/index.ts';
+import { batchesOf } from '../batches-of.ts';
+import { asBuffer } from '../int64.ts';
+import type { CopyRequest, CopyResponse, Donor, OffsetRange } from '../log-integrity.ts';
+import { RangeDamaged } from '../log/log-failed.ts';
+import { termBefore } from '../log/log-state.ts';
+import type { LogFacts } from '../log/log-state.ts';
+import type { BatchRun } from '../replica-log.ts';
+import { readBatchHeader } from '../segment/batch-header.ts';
+import { scanSegmentBytes } from '../segment/batch-scan.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+const COPY_BYTES = byteCount(1 << 20);
+
+/** A batch, or without `bytes` a range that no donor could provide. */
+export interface Piece extends OffsetRange {
+  readonly bytes: Buffer | null;
+}
+
+/** The first part of `range` that has one term. */
+export function firstTermOf(facts: LogFacts, { base, end }: OffsetRange): CopyRequest {
+  const next = facts.terms.find(({ start }) => start > base)?.start ?? facts.logEnd;
+  return { base, end: offset(Math.min(end, next)), term: termBefore(facts, offset(base + 1)) };
+}
+
+/** `LogIntegrity.copy`. */
+export async function donate(target: RepairedLog, request: CopyRequest): Promise<CopyResponse> {
+  const { log, holes } = target;
+  const { facts } = log;
+  const { cuts } = holes;
+  if (request.base < facts.logStart) return { kind: 'missing', end: offset(Math.min(request.end, facts.logStart)) };
+  const range = firstTermOf(facts, request);
+  if (request.base >= facts.logEnd || range.term !== request.term) return { kind: 'absent' };
+  let run: BatchRun;
+  try {
+    run = await log.read(range.base, { end: facts.logEnd, bytesMax: COPY_BYTES, atLeastOne: true, failsAtHole: true });
+  } catch (error) {
+    if (!(error instanceof RangeDamaged)) throw error;
+    return { kind: 'missing', end: offset(Math.min(range.end, error.hole.end)) };
+  }
+  const found = batchesOf(run).flatMap((batch) => {
+    const { base, end } = readBatchHeader(asBuffer(batch), 0);
+    if (base < range.end && isEmptyBatch(batch)) return clipEmptyBatch(batch, range);
+    return end <= range.end ? batch : [];
+  });
+  const bytes = Buffer.concat(found);
+  run.release();
+  if (holes.cuts !== cuts || request.base < log.facts.logStart) return donate(target, request);
+  // With gaps, a later batch proves that there is nothing before it.
+  const seen = log.set.hasGaps ? run.positions.at(-1) : run.positions[found.length - 1];
+  if (seen === undefined) return { kind: 'missing', end: range.end };
+  const compacted = { end: log.compactedEnd, term: termBefore(log.facts, log.compactedEnd) };
+  return { kind: 'batches', end: offset(Math.min(seen.end, range.end)), bytes, compacted };
+}
+
+/** Reads ranges from donors, and checks what they send. */
+export class Donations {
+  /** Records up to here may have replaced some of those that were received. */
+  compactedEnd: Offset = offset(0);
+  readonly #log: RepairedLog['log'];
+  readonly #donors: readonly Donor[];
+  readonly #compactedEnds = new Map<Donor, Offset>();
+
+  constructor({ log }: RepairedLog, donors: readonly Donor[]) {
+    this.#log = log;
+    this.#donors = donors;
+  }
+
+  /** The part of `range` above the log start, ascending. Each piece is from the first donor that has it. */
+  async *read(range: OffsetRange): AsyncGenerator<Piece> {
+    for (let at = offset(Math.max(range.base, this.#log.facts.logStart)); at < range.end;) {
+      const request = firstTermOf(this.#log.facts, { base: at, end: range.end });
+      if (request.end <= at) throw new RepairAbandoned('the log was truncated');
+      // The log may begin inside a batch.
+      const lowest = at === this.#log.facts.logStart ? range.base : at;
+      const { pieces, end } = await this.#ask(request, lowest);
+      yield* pieces;
+      at = end;
+    }
+  }
+
+  async #ask(request: CopyRequest, lowest: Offset): Promise<{ pieces: readonly Piece[]; end: Offset }> {
+    let { end } = request;
+    for (const donor of this.#donors) {
+      const response = await donor(request);
+      if (response === null || response.kind === 'absent') continue;
+      if (!(response.end > request.base && response.end <= request.end)) continue;
+      const pieces = response.kind === 'batches' ? this.#checked(donor, request, lowest, response) : null;
+      if (pieces !== null) return { pieces, end: response.end };
+      end = offset(Math.min(end, response.end));
+    }
+    return { pieces: [{ base: request.base, end, bytes: null }], end };
+  }
+
+  #checked(
+    donor: Donor,
+    request: CopyRequest,
+    lowest: Offset,
+    { bytes, end, compacted }: Extract<CopyResponse, { kind: 'batches' }>,
+  ): readonly Piece[] | null {
+    const source = asBuffer(bytes);
+    const { batches, stoppedBy } = scanSegmentBytes(source);
+    if (stoppedBy !== null) return null;
+    const pieces: Piece[] = [];
+    let [offsets, records] = [0, 0];
+    for (const { header, position } of batches) {
+      const isInPlace = header.base >= (pieces.at(-1)?.end ?? lowest) && header.end > request.base && header.end <= end;
+      if (!isInPlace || header.term !== request.term || isHoleMark(source, position)) return null;
+      const batch = source.subarray(position, position + header.bytes);
+      pieces.push({ base: offset(header.base), end: offset(header.end), bytes: batch });
+      offsets += header.end - header.base;
+      records += header.count;
+    }
+    if ((this.#compactedEnds.get(donor) ?? compacted.end) !== compacted.end)
+      throw new RepairAbandoned('the donor is compacting its log');
+    this.#compactedEnds.set(donor, compacted.end);
+    const span = end - Math.min(request.base, pieces[0]?.base ?? end);
+    if (records === span) return pieces;
+    // This log must have the records that replaced the missing ones.
+    const { facts, set } = this.#log;
+    if (compacted.end > facts.logEnd) return null;
+    if (compacted.end > request.base && termBefore(facts, compacted.end) !== compacted.term) return null;
+    if (offsets < span && !set.hasGaps) {
+      set.hasGaps = true;
+      throw new RepairAbandoned('the donor has compacted its log');
+    }
+    this.compactedEnd = offset(Math.max(this.compactedEnd, compacted.end));
+    return pieces;
+  }
+}

@@ -1,0 +1,212 @@
+/**
+ * Fills the holes of a segment whose bytes cannot be overwritten: its sectors are bad, or the donor's batches have other sizes.
+ *
+ * Replicas compact independently. A log is consistent if no record has outlived the tombstone or marker that ended it. So where the
+ * donor's copy of the hole differs in size, the rest of the log is adjusted first:
+ *
+ * ```
+ *  [ drop what the donor has dropped )[ hole )[ add what only the donor still has )
+ *    left to right                               right to left
+ * ```
+ * In that order, every step leaves the log as an interrupted compaction would. The cleaner's next round removes the additions again.
+ */
+import { offset } from '../../raft/index.ts';
+import { isEmptyBatch, isGapBatch, readBatchHeader } from '../batch/index.ts';
+import type { OffsetRange } from '../log-integrity.ts';
+import type { Compactable } from '../log/compaction.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { Donations, Piece } from './donations.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
+import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
+
+/** A hole that stays keeps its damaged bytes inside one batch. A segment with a larger one is not rewritten. */
+const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
+
+/**
+ * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor whose own damage may hide a
+ * tombstone that this log has dropped.
+ */
+export type Effort = 'whole' | 'partial' | 'last-resort';
+
+export class RewritingFill {
+  readonly #target: RepairedLog;
+  readonly #segment: Segment;
+  readonly #donations: Donations;
+  readonly #effort: Effort;
+  /** Good batches that end by here, or begin from here, are adjusted. */
+  #dropsUntil = -Infinity;
+  #addsFrom = Infinity;
+  #holes: readonly SegmentHole[] = [];
+  #hasAdjusted = false;
+  #hasGapBatches = false;
+
+  /** In a log with gaps, `donations` must come from one donor. */
+  constructor(target: RepairedLog, segment: Segment, donations: Donations, effort: Effort) {
+    this.#target = target;
+    this.#segment = segment;
+    this.#donations = donations;
+    this.#effort = effort;
+  }
+
+  async run(): Promise<void> {
+    if (!(await this.#canShrinkAHole())) return;
+    const { log, cleaner } = this.#target;
+    const segment = this.#segment;
+    await cleaner.exclusively(async (files) => {
+      await surveyWhole(this.#target, segment);
+      this.#holes = segment.holes;
+      if (this.#holes.length === 0) return;
+      if (log.set.hasGaps) await this.#compareSizes();
+      const before = log.set.segments.filter(({ base, end }) => base < segment.base && end <= this.#dropsUntil);
+      const after = log.set.segments.filter(({ base }) => base > segment.base && base >= this.#addsFrom);
+      for (const other of [...before, ...after.toReversed()])
+        if (await this.#needsAdjusting(other)) await this.#rewrite(files, other);
+      await this.#rewrite(files, segment);
+    });
+  }
+
+  async #canShrinkAHole(): Promise<boolean> {
+    const { set, facts } = this.#target.log;
+    for (const hole of this.#segment.holes) {
+      const base = Math.max(hole.base, facts.logStart);
+      // It lacks no record, but would stop the cleaner.
+      if (base >= hole.end && !set.hasGaps) continue;
+      let isMissing = false;
+      for await (const piece of this.#donations.read(hole)) {
+        if (piece.bytes !== null || (!isMissing && piece.base > base)) return true;
+        if (this.#effort === 'whole') return false;
+        isMissing = true;
+      }
+      if (!isMissing) return true;
+    }
+    return false;
+  }
+
+  async #compareSizes(): Promise<void> {
+    for (const hole of this.#holes) {
+      if (hole.end <= Math.max(hole.base, this.#target.log.facts.logStart)) continue;
+      let [bytes, offsets] = [0, 0];
+      for await (const piece of this.#donations.read(hole)) {
+        bytes += piece.bytes?.length ?? 0;
+        offsets += piece.bytes === null ? piece.end - piece.base : readBatchHeader(piece.bytes).recordCount;
+      }
+      if (hole.kind !== 'mark' && bytes === hole.to - hole.from) continue;
+      if (offsets < hole.end - hole.base) this.#dropsUntil = hole.base;
+      if (bytes > 0) this.#addsFrom = Math.min(this.#addsFrom, hole.end);
+    }
+  }
+
+  async #needsAdjusting(segment: Segment): Promise<boolean> {
+    if (segment.bytes === 0 || segment.end <= this.#target.log.facts.logStart) return false;
+    await surveyWhole(this.#target, segment);
+    this.#hasAdjusted = false;
+    for (const stretch of stretchesOf(segment).filter(({ hole }) => hole === null))
+      for await (const _piece of this.#adjusted(segment, stretch)) if (this.#hasAdjusted) return true;
+    return this.#hasAdjusted;
+  }
+
+  #rewrite(files: Compactable, segment: Segment): Promise<void> {
+    const isChanged = (): boolean => this.#hasGapBatches || segment.end >= this.#addsFrom;
+    return rewriteSegment(this.#target, files, segment, this.#contents(segment), () => ({
+      compactedEnd: this.#donations.compactedEnd,
+      changedFrom: isChanged() ? offset(Math.max(segment.base, this.#holes[0]?.base ?? 0)) : null,
+    }));
+  }
+
+  async *#contents(segment: Segment): AsyncGenerator<NewPiece> {
+    for (const stretch of stretchesOf(segment))
+      yield* stretch.hole === null ? this.#adjusted(segment, stretch) : this.#filled(segment, stretch.hole);
+  }
+
+  async *#filled(segment: Segment, hole: SegmentHole): AsyncGenerator<NewPiece> {
+    if (hole.base === hole.end) return;
+    const isCompared =
+      segment === this.#segment && this.#holes.some(({ from, to }) => from === hole.from && to === hole.to);
+    let hasRemains = false;
+    for await (const piece of isCompared ? this.#donations.read(hole) : [{ ...hole, bytes: null }]) {
+      this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
+      yield piece.bytes !== null || hasRemains ? piece : { ...piece, remains: await this.#remainsOf(segment, hole) };
+      hasRemains ||= piece.bytes === null;
+    }
+  }
+
+  async #remainsOf(segment: Segment, { kind, from, to }: SegmentHole): Promise<Buffer> {
+    if (this.#effort === 'whole') throw new RepairAbandoned('no donor has all batches');
+    const window = await FileWindow.open(this.#target.environment.ports, segment.path);
+    return window.use(() => {
+      const end = kind === 'foreign' ? from : Math.min(to, window.size);
+      if (end - from > REMAINS_BYTES_MAX) throw new RepairAbandoned('too many damaged bytes would have to be kept');
+      return window.salvage(from, end);
+    });
+  }
+
+  async *#adjusted(segment: Segment, stretch: Stretch): AsyncGenerator<Piece> {
+    const [drops, adds] = [stretch.end <= this.#dropsUntil, stretch.base >= this.#addsFrom];
+    const { logStart } = this.#target.log.facts;
+    const theirs = new PieceCursor((base) => this.#donations.read({ base, end: stretch.end }));
+    let previousEnd = stretch.base;
+    for await (const own of ownBatches(this.#target, segment, stretch)) {
+      const range = { base: previousEnd, end: own.end };
+      const lacksRecords = weightOf(own.bytes) < own.end - previousEnd;
+      if (own.end <= logStart || !(drops || (adds && lacksRecords))) yield own;
+      else yield* this.#merged(own, theirs.read(range), drops, adds && lacksRecords);
+      previousEnd = own.end;
+    }
+  }
+
+  /** `theirs` covers `own` and the gap before it. */
+  async *#merged(own: OwnBatch, theirs: AsyncIterable<Piece>, drops: boolean, adds: boolean): AsyncGenerator<Piece> {
+    let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
+    for await (const piece of theirs) {
+      if (piece.bytes === null) {
+        if ((drops && piece.end > own.base) || (adds && this.#effort !== 'last-resort'))
+          throw new RepairAbandoned('the donor is damaged where the two logs differ');
+      } else if (isGapBatch(piece.bytes) || isGapBatch(own.bytes)) {
+        // An accepted loss is no result of compaction.
+        if (piece.end > own.base) kept = own;
+      } else if (piece.end === own.end) {
+        const gain = weightOf(piece.bytes) - weightOf(own.bytes);
+        kept = (gain < 0 && drops) || (gain > 0 && adds) ? piece : own;
+      } else if (adds && piece.end <= own.base && !isEmptyBatch(piece.bytes)) {
+        this.#hasAdjusted = true;
+        yield piece;
+      }
+    }
+    this.#hasAdjusted ||= kept !== own;
+    if (kept !== null) yield kept;
+  }
+}
+
+/** A batch without records may still hold its producer's sequence. */
+function weightOf(batch: Buffer): number {
+  return isEmptyBatch(batch) ? -1 : readBatchHeader(batch).recordCount;
+}
+
+/** Reads ascending ranges from one stream of pieces, which starts at the first range. */
+class PieceCursor {
+  readonly #open: (base: OffsetRange['base']) => AsyncGenerator<Piece>;
+  #pieces: AsyncGenerator<Piece> | null = null;
+  #next: Piece | null = null;
+
+  constructor(open: (base: OffsetRange['base']) => AsyncGenerator<Piece>) {
+    this.#open = open;
+  }
+
+  /** The pieces that overlap `range`. */
+  async *read(range: OffsetRange): AsyncGenerator<Piece> {
+    this.#pieces ??= this.#open(range.base);
+    for (; ; this.#next = null) {
+      if (this.#next === null) {
+        const result = await this.#pieces.next();
+        if (result.done === true) return;
+        this.#next = result.value;
+      }
+      const piece = this.#next;
+      if (piece.end > range.base && piece.base < range.end) yield piece;
+      if (piece.end > range.end) return;
+    }
+  }
+}

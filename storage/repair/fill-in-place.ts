@@ -1,0 +1,96 @@
+/**
+ * Writes a donor's batches over a hole of a log without gaps.
+ *
+ * They are the bytes that were there before the damage. So the write needs no space, a crash leaves no more damage than there was, and
+ * pages that `sendfile` has queued keep their contents.
+ */
+import { offset } from '../../raft/index.ts';
+import { isGapBatch } from '../batch/index.ts';
+import type { Boundary } from '../segment/batch-boundaries.ts';
+import { isUncompacted, readBatchHeader } from '../segment/batch-header.ts';
+import { isDamage } from '../segment/damage.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { Donations } from './donations.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+/** A hole without a near anchor is mostly intact, so the first step is small. */
+const FIRST_STEP_BYTES = 256 * 1024;
+/** Appends wait for one write. */
+const WRITE_BYTES = 4 * 1024 * 1024;
+
+/** Fills the hole from its start, as far as the batches fit and read back. */
+export async function fillInPlace(
+  target: RepairedLog,
+  segment: Segment,
+  first: SegmentHole,
+  donations: Donations,
+): Promise<void> {
+  let hole: SegmentHole | undefined = first;
+  for (let bytesMax = FIRST_STEP_BYTES; hole?.kind === 'bytes'; bytesMax *= 4) {
+    // Recovery or a truncation has only guessed where such a segment ends.
+    if (hole.to === segment.bytes && segment.lastCrc === null) return;
+    const reached: Boundary = await writeStep(target, segment, hole, donations, bytesMax);
+    if (reached.position === hole.from) return;
+    const from = { position: hole.from, offset: hole.base };
+    await target.holes.survey(segment, { from, isUncached: true, anchors: [reached], visit: () => false });
+    hole = segment.holes.find((each) => each.from >= reached.position && each.from < first.to);
+  }
+}
+
+async function writeStep(
+  target: RepairedLog,
+  segment: Segment,
+  hole: SegmentHole,
+  donations: Donations,
+  bytesMax: number,
+): Promise<Boundary> {
+  const { cuts } = target.holes;
+  let at: Boundary = { position: hole.from, offset: hole.base };
+  let written = hole.from;
+  let unwritten: Buffer[] = [];
+  for await (const { bytes } of donations.read(hole)) {
+    if (bytes === null || !fits(segment, hole, at, bytes)) break;
+    const { end, maxTimestamp } = readBatchHeader(bytes, 0);
+    if (maxTimestamp > (segment.largest?.timestamp ?? -1))
+      segment.largest = { timestamp: maxTimestamp, offset: offset(end - 1) };
+    unwritten.push(bytes);
+    at = { position: at.position + bytes.length, offset: offset(end) };
+    if (at.position - hole.from >= bytesMax) break;
+    if (at.position - written < WRITE_BYTES) continue;
+    await write(target, segment, cuts, Buffer.concat(unwritten), written);
+    [written, unwritten] = [at.position, []];
+  }
+  if (unwritten.length > 0) await write(target, segment, cuts, Buffer.concat(unwritten), written);
+  return at;
+}
+
+function fits(segment: Segment, hole: SegmentHole, at: Boundary, batch: Buffer): boolean {
+  const header = readBatchHeader(batch, 0);
+  const to = at.position + batch.length;
+  if (header.base !== at.offset || !isUncompacted(header) || isGapBatch(batch)) return false;
+  if (to === segment.bytes && header.crc !== segment.lastCrc) return false;
+  return header.end === hole.end ? to === hole.to : to < hole.to;
+}
+
+/** If a sector refuses the write, the read-back finds the hole again, and the segment is rewritten. */
+async function write(target: RepairedLog, segment: Segment, cuts: number, bytes: Buffer, at: number): Promise<void> {
+  const { disk } = target.environment.ports;
+  const writeDurably = async (): Promise<void> => {
+    const file = await disk.open(segment.path, 'create');
+    try {
+      await file.write([bytes], at);
+      await file.datasync();
+    } finally {
+      await file.close();
+    }
+    await disk.syncDirectory(segment.directory);
+  };
+  let results: PromiseSettledResult<void>[] = [];
+  await target.holes.withoutHandle(segment, async () => {
+    if (target.holes.cuts === cuts) results = await Promise.allSettled([writeDurably()]);
+  });
+  const [result] = results;
+  if (result === undefined) throw new RepairAbandoned('the log was truncated or trimmed');
+  if (result.status === 'rejected' && !isDamage(result.reason)) throw result.reason;
+}

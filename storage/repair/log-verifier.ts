@@ -1,0 +1,83 @@
+/** `LogIntegrity.verify`: reads a range from the disk, in steps that continue each other without an index. */
+import { offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import type { OffsetRange, Verified } from '../log-integrity.ts';
+import type { Boundary } from '../segment/batch-boundaries.ts';
+import { isUncompacted } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
+import { segmentFor } from '../segment/segment-read.ts';
+import type { Segment } from '../segment/segment.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+/** Verifications at a time whose place is remembered. */
+const PLACES_MAX = 8;
+
+interface Place extends Boundary {
+  readonly segment: Segment;
+  readonly cuts: number;
+}
+
+export class LogVerifier {
+  readonly #target: RepairedLog;
+  #places: readonly Place[] = [];
+
+  constructor(target: RepairedLog) {
+    this.#target = target;
+  }
+
+  async verify(range: OffsetRange, bytesMax: number): Promise<Verified> {
+    const { log, holes } = this.#target;
+    // On a full disk, the rest may not be written for a long time.
+    if (range.end > log.set.end && log.failure === null) await log.pipeline.barrier(() => undefined);
+    let done: Verified = { end: range.base, bytes: 0, digest: 0 };
+    while (done.end < range.end && (done.bytes < bytesMax || done.end === range.base)) {
+      await holes.untilSteady();
+      if (done.end < log.facts.logStart) done = { ...done, end: log.facts.logStart, digest: null };
+      const segment = segmentFor(log.set.segments, done.end);
+      if (segment === undefined || done.end >= range.end) return { ...done, end: range.end, digest: null };
+      if (segment.removed) throw new RepairAbandoned(`${segment.path} is being replaced`);
+      done = (await this.#verifySegment(segment, done, range.end, bytesMax)) ?? done;
+    }
+    return done;
+  }
+
+  async #verifySegment(segment: Segment, before: Verified, limit: Offset, bytesMax: number): Promise<Verified | null> {
+    const { cuts, end: segmentEnd } = segment;
+    let { end, bytes, digest } = before;
+    let next: number | null = null;
+    let isPaused = false;
+    const place = this.#places.find((each) => each.segment === segment && each.cuts === cuts && each.offset === end);
+    const survey = await this.#target.holes.survey(segment, {
+      from: segment.holes.length === 0 ? (place ?? end) : end,
+      isUncached: true,
+      visit: (header, position, hole) => {
+        if (header.end <= end) return true;
+        if (header.base > end) digest = null;
+        if (header.end > limit) return false;
+        digest = digest !== null && isUncompacted(header) ? mixed(digest, header) : null;
+        bytes += header.bytes + (hole === null ? 0 : hole.to - hole.from);
+        end = header.end as Offset;
+        next = position + header.bytes;
+        isPaused = bytes >= bytesMax;
+        return !isPaused && end < limit;
+      },
+    });
+    if (survey === null) return null;
+    if (next !== null)
+      this.#places = [{ segment, cuts, offset: end, position: next }, ...this.#places].slice(0, PLACES_MAX);
+    const reached = isPaused ? end : offset(Math.min(limit, Math.max(end, segmentEnd)));
+    const hasHole = survey.holes.some((hole) => hole.end > before.end && hole.base < reached);
+    return { end: reached, bytes, digest: hasHole ? null : digest };
+  }
+}
+
+/** Each step is invertible, so one differing value always changes the result. Nodes compare digests: this is a wire format. */
+function mixed(digest: number, { end, term, crc }: BatchHeader): number {
+  return mix(mix(mix(digest, end), term), crc) >>> 0;
+}
+
+function mix(sum: number, value: number): number {
+  const product = Math.imul(sum ^ value, 0x9e37_79b1);
+  return product ^ (product >>> 15);
+}

@@ -1,0 +1,125 @@
+/** `LogIntegrity.replace`: gives up a range, one segment at a time. */
+import { offset } from '../../raft/index.ts';
+import { batchBaseOffset, batchEndOffset, clipEmptyBatch, isEmptyBatch } from '../batch/index.ts';
+import { DiskError } from '../disk.ts';
+import { asBuffer } from '../int64.ts';
+import type { OffsetRange } from '../log-integrity.ts';
+import { salvageInto } from '../segment/file-window.ts';
+import { segmentFileName } from '../segment/segment-name.ts';
+import type { Segment } from '../segment/segment.ts';
+import type { Piece } from './donations.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
+import type { Stretch } from './segment-rewrite.ts';
+
+export async function replaceRange(
+  target: RepairedLog,
+  range: OffsetRange,
+  batches: readonly Uint8Array[],
+): Promise<void> {
+  const { log, cleaner } = target;
+  const pieces = batches.map((bytes) => ({
+    base: batchBaseOffset(bytes),
+    end: batchEndOffset(bytes),
+    bytes: asBuffer(bytes),
+  }));
+  await cleaner.exclusively(async (files) => {
+    await files.settled();
+    for (const segment of log.set.segments.filter((each) => overlaps(each, range) && each.end > log.facts.logStart)) {
+      await surveyWhole(target, segment);
+      const part = intersection(segment, range);
+      const wanted = pieces.flatMap((piece) => clipped(target, piece, part));
+      const givenUp = await differingBytes(target, segment, part, wanted);
+      if (givenUp.length === 0) continue;
+      // The other holes lose their damaged bytes in the rewrite too.
+      const others = stretchesOf(segment).filter((each) => each.hole?.kind === 'bytes' && !overlaps(each, part));
+      await target.environment.quarantine.requireSpace(segment.bytes);
+      await quarantine(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
+      const effects = { compactedEnd: offset(0), changedFrom: part.base };
+      await rewriteSegment(target, files, segment, contents(target, segment, part, wanted), () => effects);
+    }
+  });
+}
+
+function overlaps(left: OffsetRange, right: OffsetRange): boolean {
+  return Math.max(left.base, right.base) < Math.min(left.end, right.end);
+}
+
+function intersection(left: OffsetRange, right: OffsetRange): OffsetRange {
+  return { base: offset(Math.max(left.base, right.base)), end: offset(Math.min(left.end, right.end)) };
+}
+
+/** The part of `piece` in `range`. Only holes and empty batches can be split. */
+function clipped({ log }: RepairedLog, piece: Piece, range: OffsetRange): readonly Piece[] {
+  if (!overlaps(piece, range)) return [];
+  const part = intersection(piece, range);
+  const { bytes } = piece;
+  if (bytes !== null && part.base === piece.base && part.end === piece.end) return [piece];
+  if (part.end <= log.facts.logStart) return [];
+  if (bytes === null || isEmptyBatch(bytes)) return [{ ...part, bytes: bytes && clipEmptyBatch(bytes, part) }];
+  throw new RepairAbandoned(`the batch [${piece.base}, ${piece.end}) lies only partly in the range`);
+}
+
+/** The holes in `part`, and its batches that are not the wanted ones. */
+async function differingBytes(
+  target: RepairedLog,
+  segment: Segment,
+  part: OffsetRange,
+  wanted: readonly Piece[],
+): Promise<readonly Stretch[]> {
+  const { logStart } = target.log.facts;
+  const found: Stretch[] = [];
+  for (const stretch of stretchesOf(segment).filter((each) => overlaps(each, part) && each.end > logStart)) {
+    let differing = stretch.hole === null ? null : stretch;
+    let to = stretch.from;
+    for await (const own of stretch.hole === null ? ownBatches(target, segment, stretch) : []) {
+      to += own.bytes.length;
+      if (!overlaps(own, part) || own.end <= logStart) continue;
+      const twin = wanted.find(({ base, end }) => base <= own.base && own.end <= end)?.bytes;
+      if (twin != null && own.bytes.equals(isEmptyBatch(twin) ? clipEmptyBatch(twin, own) : twin)) continue;
+      differing = { ...(differing ?? { base: own.base, from: to - own.bytes.length, hole: null }), end: own.end, to };
+    }
+    if (differing !== null) found.push(differing);
+  }
+  return found;
+}
+
+async function quarantine(
+  { environment }: RepairedLog,
+  segment: Segment,
+  stretches: readonly Stretch[],
+): Promise<void> {
+  const name = segment.directory.slice(segment.directory.lastIndexOf('/') + 1);
+  const bytes = stretches.reduce((sum, { from, to }) => sum + to - from, 0);
+  const isCopied = await environment.quarantine.copy(name, bytes, async (directory) => {
+    for (const stretch of stretches)
+      await salvageInto(
+        environment.ports,
+        segment.path,
+        stretch,
+        `${directory}/${segmentFileName(stretch.base, 'log')}`,
+      );
+  });
+  if (!isCopied) throw new DiskError('full', segment.path, `no space to quarantine ${bytes} bytes`);
+}
+
+async function* contents(
+  target: RepairedLog,
+  segment: Segment,
+  part: OffsetRange,
+  wanted: readonly Piece[],
+): AsyncGenerator<Piece> {
+  let unwritten = wanted;
+  for (const stretch of stretchesOf(segment)) {
+    for await (const own of stretch.hole === null
+      ? ownBatches(target, segment, stretch)
+      : [{ ...stretch, bytes: null }]) {
+      yield* clipped(target, own, { base: segment.base, end: part.base });
+      if (own.end <= part.base) continue;
+      yield* unwritten;
+      unwritten = [];
+      yield* clipped(target, own, { base: part.end, end: segment.end });
+    }
+  }
+}

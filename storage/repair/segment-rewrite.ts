@@ -1,0 +1,221 @@
+/**
+ * Replaces a segment by a new file with the same offsets, through the cleaner's rename.
+ *
+ * ```
+ *  close, survey ─▶ checkpoint ─▶ write <base>.log.cleaned, sync ─▶ read it back ─▶ swap
+ * ```
+ */
+import { assert, offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import { emptyBatch, holeMark } from '../batch/index.ts';
+import { DiskError } from '../disk.ts';
+import type { OffsetRange } from '../log-integrity.ts';
+import { removeRest, swap } from '../log/compaction.ts';
+import type { Compactable } from '../log/compaction.ts';
+import { termBefore } from '../log/log-state.ts';
+import { checksum, readBatchHeader } from '../segment/batch-header.ts';
+import { misnamed, misplaced } from '../segment/batch-place.ts';
+import { DamageError } from '../segment/damage.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
+import { emptySummary, Segment } from '../segment/segment.ts';
+import type { SegmentHole } from '../segment/segment.ts';
+import type { Piece } from './donations.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+/** Synced one at a time, because a large sync would delay the journal's. */
+const WRITE_BYTES = 4 * 1024 * 1024;
+const READ_BYTES = 1024 * 1024;
+const CRC_AT = 17;
+
+/** A hole, or the good batches between two. */
+export interface Stretch extends OffsetRange {
+  readonly from: number;
+  readonly to: number;
+  readonly hole: SegmentHole | null;
+}
+
+export interface OwnBatch extends Piece {
+  readonly bytes: Buffer;
+}
+
+/** A piece without `bytes` stays a hole, which keeps the damaged bytes as its `remains`. */
+export type NewPiece = Piece & { readonly remains?: Buffer };
+
+/** What the new contents mean for the log. */
+export interface RewriteEffects {
+  readonly compactedEnd: Offset;
+  /** State that was derived from the old records is void from here on. Null: it holds. */
+  readonly changedFrom: Offset | null;
+}
+
+export function stretchesOf(segment: Segment): readonly Stretch[] {
+  const stretches: Stretch[] = [];
+  let [from, base] = [0, segment.base];
+  for (const hole of segment.holes) {
+    stretches.push({ from, to: hole.from, base, end: hole.base, hole: null }, { ...hole, hole });
+    [from, base] = [hole.to, hole.end];
+  }
+  stretches.push({ from, to: segment.bytes, base, end: segment.end, hole: null });
+  return stretches.filter((each) => each.from < each.to);
+}
+
+/** Throws {@link DamageError} at damage that is newer than the last survey. */
+export async function* ownBatches({ log }: RepairedLog, segment: Segment, stretch: Stretch): AsyncGenerator<OwnBatch> {
+  const window = await FileWindow.open(log.set.ports, segment.path, true);
+  try {
+    for (let position = stretch.from, end = stretch.base; position < stretch.to;) {
+      const header = await window.batchAt(position, stretch.to);
+      if (typeof header === 'string') throw new DamageError(segment.path, position, header);
+      const fault = misplaced(segment, header, end, !log.set.hasGaps) ?? misnamed(header, log.facts);
+      if (fault !== null) throw new DamageError(segment.path, position, fault);
+      end = offset(header.end);
+      yield { base: offset(header.base), end, bytes: Buffer.from(window.view(position, header.bytes)) };
+      position += header.bytes;
+    }
+  } finally {
+    await window.close();
+  }
+}
+
+/** Finds all holes of the segment. */
+export async function surveyWhole({ holes }: RepairedLog, segment: Segment): Promise<void> {
+  const survey = await holes.survey(segment, { from: segment.base, isUncached: true, checksCacheToo: true });
+  if (survey === null) throw new RepairAbandoned('the log was truncated or trimmed');
+}
+
+/** `contents` is read once the segment is closed, and `effects` after it. Needs space for one segment. */
+export async function rewriteSegment(
+  target: RepairedLog,
+  files: Compactable,
+  segment: Segment,
+  contents: AsyncIterable<NewPiece>,
+  effects: () => RewriteEffects,
+): Promise<void> {
+  const { log, holes, environment } = target;
+  const { set } = log;
+  await environment.quarantine.requireSpace(segment.bytes);
+  await files.exclusively(async () => {
+    if (set.segments.at(-1) === segment) await set.close();
+    // A start has finished that rename. No later one must take the new file for it.
+    if (files.record().moving.length > 0) await files.store({ ...files.record(), moving: [] });
+  });
+  holes.requireUsable();
+  const next = new Segment(set.directory, emptySummary(segment.base));
+  try {
+    await readBack(target, next, await writeFile(target, next, batchesFor(target, segment, contents)));
+    await environment.ports.disk.syncDirectory(set.directory);
+    // The record must name the segment as it is, and the log start below which batches were left out.
+    holes.requireUsable();
+    environment.changed(log);
+    await environment.checkpoint();
+  } catch (error) {
+    if (log.unusable() === null) await removeRest(set, next);
+    throw error;
+  }
+  next.writtenAt = segment.writtenAt;
+  const { compactedEnd, changedFrom } = effects();
+  let isDecided = false;
+  await files.exclusively(async () => {
+    const isRecorded = files
+      .record()
+      .segments.some(({ base, bytes }) => base === segment.base && bytes === segment.bytes);
+    // On a full disk this runs again, and must then finish the swap.
+    isDecided ||= isRecorded && !files.isCut() && !segment.removed && next.end === segment.end;
+    if (!isDecided) return removeRest(set, next);
+    await files.whileMoving(async () => {
+      if (changedFrom !== null) target.dropStates(changedFrom);
+      await swap({ log: files, end: compactedEnd }, [segment], next);
+      if (changedFrom !== null) target.dropStates(changedFrom);
+      holes.update();
+    });
+  });
+  holes.requireUsable();
+  if (!isDecided) throw new RepairAbandoned('the log was truncated or trimmed');
+  environment.changed(log);
+  if (changedFrom !== null) environment.rewritten(log);
+}
+
+interface NewBatch {
+  readonly bytes: Buffer;
+  readonly isMark?: true;
+}
+
+/** Adds the batches that keep the segment's end, and its offsets if the log has no gaps. */
+async function* batchesFor(
+  { log }: RepairedLog,
+  old: Segment,
+  contents: AsyncIterable<NewPiece>,
+): AsyncGenerator<NewBatch> {
+  const timestamp = old.largest?.timestamp ?? -1;
+  let at = old.base;
+  const padding = (end: Offset): NewBatch => {
+    const { facts, set } = log;
+    assert(set.hasGaps || end <= facts.logStart, () => `offsets [${at}, ${end}) are missing from ${old.path}`);
+    return { bytes: emptyBatch({ base: set.hasGaps ? end - 1 : at, end }, termBefore(facts, end), timestamp) };
+  };
+  for await (const { base, end, bytes, remains } of contents) {
+    if (bytes !== null) {
+      if (base > at && !log.set.hasGaps) yield padding(base);
+      yield { bytes };
+    } else {
+      // The missing batch may begin below the log start.
+      const from = base <= log.facts.logStart ? at : base;
+      if (from > at) yield padding(from);
+      const mark = holeMark({ base: from, end }, termBefore(log.facts, end), timestamp, remains);
+      // With a wrong CRC, it is damage to every release.
+      mark.writeInt32BE(~mark.readInt32BE(CRC_AT), CRC_AT);
+      yield { bytes: mark, isMark: true };
+    }
+    at = end;
+  }
+  if (at < old.end) yield padding(old.end);
+}
+
+/** Resolves to the checksum of the whole file. */
+async function writeFile(
+  { log, holes }: RepairedLog,
+  next: Segment,
+  batches: AsyncIterable<NewBatch>,
+): Promise<number> {
+  const { ports, shape } = log.set;
+  const file = await ports.disk.open(`${next.path}${CLEANED_SUFFIX}`, 'create');
+  let [sum, written] = [0, 0];
+  let unwritten: Buffer[] = [];
+  const flush = async (): Promise<void> => {
+    holes.requireUsable();
+    const bytes = Buffer.concat(unwritten);
+    await file.write([bytes], written);
+    await file.datasync();
+    [sum, written, unwritten] = [checksum(bytes, sum), next.bytes, []];
+  };
+  try {
+    await file.truncate(0);
+    for await (const { bytes, isMark } of batches) {
+      const previousEnd = next.end;
+      next.note(readBatchHeader(bytes, 0), shape.indexIntervalBytes);
+      if (isMark === true) next.noteHoleMark(previousEnd);
+      unwritten.push(bytes);
+      if (next.bytes - written >= WRITE_BYTES) await flush();
+    }
+    if (unwritten.length > 0) await flush();
+  } finally {
+    await file.close();
+  }
+  return sum;
+}
+
+async function readBack({ environment }: RepairedLog, next: Segment, expected: number): Promise<void> {
+  const path = `${next.path}${CLEANED_SUFFIX}`;
+  const window = await FileWindow.open(environment.ports, path, true);
+  await window.use(async () => {
+    let sum = 0;
+    for (let at = 0; at < next.bytes; at += READ_BYTES) {
+      const bytes = await window.read(at, Math.min(READ_BYTES, next.bytes - at));
+      if (typeof bytes === 'string') throw new DiskError('io', path, bytes);
+      sum = checksum(bytes, sum);
+    }
+    if (sum !== expected) throw new DiskError('io', path, 'the file differs from what was just written');
+  });
+}

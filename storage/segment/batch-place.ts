@@ -1,0 +1,34 @@
+/** A batch's offsets and term lie outside its CRC, so they are compared with what is known of the log without its files. */
+import type { Offset, Term, TermStart } from '../../raft/index.ts';
+import type { BatchHeader } from './batch-header.ts';
+import type { SegmentSummary } from './segment.ts';
+
+/** Where the terms of a log begin. */
+export interface KnownTerms {
+  readonly logStart: Offset;
+  readonly logStartTerm: Term;
+  /** Ascending. */
+  readonly terms: readonly TermStart[];
+}
+
+/**
+ * Why a batch cannot lie there: it must lie between the batch before it and the end of the segment; `isExact`: at the
+ * end of the one before it.
+ */
+export function misplaced(
+  segment: SegmentSummary,
+  header: BatchHeader,
+  previousEnd: number,
+  isExact: boolean,
+): string | null {
+  const fits = isExact ? header.base === previousEnd : header.base >= previousEnd;
+  if (fits && header.end <= segment.end) return null;
+  return `a batch of [${header.base}, ${header.end}) lies between ${previousEnd} and ${segment.end}`;
+}
+
+/** Why a batch cannot have its term; nothing is known any more of one that lies below the log start. */
+export function misnamed(header: BatchHeader, { logStart, logStartTerm, terms }: KnownTerms): string | null {
+  if (header.end <= logStart) return null;
+  const term = terms.findLast(({ start }) => start < header.end)?.term ?? logStartTerm;
+  return header.term === term ? null : `batch has term ${header.term}, expected ${term}`;
+}

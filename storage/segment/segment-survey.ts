@@ -1,0 +1,197 @@
+/**
+ * Walks over a segment without stopping at damage, to find its holes.
+ *
+ * ```
+ *  |good|good|?????????|good|        a hole begins at the end of a good batch, and ends at the next good batch at a known boundary
+ * ```
+ */
+import { offset } from '../../raft/index.ts';
+import { isHoleMark } from '../batch/index.ts';
+import type { Boundary } from './batch-boundaries.ts';
+import { BATCH_HEADER_BYTES } from './batch-header.ts';
+import type { BatchHeader } from './batch-header.ts';
+import { misnamed, misplaced } from './batch-place.ts';
+import type { KnownTerms } from './batch-place.ts';
+import { FileWindow } from './file-window.ts';
+import { headerAt, nextAnchor, nextBoundary } from './next-boundary.ts';
+import { loadIndex, unknownEnd } from './segment-index.ts';
+import type { IndexPorts } from './segment-index.ts';
+import { seekBoundary } from './segment-seek.ts';
+import { HOLE_MARK_REASON } from './segment.ts';
+import type { Segment, SegmentHole, SegmentSummary } from './segment.ts';
+
+/** How many gaps back a batch with a wrong offset is looked for. */
+const GAPS_REMEMBERED = 1024;
+
+/** What a survey needs of a `SegmentSet`. */
+export interface SurveyedLog {
+  readonly ports: IndexPorts;
+  readonly hasGaps: boolean;
+  readonly shape: { readonly indexIntervalBytes: number };
+}
+
+export interface SurveyOptions {
+  /** An offset, or the place of a batch. */
+  readonly from: number | Boundary;
+  /** Null: the file may still have batches that the log has truncated, so neither terms nor the file's identity are checked. */
+  readonly terms: KnownTerms | null;
+  readonly isUncached?: boolean;
+  /** Boundaries that the caller has proof of. */
+  readonly anchors?: readonly Boundary[];
+  /** Sees each good batch, with the hole that ends at it. False ends the survey, once it has left all known holes. */
+  readonly visit?: (header: BatchHeader, position: number, hole: SegmentHole | null) => boolean;
+}
+
+/** The holes of the bytes `[from, to)`; see `Segment.setHoles`. */
+export interface Survey {
+  readonly from: number;
+  readonly to: number;
+  readonly holes: readonly SegmentHole[];
+}
+
+/** Rejects only with errors that are not damage, such as a denied permission. */
+export async function surveySegment(log: SurveyedLog, segment: Segment, options: SurveyOptions): Promise<Survey> {
+  const known = segment.summary();
+  const window = await FileWindow.open(log.ports, segment.path, options.isUncached);
+  return window.use(async () => {
+    const wasProven = segment.isProven;
+    const doubt = wasProven ? null : await doubtAbout(window, known, log.hasGaps);
+    if (doubt !== null) return wholeFile(segment, known, doubt);
+    segment.isProven = true;
+    const start = await startOf(log, segment, options.from);
+    const survey = await new Walk(log, segment, known, window, options).run(start);
+    const isEndNew = survey.holes.at(-1)?.to === known.bytes && !segment.endsInHole;
+    const mayBeReplaced = wasProven && isEndNew && options.terms !== null;
+    const isForeign = mayBeReplaced && (await doubtAbout(window, known, log.hasGaps)) === 'foreign';
+    return isForeign ? wholeFile(segment, known, 'foreign') : survey;
+  });
+}
+
+function wholeFile(segment: Segment, { base, end, bytes }: SegmentSummary, kind: 'foreign' | 'short'): Survey {
+  segment.isProven = false;
+  const reason =
+    kind === 'short'
+      ? `the file is truncated; expected ${bytes} bytes`
+      : 'the last batch differs from the one that was written';
+  return { from: 0, to: bytes, holes: [{ kind, from: 0, to: bytes, base, end, reason }] };
+}
+
+/** An undamaged file that does not end in the recorded batch is, or may be, another log's. */
+async function doubtAbout(
+  window: FileWindow,
+  known: SegmentSummary,
+  hasGaps: boolean,
+): Promise<'foreign' | 'short' | null> {
+  if (known.lastCrc === null || (await headerAt(window, known.lastBatch))?.crc === known.lastCrc) return null;
+  for (let position = 0, end = 0; position <= known.lastBatch;) {
+    if (position === window.size) return position === 0 ? null : 'short';
+    const header = await window.batchAt(position, window.size);
+    if (typeof header === 'string' || header.base < end) return null;
+    if (position > 0 && !hasGaps && header.base > end) return null;
+    position += header.bytes;
+    end = header.end;
+  }
+  return 'foreign';
+}
+
+async function startOf({ ports, shape }: SurveyedLog, segment: Segment, from: number | Boundary): Promise<Boundary> {
+  if (typeof from !== 'number') return from;
+  if (from <= segment.base) return { position: 0, offset: segment.base };
+  const hole = segment.holes.find(({ base, end }) => base <= from && from < end);
+  if (hole !== undefined) return { position: hole.from, offset: hole.base };
+  return seekBoundary(ports, segment, from, shape.indexIntervalBytes);
+}
+
+type OpenHole = Omit<SegmentHole, 'to' | 'end'>;
+
+class Walk {
+  readonly #log: SurveyedLog;
+  readonly #segment: Segment;
+  /** As the walk began: appends go on meanwhile. */
+  readonly #known: SegmentSummary;
+  readonly #window: FileWindow;
+  readonly #options: SurveyOptions;
+  #holes: SegmentHole[] = [];
+  #open: OpenHole | null = null;
+  /** The batches that began after a gap, with the offset before that gap. Nothing confirms their own offsets. */
+  readonly #afterGaps: (Boundary & { readonly to: number })[] = [];
+
+  constructor(log: SurveyedLog, segment: Segment, known: SegmentSummary, window: FileWindow, options: SurveyOptions) {
+    this.#log = log;
+    this.#segment = segment;
+    this.#known = known;
+    this.#window = window;
+    this.#options = options;
+  }
+
+  async run(start: Boundary): Promise<Survey> {
+    const { bytes, end } = this.#known;
+    let at = start;
+    let isWanted = true;
+    while (at.position < bytes && (isWanted || this.#open !== null || this.#isInKnownHole(at.position))) {
+      const read = this.#window.batchAt(at.position, bytes);
+      const header = read instanceof Promise ? await read : read;
+      const fault = typeof header === 'string' ? header : this.#faultOf(header, at);
+      if (fault !== null) at = await this.#skip(at, fault, typeof header === 'string' ? null : header);
+      else if (typeof header !== 'string') {
+        const hole = this.#close(at.position, header.base);
+        const to = at.position + header.bytes;
+        if (header.base > at.offset && this.#afterGaps.push({ ...at, to }) > GAPS_REMEMBERED) this.#afterGaps.shift();
+        isWanted &&= this.#options.visit?.(header, at.position, hole) ?? true;
+        at = { position: to, offset: offset(header.end) };
+      }
+    }
+    this.#close(bytes, end);
+    return { from: start.position, to: at.position, holes: this.#holes };
+  }
+
+  #isInKnownHole(position: number): boolean {
+    return this.#segment.holes.some(({ from, to }) => from < position && position < to);
+  }
+
+  #faultOf(header: BatchHeader, at: Boundary): string | null {
+    const { terms } = this.#options;
+    const known = this.#known;
+    if (header.count === 0 && isHoleMark(this.#window.view(at.position, BATCH_HEADER_BYTES))) return HOLE_MARK_REASON;
+    const fault = misplaced(known, header, at.offset, !this.#log.hasGaps);
+    if (fault !== null || terms === null) return fault;
+    const isLast = known.lastCrc !== null && at.position + header.bytes === known.bytes;
+    if (isLast && header.end !== known.end) return `the last batch ends at ${header.end}, not at ${known.end}`;
+    return (isLast ? unknownEnd(known, header.crc) : null) ?? misnamed(header, terms);
+  }
+
+  /** `intact` is the batch's header if its CRC matches. */
+  async #skip(at: Boundary, reason: string, intact: BatchHeader | null): Promise<Boundary> {
+    const { ports, shape, hasGaps } = this.#log;
+    const header = await headerAt(this.#window, at.position);
+    const isMark = header !== null && isHoleMark(this.#window.view(at.position, BATCH_HEADER_BYTES));
+    this.#open ??= { kind: 'bytes', from: at.position, base: at.offset, reason: isMark ? HOLE_MARK_REASON : reason };
+    if (isMark) this.#open = { ...this.#open, kind: 'mark' };
+    await loadIndex(ports, this.#segment, shape.indexIntervalBytes);
+    const anchor = await nextAnchor(this.#window, this.#segment, this.#known, at.position, this.#options.anchors ?? []);
+    // Offsets go back here, so the damage may be an earlier batch whose offset is too high.
+    const suspect = this.#afterGaps.findLast((earlier) => {
+      if (anchor.offset < at.offset) return earlier.offset < anchor.offset;
+      return intact !== null && earlier.to === at.position && earlier.offset < intact.base && intact.base < at.offset;
+    });
+    if (suspect !== undefined) this.#reopenAt(suspect, reason);
+    const lowest = suspect?.offset ?? at.offset;
+    const next = await nextBoundary(this.#window, { ...at, offset: lowest }, anchor, hasGaps);
+    return { position: next.position, offset: offset(Math.max(next.offset, this.#open.base)) };
+  }
+
+  #reopenAt({ position, offset: base }: Boundary, reason: string): void {
+    const touched = this.#holes.find(({ to }) => to === position);
+    this.#holes = this.#holes.filter(({ to }) => to < position);
+    this.#open = touched ?? { kind: 'bytes', from: position, base, reason };
+    this.#afterGaps.length = 0;
+  }
+
+  #close(to: number, end: number): SegmentHole | null {
+    if (this.#open === null) return null;
+    const hole = { ...this.#open, to, end: offset(end) };
+    this.#holes.push(hole);
+    this.#open = null;
+    return hole;
+  }
+}

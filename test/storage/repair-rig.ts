@@ -1,0 +1,100 @@
+/** Replicas of one log on simulated machines, which repair each other. */
+import { offset, present } from '../../raft/index.ts';
+import type { Donor, LogSettings, ReplicaLog, Store, StoredBatch } from '../../storage/index.ts';
+import { StoreRig } from './store-rig.ts';
+
+export class Copy extends StoreRig {
+  store!: Store;
+  log!: ReplicaLog;
+  settings: Partial<LogSettings> = {};
+  receivedBytes = 0;
+
+  static async many(count: number, batches: readonly StoredBatch[], settings: Partial<LogSettings>, seed = 1) {
+    const copies: Copy[] = [];
+    for (let index = 0; index < count; index += 1) {
+      const copy = new Copy(seed);
+      const world = copies[0]?.world ?? copy.world;
+      Object.assign(copy, { world, machine: world.machine(`copy-${index}`), settings });
+      await copy.start();
+      await copy.run(copy.store.setFeatureLevel(5));
+      await copy.persist(copy.log, { append: batches });
+      copies.push(copy);
+    }
+    return copies as [Copy, Copy, Copy];
+  }
+
+  get disk() {
+    return this.machine.disk;
+  }
+
+  get segments(): string[] {
+    return this.disk.paths().filter((path) => path.startsWith('/data/logs/topic-a') && path.endsWith('.log'));
+  }
+
+  get holes(): number[][] {
+    return this.log.integrity.holes.map(({ base, end }) => [base, end]);
+  }
+
+  async start(): Promise<void> {
+    const opened = await this.tryOpen({ tailBytesPerLogMax: 0 }, { isRepairable: () => true });
+    if ('kind' in opened) throw new Error(JSON.stringify(opened));
+    this.store = opened;
+    this.log = await this.openLog(opened, this.settings);
+  }
+
+  async restart(meanwhile: () => void = () => undefined): Promise<void> {
+    await this.run(this.store.close());
+    this.kill();
+    meanwhile();
+    await this.start();
+  }
+
+  /** Where the batch lies intact, if it does. */
+  find({ bytes }: Pick<StoredBatch, 'bytes'>): { path: string; at: number } | undefined {
+    return this.segments
+      .map((path) => ({ path, at: Buffer.from(this.disk.cachedBytes(path) ?? []).indexOf(bytes) }))
+      .find(({ path, at }) => at >= 0 && !this.disk.isUnreadable(path, at, bytes.length));
+  }
+
+  flip(batch: Pick<StoredBatch, 'bytes'> | undefined, byte = 62, bit = 0): void {
+    const { path, at } = present(this.find(present(batch, 'a batch')), 'the batch');
+    this.disk.flipBit(path, (at + byte) * 8 + bit);
+  }
+
+  verify(bytesMax = Infinity, base: number = this.log.logStart) {
+    return this.run(this.log.integrity.verify({ base: offset(base), end: this.log.logEnd }, bytesMax));
+  }
+
+  donors(others: readonly Copy[]): Donor[] {
+    return others
+      .filter((other) => other !== this)
+      .map((other) => async (request) => {
+        const response = await other.log.integrity.copy(request);
+        if (response.kind === 'batches') this.receivedBytes += response.bytes.length;
+        return response;
+      });
+  }
+
+  async heal(others: readonly Copy[]): Promise<void> {
+    await this.verify();
+    await this.run(this.log.integrity.repair(this.donors(others)));
+  }
+
+  async contents(from?: number): Promise<string[]> {
+    return hex(await this.readAll(this.log, from));
+  }
+}
+
+export function hex(batches: readonly Pick<StoredBatch, 'bytes'>[]): string[] {
+  return batches.map(({ bytes }) => Buffer.from(bytes).toString('hex'));
+}
+
+/** Until a round changes no hole. */
+export async function healAll(copies: readonly Copy[]): Promise<void> {
+  const state = () => JSON.stringify(copies.map(({ holes }) => holes));
+  for (const copy of copies) await copy.verify();
+  for (let before = ''; before !== state();) {
+    before = state();
+    for (const copy of copies) await copy.heal(copies);
+  }
+}
