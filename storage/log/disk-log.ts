@@ -301,6 +301,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   compactionNeed(wallNow: number, stableEnd: Offset): CompactionNeed | null {
+    // A hole below the log start is not listed, but stops the cleaner until a repair drops it.
+    if (this.holes.list.length === 0 && this.set.segments.some(({ holes }) => holes.length > 0)) this.onHoles();
     return this.#cleaner.need(wallNow, stableEnd);
   }
 

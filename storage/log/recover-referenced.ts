@@ -64,7 +64,8 @@ async function extendTo(
   });
   if (segment.end >= end) return;
   const from = segment.bytes;
-  const to = Math.max(await set.ports.files.sizeOf(segment.path), from + BATCH_HEADER_BYTES);
+  // It reaches beyond the file, so that it outlasts a repair of these bytes: the next file may be missing too.
+  const to = Math.max(await set.ports.files.sizeOf(segment.path), from) + BATCH_HEADER_BYTES;
   segment.noteHole({ kind: 'bytes', from, to, base: segment.end, end, reason: damage ?? incomplete(set, end).reason });
 }
 

@@ -72,8 +72,8 @@ export class RewritingFill {
     const { set, facts } = this.#target.log;
     for (const hole of this.#segment.holes) {
       const base = Math.max(hole.base, facts.logStart);
-      // It lacks no record, but would stop the cleaner.
-      if (base >= hole.end && !set.hasGaps) continue;
+      // Below the log start, a hole only stops the cleaner.
+      if (hole.end <= facts.logStart && !set.hasGaps) continue;
       let isMissing = false;
       for await (const piece of this.#donations.read(hole)) {
         if (piece.bytes !== null || (!isMissing && piece.base > base)) return true;

@@ -5,9 +5,8 @@
  * pages that `sendfile` has queued keep their contents.
  */
 import { offset } from '../../raft/index.ts';
-import { isGapBatch } from '../batch/index.ts';
 import type { Boundary } from '../segment/batch-boundaries.ts';
-import { isUncompacted, readBatchHeader } from '../segment/batch-header.ts';
+import { isOriginal, readBatchHeader } from '../segment/batch-header.ts';
 import { isDamage } from '../segment/damage.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Donations } from './donations.ts';
@@ -28,8 +27,6 @@ export async function fillInPlace(
 ): Promise<void> {
   let hole: SegmentHole | undefined = first;
   for (let bytesMax = FIRST_STEP_BYTES; hole?.kind === 'bytes'; bytesMax *= 4) {
-    // Recovery or a truncation has only guessed where such a segment ends.
-    if (hole.to === segment.bytes && segment.lastCrc === null) return;
     const reached: Boundary = await writeStep(target, segment, hole, donations, bytesMax);
     if (reached.position === hole.from) return;
     const from = { position: hole.from, offset: hole.base };
@@ -68,7 +65,7 @@ async function writeStep(
 function fits(segment: Segment, hole: SegmentHole, at: Boundary, batch: Buffer): boolean {
   const header = readBatchHeader(batch, 0);
   const to = at.position + batch.length;
-  if (header.base !== at.offset || !isUncompacted(header) || isGapBatch(batch)) return false;
+  if (header.base !== at.offset || !isOriginal(header)) return false;
   if (to === segment.bytes && header.crc !== segment.lastCrc) return false;
   return header.end === hole.end ? to === hole.to : to < hole.to;
 }

@@ -3,7 +3,7 @@ import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { OffsetRange, Verified } from '../log-integrity.ts';
 import type { Boundary } from '../segment/batch-boundaries.ts';
-import { isUncompacted } from '../segment/batch-header.ts';
+import { isOriginal } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import { segmentFor } from '../segment/segment-read.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -55,7 +55,7 @@ export class LogVerifier {
         if (header.end <= end) return true;
         if (header.base > end) digest = null;
         if (header.end > limit) return false;
-        digest = digest !== null && isUncompacted(header) ? mixed(digest, header) : null;
+        digest = digest !== null && isOriginal(header) ? mixed(digest, header) : null;
         bytes += header.bytes + (hole === null ? 0 : hole.to - hole.from);
         end = header.end as Offset;
         next = position + header.bytes;

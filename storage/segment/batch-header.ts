@@ -9,7 +9,7 @@
  * The CRC (Castagnoli) covers bytes 21 to the end; base offset, length and term lie outside of it, which is why
  * journal records and peer frames have a CRC of their own over the first 21 bytes.
  */
-import { crc32c } from '../batch/index.ts';
+import { crc32c, GAP_SEQUENCE } from '../batch/index.ts';
 import { readInt64 } from '../int64.ts';
 
 export const BATCH_HEADER_BYTES = 61;
@@ -33,6 +33,7 @@ export interface BatchHeader {
   readonly baseTimestamp: number;
   /** -1 in the bytes (no timestamp) stays -1. */
   readonly maxTimestamp: number;
+  readonly baseSequence: number;
   readonly count: number;
 }
 
@@ -66,13 +67,14 @@ export function readBatchHeader(source: Buffer, at: number): BatchHeader {
     attributes: source.readInt16BE(at + 21),
     baseTimestamp: readInt64(source, at + 27),
     maxTimestamp: readInt64(source, at + 35),
+    baseSequence: source.readInt32BE(at + 53),
     count: source.readInt32BE(at + 57),
   };
 }
 
-/** Whether the batch is as its leader wrote it: a cleaner would have removed records or set the delete horizon. */
-export function isUncompacted({ base, end, count, attributes }: BatchHeader): boolean {
-  return count === end - base && (attributes & DELETE_HORIZON_BIT) === 0;
+/** Whether the batch is as its leader wrote it: no cleaner has changed it, and it is no marker in an accepted gap. */
+export function isOriginal({ base, end, count, attributes, baseSequence }: BatchHeader): boolean {
+  return count === end - base && (attributes & DELETE_HORIZON_BIT) === 0 && baseSequence !== GAP_SEQUENCE;
 }
 
 /** Whether the whole batch `source[at, at + bytes)` has the CRC that it names. */

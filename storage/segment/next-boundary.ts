@@ -98,8 +98,8 @@ async function* headerLookalikes(window: FileWindow, from: number, to: number): 
 }
 
 /**
- * Searches a hole for the first of an unbroken chain of headers that leads exactly to the hole's end. A batch that a payload happens
- * to contain is followed by the rest of that payload, so its chain breaks.
+ * Searches a hole for the first of an unbroken chain of headers that leads exactly to the end of the hole or the file. A batch that a
+ * payload happens to contain is followed by the rest of that payload, so its chain breaks.
  */
 export async function searchHole(window: FileWindow, hole: SegmentHole, hasGaps: boolean): Promise<Boundary | null> {
   // The next link of each chain that is known to break.
@@ -116,8 +116,8 @@ export async function searchHole(window: FileWindow, hole: SegmentHole, hasGaps:
       if (link === 0) broken.add(position);
       [position, end] = [position + next.bytes, next.end];
     }
-    if (!isBroken && position === hole.to && (hasGaps || end >= hole.end))
-      return { position: start, offset: offset(first.base) };
+    const isWhole = position === hole.to ? hasGaps || end >= hole.end : position === window.size && position < hole.to;
+    if (!isBroken && isWhole) return { position: start, offset: offset(first.base) };
   }
   return null;
 }
