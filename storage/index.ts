@@ -34,6 +34,7 @@ export type {
   Identity,
   QuarantineEntry,
   Salvaged,
+  SnapshotPace,
   SnapshotStore,
   Standing,
   Store,

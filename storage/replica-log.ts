@@ -259,6 +259,8 @@ export interface ReplicaLog {
   compactionNeed(wallNow: number, stableEnd: Offset): CompactionNeed | null;
   /** Closes the segment that is written when it is older than the settings allow; rejects with the log's failure. */
   rollIfOld(wallNow: number): Promise<void>;
+  /** Closes it now, so that a later trim can delete all present files. */
+  roll(): Promise<void>;
   /** The replica has caught up with its leader since the power loss: it is not {@link lossy} any more (lazily checkpointed). */
   noteCaughtUp(): void;
   /**

@@ -85,6 +85,9 @@ export interface StoreStatus {
   readonly quarantine: readonly QuarantineEntry[];
 }
 
+/** Called with the bytes just read. The next read waits for it, and false ends the reading. */
+export type SnapshotPace = (bytes: number) => Promise<boolean>;
+
 /** Snapshots of the metadata state machine: files beside the metadata log, newest wins. */
 export interface SnapshotStore {
   newest(): SnapshotMeta | null;
@@ -98,6 +101,8 @@ export interface SnapshotStore {
     state: Uint8Array,
   ): Promise<SnapshotMeta>;
   read(meta: SnapshotMeta, position: number, bytesMax: number): Promise<Uint8Array>;
+  /** Reads the newest snapshot, bypassing caches. Resolves to its damage, or null. Rejects if the disk denies the read. */
+  verify(pace: SnapshotPace): Promise<string | null>;
   /**
    * Stores a chunk received from a leader; when the last one is in and its CRC checks, it becomes the newest. Resolves
    * to the position wanted next (0: begin anew).

@@ -92,6 +92,32 @@ groups:
         annotations:
           summary: '{{ $value }} replicas on {{ $labels.instance }} have failed'
           description: 'Check the node log and the disk.'
+      - alert: FlotillaDamagedRecords
+        expr: flotilla_damaged_ranges > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} damaged ranges on {{ $labels.instance }} have not been repaired'
+          description: 'Start any missing replicas, then run `flotilla partition verify --repair`.'
+      - alert: FlotillaReplicasDiffer
+        expr: flotilla_mismatched_ranges > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'A replica on {{ $labels.instance }} differs from another valid copy'
+          description: '`flotilla cluster status` lists the offsets. Compare them with `flotilla log dump`.'
+      - alert: FlotillaDamageRepaired
+        expr: increase(flotilla_repaired_ranges_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Node {{ $labels.instance }} has repaired damaged records'
+          description: 'Check the disk, and replace it if the damage recurs.'
+      - alert: FlotillaScrubOverdue
+        expr: flotilla_scrub_age_seconds > 2 * flotilla_scrub_interval_seconds
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'The scrub on {{ $labels.instance }} is overdue'
+          description: 'Bring offline replicas back, or raise log.scrub.bytes.per.second.'
       - alert: FlotillaQuarantinedData
         expr: flotilla_quarantine_entries > 0
         labels: { severity: warning }

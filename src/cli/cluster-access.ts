@@ -27,6 +27,7 @@ export interface SeenNode {
   readonly failure: string | null;
   readonly refusedSends: QuorumView['refusedSends'];
   readonly quarantine: QuorumView['quarantine'];
+  readonly integrity: QuorumView['integrity'];
 }
 
 interface NodeStatus {
@@ -123,7 +124,13 @@ export class ClusterAccess {
       const reach = quorum !== null || node === status.node ? 'answers' : this.isSilent(admin) ? 'silent' : 'refuses';
       return [
         node,
-        { reach, failure: quorum?.failure ?? null, refusedSends: quorum?.refusedSends, quarantine: quorum?.quarantine },
+        {
+          reach,
+          failure: quorum?.failure ?? null,
+          refusedSends: quorum?.refusedSends,
+          quarantine: quorum?.quarantine,
+          integrity: quorum?.integrity,
+        },
       ];
     });
     return { status, nodes: new Map(await Promise.all(nodes)) };

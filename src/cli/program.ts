@@ -193,7 +193,9 @@ function clusterCommands(on: (command: Command, work: Work) => void): readonly C
   on(upgrade, async (context, _args, options) =>
     (await import('./commands/cluster-upgrade.ts')).clusterUpgrade(context, options),
   );
-  const partition = new Command('partition').description('inspect, move or recover a partition, or elect its leader');
+  const partition = new Command('partition').description(
+    'inspect, verify, move or recover a partition, or elect its leader',
+  );
   const describe = common(
     partition
       .command('describe')
@@ -221,6 +223,24 @@ function partitionActions(partition: Command, on: (command: Command, work: Work)
   examples(elect, ['partition elect orders 0', 'partition elect orders 0 --unclean']);
   on(elect, async (context, [topic = '', at = ''], options) =>
     (await load()).electLeader(context, topic, Number(at), options),
+  );
+  const verify = common(
+    partition
+      .command('verify')
+      .description(
+        'read all replicas from disk and compare them; exit 10 if damage remains or a replica was not checked',
+      )
+      .argument('[topic]', 'default: all topics and the metadata log')
+      .argument('[index]', 'partition number', index),
+  ).option('--repair', 'repair damage from other replicas now, and wait for the result');
+  examples(verify, ['partition verify', 'partition verify orders 0 --repair']);
+  on(verify, async (context, [topic, at], options) =>
+    (await import('./commands/partition-verify.ts')).verifyPartitions(
+      context,
+      topic,
+      at === undefined ? at : Number(at),
+      options,
+    ),
   );
   const recover = common(
     partition

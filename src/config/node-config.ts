@@ -59,6 +59,7 @@ export interface NodeConfig extends NodePorts {
   readonly autoCreateTopics: boolean;
   readonly mirrorSecretsDirectory?: string | null;
   readonly metadataSnapshotBytes: number;
+  readonly scrub?: { readonly intervalMs: number; readonly bytesPerSecond: number };
   /** Overrides of each module's default. */
   readonly thresholds?: Partial<Thresholds>;
   /** All of them as they were given, for who asks. */
@@ -334,6 +335,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
       autoCreateTopics: settings['auto.create.topics.enable'] === true,
       mirrorSecretsDirectory: text('mirror.secrets.dir'),
       metadataSnapshotBytes: whole('metadata.snapshot.bytes'),
+      scrub: { intervalMs: whole('log.scrub.interval.ms'), bytesPerSecond: whole('log.scrub.bytes.per.second') },
       settings: settingsInForce(read),
     },
   };

@@ -213,6 +213,16 @@ export const SETTINGS = {
     default: '300000',
     doc: 'Interval between retention and compaction checks.',
   },
+  'log.scrub.interval.ms': {
+    kind: ms(0, 365 * DAY),
+    default: String(7 * DAY),
+    doc: 'Interval between scrubs, which read every replica from disk to find damage; 0 turns them off.',
+  },
+  'log.scrub.bytes.per.second': {
+    kind: bytes(64 << 10, 16 * GIB),
+    default: String(16 << 20),
+    doc: 'Maximum read rate of the scrub, including the copy on another node that it compares with.',
+  },
   'message.max.bytes': {
     kind: bytes(1024, 32 << 20),
     default: '1048588',

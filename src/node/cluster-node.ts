@@ -45,6 +45,7 @@ import {
   LogMaintenance,
   LossAcceptance,
   NodeBackups,
+  nodeScrubber,
   partitionSettings,
   REQUEST_TIMEOUT,
   VoterReconciler,
@@ -87,7 +88,7 @@ import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
 import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
-import type { LogRepairs } from '../replication/repair/index.ts';
+import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs } from './repair-wiring.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
@@ -105,6 +106,7 @@ export class ClusterNode implements NodeServices {
   readonly failed: FailedReplicas;
   readonly repairs: LogRepairs;
   readonly losses: LossAcceptance;
+  readonly scrub: Scrubber;
   readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
   readonly shares: SharePartitions;
@@ -162,11 +164,7 @@ export class ClusterNode implements NodeServices {
     const life = { node: config.node, incarnation };
     this.rpc = this.#makeRpc(life);
     this.#discovery = new VoterDiscovery(options, this.transport, this.rpc, () => this.#connectPeers(this.image()));
-    const configured = config.join.length > 0 ? [] : config.voters.map(({ node }) => node);
-    // The handshakes go on showing an empty directory until somebody leads: others may not have seen all of them yet.
-    this.#bootstrap = new Bootstrap(self, store, configured, (voters) => {
-      this.#metadata?.replica.input({ kind: 'bootstrap', voters });
-    });
+    this.#bootstrap = this.#makeBootstrap(self);
     this.versions = new FeatureLevels(options, this.transport, () => this.#voterIds());
     this.controller = this.#makeController();
     serveController(this.rpc, this.controller);
@@ -214,7 +212,17 @@ export class ClusterNode implements NodeServices {
     this.protocols = { kafka: this.server };
     this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
     this.health = new HealthMonitor(this, () => this.#onHealth());
+    this.scrub = nodeScrubber(this);
     this.maintenance = new LogMaintenance(options, image, this);
+  }
+
+  #makeBootstrap(self: Voter): Bootstrap {
+    const { config, store } = this.options;
+    const configured = config.join.length > 0 ? [] : config.voters.map(({ node }) => node);
+    // The handshakes go on showing an empty directory until somebody leads: others may not have seen all of them yet.
+    return new Bootstrap(self, store, configured, (voters) => {
+      this.#metadata?.replica.input({ kind: 'bootstrap', voters });
+    });
   }
 
   #makeRpc(self: BrokerLife): Rpc {
@@ -246,6 +254,7 @@ export class ClusterNode implements NodeServices {
         clock: ports.clock,
         random: ports.random.fork('controller'),
         sink: ports.log,
+        rpc: this.rpc,
         contactOf: (node) => contactOf(this.transport, node, { node: config.node, incarnation }, ports.clock.now()),
         versions: this.versions,
         suspectOf: (node) => suspectOf(this.transport, node),
@@ -552,6 +561,7 @@ export class ClusterNode implements NodeServices {
     this.backups.stop();
     this.repairs.stop();
     await this.maintenance.stop();
+    await this.scrub.stop();
     this.coordinators.close();
     this.hosting.close();
     this.#metadata?.replica.input({ kind: 'resign' });
@@ -691,6 +701,7 @@ export class ClusterNode implements NodeServices {
     this.#serving = state === 'serving';
     this.#gate.onState(state);
     if (this.#serving) this.#discovery.stop();
+    if (this.#serving) this.scrub.start();
     if (state === 'superseded') this.options.onEnd({ kind: 'superseded' });
     this.#maybeReady(this.image());
   }

@@ -8,14 +8,15 @@
  * ```
  * The footer is last, so a file that was not written whole has none. A snapshot counts when file and name are durable.
  */
-import { assert, byteCount, METADATA_GROUP, offset, term } from '../../raft/index.ts';
+import { assert, byteCount, METADATA_GROUP, offset, present, term } from '../../raft/index.ts';
 import type { Offset, SnapshotMeta, Term } from '../../raft/index.ts';
+import { DiskError } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import { isJsonObject, isVoters, isWhole, readJson } from '../json.ts';
 import { checksum } from '../segment/batch-header.ts';
 import { DamageError } from '../segment/damage.ts';
 import { removeIfThere } from '../segment/segment-index.ts';
-import type { SnapshotStore } from '../store.ts';
+import type { SnapshotPace, SnapshotStore } from '../store.ts';
 
 const TRAILER_BYTES = 12;
 const SNAPSHOT_MAGIC = 0x464c5353;
@@ -68,7 +69,7 @@ export class SnapshotFiles implements SnapshotStore {
     const newest = names.filter((name) => /^\d{20}-\d{10}\.snapshot$/.test(name)).at(-1);
     if (newest === undefined) return null;
     const path = `${this.#directory}/${newest}`;
-    const meta = await verify(this.#disk, path);
+    const meta = present(await verify(this.#disk, path), 'the verdict on a snapshot');
     if (typeof meta === 'string') return new DamageError(path, null, meta);
     // A killed process may not have come to it; a log that is cut because of this snapshot must not outlive its name.
     await this.#disk.syncDirectory(this.#directory);
@@ -95,6 +96,19 @@ export class SnapshotFiles implements SnapshotStore {
         await this.#removeUnfinished();
       }
     });
+  }
+
+  async verify(pace: SnapshotPace): Promise<string | null> {
+    const newest = this.#newest;
+    if (newest === null) return null;
+    const found = await verify(this.#disk, newest.path, pace).then(undefined, (error: unknown) => {
+      if (error instanceof DamageError) return error.reason;
+      if (error instanceof DiskError && (error.kind === 'io' || error.kind === 'missing')) return error.message;
+      throw error;
+    });
+    if (found === null || this.#newest !== newest) return null;
+    if (typeof found === 'string') return `${newest.path}: ${found}`;
+    return isSame(found, newest.meta) ? null : `${newest.path}: the file holds another snapshot`;
   }
 
   async openNewest(): Promise<OpenSnapshot | null> {
@@ -264,23 +278,28 @@ function isSyncDue(position: number, chunk: Uint8Array): boolean {
   return (position % SYNC_BYTES) + chunk.length >= SYNC_BYTES;
 }
 
-async function* chunksOf(file: DiskFile, end: number): AsyncGenerator<Buffer, void> {
+async function* chunksOf(file: DiskFile, end: number, isUncached = false): AsyncGenerator<Buffer, void> {
   for (let position = 0; position < end; position += READ_BYTES) {
     const chunk = Buffer.alloc(Math.min(READ_BYTES, end - position));
-    const got = await file.read(chunk, position);
+    const got = await file.read(chunk, position, isUncached);
     if (got < chunk.length) throw new DamageError(file.path, position + got, 'the snapshot is truncated');
     yield chunk;
   }
 }
 
-async function verify(disk: Disk, path: string): Promise<SnapshotMeta | string> {
+/** With `pace` it bypasses the page cache. Null: `pace` ended the reading. */
+async function verify(disk: Disk, path: string, pace?: SnapshotPace): Promise<SnapshotMeta | string | null> {
+  const isUncached = pace !== undefined;
   const file = await disk.open(path, 'read');
   try {
     const size = await file.size();
     const tail = Buffer.alloc(Math.min(size, READ_BYTES));
     const head = { bytes: size - tail.length, crc: 0 };
-    for await (const chunk of chunksOf(file, head.bytes)) head.crc = checksum(chunk, head.crc);
-    return decodeSnapshot(tail.subarray(0, await file.read(tail, head.bytes)), head);
+    for await (const chunk of chunksOf(file, head.bytes, isUncached)) {
+      head.crc = checksum(chunk, head.crc);
+      if (pace !== undefined && !(await pace(chunk.length))) return null;
+    }
+    return decodeSnapshot(tail.subarray(0, await file.read(tail, head.bytes, isUncached)), head);
   } finally {
     await file.close();
   }

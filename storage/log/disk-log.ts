@@ -306,6 +306,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.#cleaner.need(wallNow, stableEnd);
   }
 
+  roll(): Promise<void> {
+    return this.#cleaner.roll();
+  }
+
   rollIfOld(wallNow: number): Promise<void> {
     return this.#cleaner.rollIfOld(wallNow);
   }

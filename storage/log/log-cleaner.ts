@@ -86,6 +86,11 @@ export class LogCleaner {
     const active = log.set.segments.at(-1);
     const ageMax = segmentAgeMax(log.settings, drawOf(log.group, log.set.segments.length));
     if (ageMax === null || active === undefined || this.#ended || !isOldSegment(active, ageMax, wallNow)) return;
+    await this.roll();
+  }
+
+  async roll(): Promise<void> {
+    const log = this.#log;
     await log.pipeline.exclusively(() => log.set.close());
     this.#environment.changed(log);
   }

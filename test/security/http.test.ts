@@ -22,6 +22,9 @@ const REQUIRED = {
   '/v1/status': 'describe cluster',
   '/v1/quorum': 'describe cluster',
   '/v1/brokers': 'describe cluster',
+  '/v1/verifications': 'alter cluster',
+  '/v1/verifications/:id': 'alter cluster',
+  '/v1/verifications/:id/cancel': 'alter cluster',
   '/v1/clock': 'describe cluster',
   '/v1/doctor': 'describe cluster',
   '/v1/history/status': 'describe cluster',
@@ -108,9 +111,14 @@ it.each([false, true])(
       routes.map((route) => (REQUIRED[route.path] === null ? route : { ...route, respond: () => ({ status: 200 }) })),
       node,
     );
+    const routeOf = (path) => {
+      const { method, confirm } = routes.find((route) => route.path === path);
+      return { method, headers: { 'flotilla-confirm': confirm } };
+    };
     const ask = (path) =>
       answer({
         ...requestOf(`${path.replace(':topic', 'orders').replace(':index', '0')}?group=billing`),
+        ...routeOf(path),
         certificateSubject: 'alice',
       });
     const wrong = [];

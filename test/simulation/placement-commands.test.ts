@@ -27,6 +27,7 @@ function commandRunner(cluster) {
     const context = {
       access,
       format: 'json',
+      timeoutMs: 30_000,
       write: (text) => (output += text),
       note: () => undefined,
       onInterrupt: () => undefined,

@@ -1,8 +1,10 @@
 /** Partitions move between nodes while clients write. */
 import { describe, expect, it } from 'vitest';
 import { createCore, step } from '../../raft/index.ts';
+import { listMoves } from '../../src/cli/commands/placement.ts';
 import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
-import { segments } from './damage.ts';
+import { segments, SMALL } from './damage.ts';
+import { commandLine, flip, isIntact, makeOlder, write } from './scrub-rig.ts';
 import { tell } from './story.ts';
 
 const RATE = 'reassignment.throttled.rate';
@@ -172,5 +174,99 @@ it.each([
     await move([1]);
     await cluster.until(() => cluster.leader('t', 0) === 1, 10_000, 'node 1 leads');
     expect(written.equals(disk.cachedBytes(path))).toBe(true);
+  });
+});
+
+describe.each(['isr', 'quorum'])('before it removes a %s replica, the controller', (replication) => {
+  const story = (options, replicas, plot) =>
+    tell({ ...SMALL, ...options }, async (stage) => {
+      await stage.topic('t', { assignments: [replicas], configs: { replication } });
+      await write(stage, 6);
+      await plot(stage, operator(stage));
+    });
+  const waitingFor = async (stage) => (await commandLine(stage).run(listMoves, {})).moves[0]?.waitingFor;
+
+  it('repairs the replica that stays, also after a failover', () =>
+    story({ nodes: 5, voters: 3 }, [4, 5], async (stage, { start, arrive }) => {
+      const { cluster } = stage;
+      flip(stage, 5, 2);
+      cluster.machine(5).disk.stall('read');
+      await start([5]);
+      await cluster.run(500);
+      cluster.kill(cluster.controller());
+      await cluster.run(3000);
+      const { end } = cluster.image();
+      await cluster.run(500);
+      expect(cluster.image().end).toBe(end);
+      expect(await waitingFor(stage)).toBe('verification on node 5 (0%)');
+      cluster.machine(5).disk.unstall();
+      await arrive([5]);
+      expect(isIntact(stage, 5, 2)).toBe(true);
+    }));
+
+  it('waits for a leaving replica that is down and has the last good copy', () =>
+    story({}, [1, 2, 3], async (stage, { start, arrive }) => {
+      stage.cluster.kill(3);
+      await stage.cluster.run(3000);
+      for (const node of [1, 2]) flip(stage, node, 2);
+      await start([1, 2]);
+      await stage.cluster.run(2000);
+      expect(await waitingFor(stage)).toMatch(/^repair of offsets .* node 3 could not be asked/);
+      await stage.cluster.startAll();
+      await arrive([1, 2]);
+      expect([1, 2].map((node) => isIntact(stage, node, 2))).toEqual([true, true]);
+    }));
+
+  it('repairs from the new replica of a cancelled move', () =>
+    story({ nodes: 2, voters: 1 }, [1], async (stage, { start, arrive, throttle }) => {
+      await throttle(20_000);
+      await start([2]);
+      await stage.cluster.until(() => isIntact(stage, 2, 1), 5000, 'a part is copied');
+      flip(stage, 1, 0);
+      await start(null);
+      await arrive([1]);
+      expect(isIntact(stage, 1, 0)).toBe(true);
+    }));
+
+  it('repairs a new worker of the same machine', () =>
+    story({ nodes: 2, workers: 2 }, [1], async (stage, { start, arrive, throttle }) => {
+      await throttle(20_000);
+      await start([2]);
+      await stage.cluster.until(() => isIntact(stage, 2, 1), 5000, 'a part is copied');
+      flip(stage, 2, 0);
+      await arrive([2]);
+      expect(isIntact(stage, 2, 0)).toBe(true);
+    }));
+
+  it('is not held up by damage that no replica can repair', () =>
+    story({}, [1, 2], async (stage, { move }) => {
+      for (const node of [1, 2]) flip(stage, node, 2);
+      await move([2, 3]);
+      expect([1, 2, 3].map((record) => isIntact(stage, 3, record))).toEqual([true, false, true]);
+    }));
+
+  it('is not held up by an older node', () =>
+    story({ nodes: 2, voters: 1 }, [1], async (stage, { move }) => {
+      makeOlder(stage, 2);
+      await move([2]);
+      expect(isIntact(stage, 2, 5)).toBe(true);
+    }));
+});
+
+it('commits without a failed follower while a move between workers is being verified', async () => {
+  await tell({ nodes: 6, workers: 2 }, async (stage) => {
+    const { cluster } = stage;
+    const { start, arrive } = operator(stage);
+    await stage.topic('t', { assignments: [[1, 2, 6]] });
+    await write(stage, 2);
+    cluster.machine(5).disk.stall('read');
+    await start([1, 5, 6]);
+    await cluster.run(1000);
+    cluster.kill(6);
+    await write(stage, 2);
+    await cluster.startAll();
+    await cluster.until(() => cluster.record('t', 0).isr.join() === '1,6,2', 5000, 'node 6 is back');
+    cluster.machine(5).disk.unstall();
+    await arrive([1, 5, 6]);
   });
 });

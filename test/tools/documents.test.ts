@@ -128,9 +128,10 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
     'docs/monitoring.md',
     '| metric | type | meaning |',
     [
-      ...read('src/protocols/http/node-metrics.ts').matchAll(
-        /\b(gauge|counter|histogram)\(\s*'(?<name>\w+)',\s*'(?<help>[^']+)'/g,
-      ),
+      ...['node-metrics', 'integrity-view']
+        .map((name) => read(`src/protocols/http/${name}.ts`))
+        .join('')
+        .matchAll(/\b(gauge|counter|histogram)\(\s*'(?<name>\w+)',\s*'(?<help>[^']+)'/g),
     ].map(([, type = '', name = '', help = '']) => row(code(`flotilla_${name}`), type, help)),
   ],
 ];

@@ -15,6 +15,7 @@ import { show } from '../context.ts';
 import { CliError, cliErrorOf, EXIT } from '../exit-code.ts';
 import { bytesText, counted, facts, table } from '../output.ts';
 import type { Shown } from '../output.ts';
+import { damageFacts, scrubFacts } from './integrity-facts.ts';
 import { hasWorkers, toleranceFacts } from './membership.ts';
 import { requirePartition } from './partition.ts';
 import { featureLevelText, versionText } from './cluster-upgrade.ts';
@@ -25,6 +26,7 @@ const SHOWN_PARTITIONS = 10;
 interface SeenBroker extends BrokerStatus {
   readonly reachable: boolean;
   readonly quarantine?: QuorumView['quarantine'];
+  readonly integrity?: QuorumView['integrity'];
 }
 
 interface SeenStatus extends ClusterStatusView {
@@ -49,12 +51,14 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
     ...broker,
     reachable: nodes.get(broker.node)?.reach === 'answers',
     quarantine: nodes.get(broker.node)?.quarantine,
+    integrity: nodes.get(broker.node)?.integrity,
   }));
   const reasons = [...status.reasons];
   let isBlocked = false;
   for (const { node, admin, fenced, leaders } of brokers) {
     const seen = nodes.get(node);
     if (!fenced && seen?.reach === 'silent') reasons.push(`node ${node} is not responding at ${admin}`);
+    if (node !== status.node) reasons.push(...(seen?.integrity?.problems ?? []));
     if (seen?.refusedSends != null && node !== status.node) {
       reasons.push(seen.refusedSends);
       isBlocked = true;
@@ -128,6 +132,8 @@ export function statusTable(status: SeenStatus): string {
     ...toleranceFacts(status),
     ...status.brokers.flatMap((broker) => describeSkew(broker) ?? []).map((line) => ['clock skew', line] as const),
     ...status.brokers.flatMap(quarantineLines).map((line) => ['quarantined', line] as const),
+    ...scrubFacts(status.brokers),
+    ...status.brokers.flatMap(damageFacts),
     ['verdict', `${status.verdict}${status.reasons.length === 0 ? '' : `: ${status.reasons.join('; ')}`}`],
   ]);
   return `${head}\n\n${table(headers, rows)}\n\n${tail}`;
@@ -246,7 +252,7 @@ function replicaState(inIsr: boolean | null, voter: boolean | null): string {
   return inIsr ? 'in ISR' : 'not in ISR';
 }
 
-function partitionTable(view: PartitionView): string {
+function partitionTable(view: PartitionView, replicas: readonly PartitionView[]): string {
   const { local } = view;
   const head = facts([
     ['partition', `${view.topic}-${view.partition}`],
@@ -270,6 +276,7 @@ function partitionTable(view: PartitionView): string {
           ['voted for', local.votedFor],
           ['failure', local.failure],
         ] as const)),
+    ...replicas.flatMap(damageFacts),
     ...(view.unclean ? ([['unclean', 'the last election may have lost records']] as const) : []),
   ]);
   if (view.progress.length === 0) return head;
@@ -296,12 +303,19 @@ export async function describePartition(context: CliContext, topic: string, inde
   const knowledge = ({ node }: BrokerStatus): number =>
     node === known.leader ? 2 : Number(known.replicas.includes(node));
   const order = [...brokers].sort((left, right) => knowledge(right) - knowledge(left));
-  for (const { admin } of order) {
-    const view = (await access.getOrNull(
-      admin,
-      `/v1/partitions/${encodeURIComponent(topic)}/${index}`,
-    )) as PartitionView | null;
-    if (view !== null) return show(context, { value: view, items: view.progress, table: () => partitionTable(view) });
+  const ask = ({ admin }: BrokerStatus): Promise<PartitionView | null> =>
+    access.getOrNull(admin, `/v1/partitions/${encodeURIComponent(topic)}/${index}`) as Promise<PartitionView | null>;
+  for (const broker of order) {
+    const view = await ask(broker);
+    if (view === null) continue;
+    const others = brokers.filter(
+      ({ node, fenced }) => node !== broker.node && !fenced && view.replicas.includes(node),
+    );
+    const replicas = [view, ...(await Promise.all(others.map(ask)))].filter((each) => each !== null);
+    const listed = (list: 'damaged' | 'mismatches'): readonly object[] =>
+      replicas.flatMap(({ node, integrity }) => integrity?.[list].first.map((range) => ({ ...range, node })) ?? []);
+    const value = { ...view, damaged: listed('damaged'), mismatches: listed('mismatches') };
+    return show(context, { value, items: view.progress, table: () => partitionTable(view, replicas) });
   }
   throw new CliError(EXIT.unreachable, 'no node responded', 'see `flotilla cluster status`');
 }

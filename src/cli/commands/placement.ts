@@ -9,7 +9,7 @@ import type { Layout, PartitionName, PlacedPartition, Placement } from '../place
 import { MachinePlanner } from '../placement/machine-planner.ts';
 import { cancelMoves, checkedMoves, describeMoves, moveOf, runMoves, setThrottle } from '../placement/moves.ts';
 import type { MoveOptions, MoveResult, Target } from '../placement/moves.ts';
-import { followMoves } from '../placement/progress.ts';
+import { followMoves, readWaits } from '../placement/progress.ts';
 import type { Move } from '../placement/progress.ts';
 
 interface Options extends MoveOptions {
@@ -50,13 +50,19 @@ export async function listMoves(context: CliContext, options: Options): Promise<
     { keys: [REASSIGNMENT_RATE] },
   );
   const throttle = (options.throttle ?? Number(config?.value ?? 0)) || null;
-  const moves = ongoing.map((each) => ({ ...moveOf(each, each.replicas), copiedBytes: each.copiedBytes }));
+  const waits = ongoing.length === 0 ? null : await readWaits(context);
+  const moves = ongoing.map((each) => ({
+    ...moveOf(each, each.replicas),
+    copiedBytes: each.copiedBytes,
+    waitingFor: waits?.get(nameOf(each)) ?? null,
+  }));
   const rows = moves.map((move) => [
     move.topic,
     move.partition,
     move.from,
     move.to,
     `${bytesText(move.copiedBytes)} of ${bytesText(move.bytes)}`,
+    move.waitingFor,
   ]);
   const limit = throttle === null ? '' : `\nthrottled to ${bytesText(throttle)}/s`;
   await show(context, {
@@ -65,7 +71,7 @@ export async function listMoves(context: CliContext, options: Options): Promise<
     table: () =>
       moves.length === 0
         ? 'no partition is moving'
-        : table(['topic', 'partition', 'from', 'to', 'copied'], rows) + limit,
+        : table(['topic', 'partition', 'from', 'to', 'copied', 'waiting for'], rows) + limit,
   });
   if (options.wait === true) await followMoves(context, moves);
 }

@@ -1,8 +1,9 @@
 /** Waits for reassignments and shows their progress on standard error. */
 import { ClientError } from '../../client/index.ts';
+import { attempt } from '../attempt.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { bytesText } from '../output.ts';
+import { bytesText, printable } from '../output.ts';
 import { nameOf, readPlacement } from './layout.ts';
 import type { PartitionName, PlacedPartition, Placement } from './layout.ts';
 
@@ -18,11 +19,38 @@ const POLL_MS = 300;
 const LINE_MS = 5000;
 /** Nodes apply metadata at different times, so a move counts as cancelled only after it was missing for this long. */
 const MISSING_MS = 5000;
+const WAITS_MS = 1000;
 const BAR_WIDTH = 20;
+
+/** By partition name. Null if the status cannot be read: moves need neither the admin port nor its permissions. */
+export async function readWaits(context: CliContext): Promise<ReadonlyMap<string, string> | null> {
+  const status = await attempt(context, context.access.status());
+  if (status instanceof CliError) return null;
+  return new Map(status.waitingMoves?.first.map((move) => [nameOf(move), move.waitingFor]));
+}
+
+/** Answers at once from the last status, and asks again in the background. */
+function waitWatcher(context: CliContext): (open: readonly Move[]) => string {
+  let waits: ReadonlyMap<string, string> | null = null;
+  let dueAt = context.now() + WAITS_MS;
+  return (open) => {
+    if (context.now() >= dueAt) {
+      dueAt = Infinity;
+      void readWaits(context).then((read) => {
+        waits = read;
+        dueAt = context.now() + (read === null ? 30 : 1) * WAITS_MS;
+      });
+    }
+    const names = new Set(open.map(nameOf));
+    const wait = [...(waits ?? [])].find(([name]) => names.has(name));
+    return wait === undefined ? '' : `; ${wait[0]} waits for ${printable(wait[1])}`;
+  };
+}
 
 export async function followMoves(context: CliContext, moves: readonly Move[]): Promise<void> {
   const state = { interrupted: false, shownAt: context.now(), seenAt: context.now() };
   context.onInterrupt(() => (state.interrupted = true));
+  const waitText = waitWatcher(context);
   const report = (line: string): void => {
     if (context.progress !== undefined) return context.progress(line);
     if (context.now() - state.shownAt < LINE_MS) return;
@@ -47,7 +75,7 @@ export async function followMoves(context: CliContext, moves: readonly Move[]): 
           `the move of ${nameOf(first)} was cancelled or changed`,
           'see `flotilla partition moves`',
         );
-      report(progressLine(moves, new Set(open), placement));
+      report(progressLine(moves, new Set(open), placement) + waitText(open));
     }
   } finally {
     context.progress?.('');

@@ -24,6 +24,7 @@ import {
 import type { MetadataImage } from '../metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { Command, Outcome } from './command.ts';
 import { decide } from './decide.ts';
 import type { ControllerDefaults, DecisionContext, NodeVersions } from './decision.ts';
@@ -32,6 +33,8 @@ import { Impairments } from './impairments.ts';
 import type { HealthReport } from './impairments.ts';
 import { awaitsComparison, awaitsLossy, LossyWait } from './lossy-wait.ts';
 import type { MetadataLog } from './metadata-log.ts';
+import { MoveVerifications } from './move-verifications.ts';
+import type { WaitingMove } from './move-verifications.ts';
 import { Sessions } from './sessions.ts';
 import type { ContactOf } from './sessions.ts';
 import { withCauses } from './change-cause.ts';
@@ -60,6 +63,7 @@ export interface ControllerPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly sink: LogSink;
+  readonly rpc: RpcClient;
   readonly contactOf: ContactOf;
   readonly versions: NodeVersions;
   /** The life of `node` that is probably dead by what this node's transport saw, whenever that was; null: none. */
@@ -112,6 +116,7 @@ export class Controller {
   readonly #settings: ControllerSettings;
   readonly #totals = new TopicTotals();
   readonly #impairments: Impairments;
+  readonly #moves: MoveVerifications;
   #leadership: { readonly term: Term; readonly termStart: Offset } | null = null;
   #applied: MetadataImage;
   #active: Active | null = null;
@@ -123,6 +128,12 @@ export class Controller {
     this.#settings = settings;
     this.#applied = applied;
     this.#impairments = new Impairments(ports.self, settings.sessionTimeout);
+    this.#moves = new MoveVerifications(ports, 3 * settings.sessionTimeout);
+  }
+
+  /** The moves that wait for a verification or a repair. Empty unless this node is the controller. */
+  waitingMoves(): readonly WaitingMove[] {
+    return this.#moves.waiting();
   }
 
   status(): ControllerStatus {
@@ -142,6 +153,7 @@ export class Controller {
   /** Also at shutdown. Nothing of the speculation survives. */
   onLeadershipLost(): void {
     this.#leadership = null;
+    this.#moves.expire(Infinity);
     this.#active?.timer?.cancel();
     this.#active = null;
     this.#releaseWaiting();
@@ -310,6 +322,7 @@ export class Controller {
       });
     const partitions = [...uncompared, ...active.lossyWait.expired(active.image, now)];
     if (partitions.length > 0) void this.submit({ kind: 'elect-lossy', partitions });
+    this.#moves.expire(now);
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
     // Successors with space come first. Failing that, a full leader gives way to a node that is only low on space.
     for (const nodes of [active.sessions.lowOnSpace(), active.sessions.lowOnSpace('diskFull')])
@@ -371,6 +384,7 @@ export class Controller {
     return {
       random,
       totals: this.#totals,
+      moves: this.#moves,
       versions: this.#ports.versions,
       defaults: this.#settings.defaults,
       sessionAlive: (node, incarnation) => active.sessions.isAlive(node, incarnation, clock.now()),

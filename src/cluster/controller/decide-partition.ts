@@ -77,7 +77,7 @@ function alter(
       'ineligible-replica',
       'the followers stay in the ISR until it is known whether the leader is at fault',
     );
-  const handover = workerHandover(facts, topic, partition, isr, proposal.expelled);
+  const handover = workerHandover(facts, topic, partition, isr, proposal.expelled, context.moves);
   if (handover !== null) return handover;
   const change = partitionChange(facts, topic, partition, { isr, lost: proposal.expelled, always: true });
   return present(change, 'a record for an accepted proposal');

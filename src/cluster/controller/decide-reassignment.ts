@@ -2,7 +2,7 @@
  * Starts, cancels and completes reassignments. All state is in the image, so a new controller resumes them.
  * The rules and their reasons are in docs/internals/reassignment.md.
  */
-import { nodeId, present } from '../../../raft/index.ts';
+import { nodeId, present, sameVoters } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import {
@@ -15,6 +15,7 @@ import {
   isUncheckedIsr,
   machineOf,
   minInsyncReplicas,
+  partitionVoters,
   reachesTarget,
   reassigningPartitions,
   REASSIGNMENT_RATE,
@@ -151,11 +152,23 @@ function isrCompletion(
   const { reassignment: _completed, ...rest } = partition;
   const lossy = partition.lossy.filter(({ node }) => target.includes(node));
   const isr = target.filter((node) => partition.isr.includes(node));
+  if (!isVerified(image, partition, isr, context)) return null;
   // A new term makes the leader forget what the removed replicas acknowledged.
   const newTerm = removingReplicas(partition).length > 0;
   const facts = { image, flush: context.defaults.flush };
   const change = partitionChange(facts, topic, { ...rest, replicas: target, lossy }, { isr, newTerm, always: true });
   return { ...present(change, 'a forced change'), replicas: target, lossy: change?.lossy ?? lossy, reassignment: null };
+}
+
+/** Whether those of `kept` that are up have been read from disk, so that the other replicas may be deleted. */
+function isVerified(
+  image: MetadataImage,
+  partition: Partition,
+  kept: readonly NodeId[],
+  { moves }: DecisionContext,
+): boolean {
+  const staying = kept.filter((node) => image.brokers.get(node)?.fenced === false);
+  return moves.isVerified(image, { partition, staying, leaving: removingReplicas(partition) });
 }
 
 function mayComplete(image: MetadataImage, topic: Topic, partition: Partition): boolean {
@@ -177,6 +190,7 @@ function mayComplete(image: MetadataImage, topic: Topic, partition: Partition): 
 export function withQuorumCompletions<Answer>(
   image: MetadataImage,
   { records, answer }: Decision<Answer>,
+  context: DecisionContext,
 ): Decision<Answer> {
   const completed = records.flatMap((record): readonly MetadataRecord[] => {
     if (record.kind !== 'quorum-voters-reported') return [record];
@@ -186,6 +200,9 @@ export function withQuorumCompletions<Answer>(
     );
     if (!reachesTarget(partition, record.reported.voters)) return [record];
     const { target } = reassignmentOf(partition);
+    // The leader repeats its report until the move completes.
+    if (!isVerified(image, partition, target, context))
+      return sameVoters(partitionVoters(partition), record.reported.voters) ? [] : [record];
     const reported = { ...partition, version: partition.version + 1 };
     const lossy = reported.lossy.length === 0 ? null : reported.lossy.filter(({ node }) => target.includes(node));
     return [record, { ...unchanged(reported), replicas: target, isr: target, lossy, reassignment: null }];

@@ -81,7 +81,8 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'unregister-broker': decideUnregisterBroker,
   'raise-feature-level': decideRaiseFeatureLevel,
   'change-voter': decideChangeVoter,
-  'report-quorum-voters': (image, command) => withQuorumCompletions(image, decideReportQuorumVoters(image, command)),
+  'report-quorum-voters': (image, command, context) =>
+    withQuorumCompletions(image, decideReportQuorumVoters(image, command), context),
   'reassign-partitions': decideReassignPartitions,
   'create-acls': decideCreateAcls,
   'delete-acls': decideDeleteAcls,

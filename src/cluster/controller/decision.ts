@@ -8,6 +8,7 @@ import type { Incarnation, NodeId, Random } from '../../../raft/index.ts';
 import type { FlushPolicy } from '../../../storage/index.ts';
 import type { Broker, MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
+import type { MoveGate } from './move-verifications.ts';
 import type { TopicTotals } from './topic-totals.ts';
 
 export interface Decision<Answer> {
@@ -51,6 +52,7 @@ export interface DecisionContext {
   /** A cache; it does not affect the decision. */
   readonly totals: TopicTotals;
   readonly defaults: ControllerDefaults;
+  readonly moves: MoveGate;
   /** True while frames of this very life of the node still come in (within the session timeout). */
   readonly sessionAlive: (node: NodeId, incarnation: Incarnation) => boolean;
   /** True when every other serving broker has applied the metadata that took the leaderships away from `node`. */

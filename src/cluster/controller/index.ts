@@ -3,6 +3,7 @@ export { Controller } from './controller.ts';
 export type { Appended, MetadataLog } from './metadata-log.ts';
 export type { ContactOf } from './sessions.ts';
 export type { Decision, DecisionContext, MemberVersion, NodeVersions } from './decision.ts';
+export type { WaitingMove } from './move-verifications.ts';
 export { decide } from './decide.ts';
 export { isLive } from './election.ts';
 export { serveController } from './controller-service.ts';

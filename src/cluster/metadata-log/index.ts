@@ -1,5 +1,5 @@
 /** The face of the metadata log: the replicated state machine behind the controller and every node's image. */
-export { MetadataGroup } from './metadata-group.ts';
+export { METADATA_DIRECTORY, MetadataGroup } from './metadata-group.ts';
 export { Bootstrap } from './bootstrap.ts';
 export { replayMetadata } from './replay-metadata.ts';
 export { MetadataHistory } from './metadata-history.ts';

@@ -104,7 +104,9 @@ export class MetadataGroup implements SnapshotSender {
   readonly #reads = new Map<number, WaitingRead>();
   #nextRead = 1;
   #leads = false;
-  #snapshotting = false;
+  /** A snapshot is due when the image reaches this offset. */
+  #snapshotAt = Infinity;
+  #snapshotting: Promise<void> | null = null;
 
   /** Opens log and newest snapshot; or says what makes the log unusable. */
   static async open(options: MetadataGroupOptions): Promise<MetadataGroup | { readonly failed: LogFailure }> {
@@ -303,9 +305,24 @@ export class MetadataGroup implements SnapshotSender {
     this.#options.events.onImage(image);
     this.#settleAppends();
     this.#settleReads();
-    if (image.mustSkipIds === true) return;
-    if (this.#machine.appliedBytes >= this.#options.snapshotEveryBytes && !this.#snapshotting)
-      void this.#takeSnapshot();
+    if (this.#machine.appliedBytes >= this.#options.snapshotEveryBytes || image.end >= this.#snapshotAt)
+      void this.#snapshot();
+  }
+
+  /** Replaces the snapshot and all present segments by a snapshot of the image, as soon as they have been applied. */
+  async replaceFiles(): Promise<void> {
+    const { log } = this.replica;
+    // A failed metadata log ends the process elsewhere.
+    if ((await log.roll().then(() => null, refusedRead)) !== null) return;
+    await this.#snapshotting;
+    this.#snapshotAt = log.logEnd;
+    if (this.image.end >= log.logEnd) await this.#snapshot();
+  }
+
+  async #snapshot(): Promise<void> {
+    if (this.image.mustSkipIds === true || this.image.end === 0) return;
+    this.#snapshotting ??= this.#takeSnapshot();
+    await this.#snapshotting;
   }
 
   #settleAppends(): void {
@@ -329,9 +346,9 @@ export class MetadataGroup implements SnapshotSender {
   }
 
   async #takeSnapshot(): Promise<void> {
-    this.#snapshotting = true;
     this.#machine.resetAppliedBytes();
     const { image, voters } = this.#machine;
+    if (image.end >= this.#snapshotAt) this.#snapshotAt = Infinity;
     assert(image.end > 0, 'a snapshot of nothing');
     this.#options.history?.startSpan(image);
     const { sink, store } = this.#options;
@@ -344,7 +361,7 @@ export class MetadataGroup implements SnapshotSender {
       // A full disk, mostly. The log stays as it is, and the next snapshot is due after as many bytes again.
       (error: unknown) => sink.log('error', 'a metadata snapshot could not be written', { end, reason: String(error) }),
     );
-    this.#snapshotting = false;
+    this.#snapshotting = null;
   }
 }
 

@@ -10,7 +10,7 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { byteRate, bytes, count, counted, short } from '../state/format.ts';
+import { byteRate, bytes, count, counted, duration, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import type { Live } from '../state/live.ts';
 
@@ -69,6 +69,18 @@ function hasWorkers({ nodes }: Cluster): boolean {
   return nodes.some(({ node, machine }) => node !== machine);
 }
 
+function Integrity({ node: { live } }: { node: Node }): VNode {
+  const { scrubAgeMs, damagedRanges = 0, mismatchedRanges = 0, repairedRanges = 0 } = live?.integrity ?? {};
+  return (
+    <>
+      {scrubAgeMs === null ? 'off' : duration(scrubAgeMs)}{' '}
+      {damagedRanges > 0 && <Badge tone="bad">{count(damagedRanges)} damaged</Badge>}
+      {mismatchedRanges > 0 && <Badge tone="bad">{count(mismatchedRanges)} mismatched</Badge>}
+      {repairedRanges > 0 && <Badge tone="warn">{count(repairedRanges)} repaired</Badge>}
+    </>
+  );
+}
+
 function Nodes({ cluster }: { cluster: Cluster }): VNode {
   return (
     <Table
@@ -101,6 +113,7 @@ function Nodes({ cluster }: { cluster: Cluster }): VNode {
         { title: 'In', kind: 'number', cell: ({ live }) => byteRate(live?.rates.bytesIn) },
         { title: 'Data', kind: 'number', cell: ({ live }) => bytes(live?.bytes) },
         { title: 'Free', kind: 'number', cell: ({ live }) => bytes(live?.freeBytes) },
+        { title: 'Scrub age', cell: (node) => <Integrity node={node} /> },
         { title: 'Version', cell: ({ version }) => version ?? '–' },
       ]}
       detail={({ live }) => live?.failure && <Notice tone="bad">{live.failure}</Notice>}
@@ -108,7 +121,8 @@ function Nodes({ cluster }: { cluster: Cluster }): VNode {
   );
 }
 
-function Moves(): VNode {
+function Moves({ cluster }: { cluster: Cluster }): VNode {
+  const waiting = cluster.nodes.flatMap((node) => node.live?.waitingMoves ?? []);
   const live = useLive<Api<'Reassignments'>>(apiUrl(['cluster', 'reassignments']), 2000);
   const { data } = live;
   return (
@@ -134,6 +148,12 @@ function Moves(): VNode {
               { title: 'Removing', cell: ({ removing }) => removing.join(', ') || '–' },
               { title: 'Progress', kind: 'wide', cell: (move) => <Meter share={move.copiedBytes / move.bytes} /> },
               { title: 'Copied', kind: 'number', cell: (move) => `${bytes(move.copiedBytes)} of ${bytes(move.bytes)}` },
+              {
+                title: 'Waiting for',
+                cell: (move) =>
+                  waiting.find(({ topic, partition }) => topic === move.topic && partition === move.partition)
+                    ?.waitingFor ?? 'replicas to catch up',
+              },
             ]}
           />
         )}
@@ -190,7 +210,7 @@ function Overview({ cluster }: { cluster: Cluster }): VNode {
           <ClusterEvents />
         </Card>
       </div>
-      {cluster.reassignments > 0 && <Moves />}
+      {cluster.reassignments > 0 && <Moves cluster={cluster} />}
       <Traffic id="cluster" rates={rates} sample={cluster} />
       <Card title="Nodes">
         <Nodes cluster={cluster} />

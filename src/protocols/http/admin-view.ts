@@ -11,7 +11,8 @@
  * and say how many there are.
  */
 import type { QuarantineEntry } from '../../../storage/index.ts';
-import type { LossOutcome } from '../../partition/index.ts';
+import type { WaitingMove } from '../../cluster/controller/index.ts';
+import type { LossOutcome, NamedRange } from '../../partition/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { Route } from './route.ts';
@@ -115,6 +116,8 @@ export interface ClusterStatusView {
   readonly uncomparedElections?: number;
   /** Absent in responses of release 0.1. */
   readonly membership?: MembershipView;
+  /** Present in the controller's response while moves wait for a verification or a repair. */
+  readonly waitingMoves?: BoundedList<WaitingMove>;
   readonly verdict: Verdict;
   /** Sentences; empty when healthy. */
   readonly reasons: readonly string[];
@@ -134,6 +137,21 @@ export interface QuorumMember {
   readonly connected: boolean | null;
 }
 
+/** What one node knows about damage in its replicas. The metadata log is the topic `@metadata`. */
+export interface IntegrityView {
+  readonly damaged: BoundedList<NamedRange>;
+  /** Its copy and that of `peer` are both valid, and differ. */
+  readonly mismatches: BoundedList<NamedRange & { readonly peer: number }>;
+  /** Both as sentences, for the reasons of a verdict. */
+  readonly problems: readonly string[];
+  /** Since the node started. */
+  readonly repairedRanges: number;
+  /** Time since its last complete scrub began. Null: the scrub is off. */
+  readonly scrubAgeMs: number | null;
+  readonly scrubIntervalMs: number;
+  readonly scrubbing: boolean;
+}
+
 /** The metadata group as the answering node knows it; whole only from the leader. */
 export interface QuorumView {
   readonly node: number;
@@ -149,6 +167,8 @@ export interface QuorumView {
   readonly refusedSends?: string | null;
   /** Data that the answering node has set aside. Absent in responses of older releases. */
   readonly quarantine?: BoundedList<QuarantineEntry>;
+  /** Absent in responses of older releases. */
+  readonly integrity?: IntegrityView;
   readonly members: readonly QuorumMember[];
 }
 
@@ -198,6 +218,8 @@ export interface PartitionView {
   readonly unclean: boolean;
   /** Of the answering node's replica; null without one. */
   readonly local: LocalReplica | null;
+  /** Of the answering node's replica. Absent in responses of older releases. */
+  readonly integrity?: Pick<IntegrityView, 'damaged' | 'mismatches'>;
   /** The leader's view of each replica; empty from others. */
   readonly progress: readonly ReplicaStatus[];
 }

@@ -6,6 +6,7 @@ export type {
   BrokerStatus,
   ClusterStatusView,
   HostedReplica,
+  IntegrityView,
   PartitionName,
   PartitionView,
   QuorumView,

@@ -15,6 +15,7 @@ import {
 } from '../../cluster/metadata/index.ts';
 import type { Broker, MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';
 import { describeSkew, SKEW_ERROR_MS } from '../../platform/clock-skew/index.ts';
+import { partitionGroup } from '../../partition/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
@@ -34,6 +35,7 @@ import type {
   SettingView,
   TopicView,
 } from './admin-view.ts';
+import { integrityMetrics, integrityView } from './integrity-view.ts';
 import { membershipView, voterProblems } from './membership-view.ts';
 import {
   nodeMetrics,
@@ -108,6 +110,7 @@ export class NodeView implements AdminView {
   metrics(): readonly MetricSample[] {
     return [
       ...nodeMetrics(this.#node, this.status(), writeFailure(this.#node) === null),
+      ...integrityMetrics(this.#node),
       ...workloadMetrics(this.#node, this.#lag),
       ...queueMetrics(this.#node),
       ...scheduleMetrics(this.#node),
@@ -160,8 +163,10 @@ export class NodeView implements AdminView {
       ...voterProblems(image),
       ...(metadata === null ? [] : this.#node.lowOnSpace.map((node) => `node ${node} is low on disk space`)),
       ...(refused === null ? [] : [refused]),
+      ...(metadata === null ? [] : integrityView(this.#node).problems),
       ...brokers.flatMap((broker) => describeSkew(broker, SKEW_ERROR_MS) ?? []),
     ];
+    const waiting = metadata === null ? [] : this.#node.controller.waitingMoves();
     const unavailable = !hasController || underMin.length > 0 || leaderless.length > 0 || refused !== null;
     return {
       node: this.#node.options.config.node,
@@ -179,6 +184,7 @@ export class NodeView implements AdminView {
       uncleanElections: image.uncleanElections,
       uncomparedElections: image.uncomparedElections,
       membership: membershipView(image, hasController),
+      ...(waiting.length > 0 && { waitingMoves: boundedList(waiting) }),
       verdict: unavailable ? 'unavailable' : reasons.length > 0 ? 'degraded' : 'healthy',
       reasons,
     };
@@ -239,6 +245,7 @@ export class NodeView implements AdminView {
       failure: writeFailure(this.#node),
       refusedSends: refusedSends(this.#node),
       quarantine: boundedList(this.#node.options.store.status().quarantine),
+      integrity: integrityView(this.#node),
       members: [...voters.map(({ node }) => member(node, 'voter')), ...others.map((node) => member(node, 'observer'))],
     };
   }
@@ -261,6 +268,7 @@ export class NodeView implements AdminView {
     const record = topic?.partitions[index];
     if (topic === undefined || record === undefined) return null;
     const hosted = this.#node.hosting.use(topic.id, index);
+    const { damaged, mismatches } = integrityView(this.#node, partitionGroup(topic.id, index));
     // Offline it has no role, and makes no progress.
     const status = hosted === null || hosted.failed !== null ? null : hosted.replica.status();
     return {
@@ -279,6 +287,7 @@ export class NodeView implements AdminView {
       minInsyncReplicas: minInsyncReplicas(image, topic, record),
       unclean: record.unclean,
       local: hosted === null ? null : localOf(hosted, hosted.replica),
+      integrity: { damaged, mismatches },
       progress: status === null ? [] : this.#progress(status, record),
     };
   }

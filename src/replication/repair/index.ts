@@ -1,3 +1,7 @@
 /** Public API of finding and repairing damage across replicas. */
 export { LogRepairs } from './log-repairs.ts';
 export type { LogRepairsOptions, RepairOutcome } from './log-repairs.ts';
+export { SCRUB_DEFAULTS, Scrubber } from './scrubber.ts';
+export type { ScrubSettings, ScrubStatus } from './scrubber.ts';
+export { isIntact, isRepaired, Verification } from './verification.ts';
+export { STEP_BYTES_MAX } from './verify-methods.ts';

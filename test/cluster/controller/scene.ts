@@ -84,6 +84,7 @@ export class Scene {
         flush: this.#flush,
       },
       sessionAlive: (node) => this.alive.has(node),
+      moves: { isVerified: () => true, isRenewalDue: () => false },
       othersCaughtUp: () => this.caughtUp,
       isStuck: () => false,
       lowOnSpace: () => [],

@@ -4,7 +4,9 @@ import type { Rebalance } from '../../../coordinators/groups/index.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Principal } from '../../../security/index.ts';
+import { LIST_MAX } from '../admin-view.ts';
 import type { AdminView } from '../admin-view.ts';
+import { integrityView } from '../integrity-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import { NodeConnections } from './node-connections.ts';
 import { nodeFacts, sessionPage } from './node-sessions.ts';
@@ -88,6 +90,7 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
       connected: node.transport.status(peer)?.connected === true,
       lag: lags.get(peer) ?? 0,
     }));
+  const { damaged, mismatches, repairedRanges, scrubAgeMs, problems } = integrityView(node);
   const { freeBytes } = node.options.store.status();
   return {
     role,
@@ -97,6 +100,14 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
     bytes,
     freeBytes,
     connections: node.server.connections,
+    integrity: {
+      damagedRanges: damaged.count,
+      mismatchedRanges: mismatches.count,
+      repairedRanges,
+      scrubAgeMs,
+      problems: [...problems],
+    },
+    waitingMoves: node.controller.waitingMoves().slice(0, LIST_MAX),
     rates,
     peers,
   };

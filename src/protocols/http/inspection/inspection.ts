@@ -1,5 +1,5 @@
 /**
- * The read-only routes behind `explain`, `cluster status --at` and `doctor`. Unlike the status routes, they may wait for the disk.
+ * The routes behind `explain`, `cluster status --at`, `doctor` and `partition verify`. Unlike the status routes, they use the disk.
  */
 import { WorkBudget } from '../../../../storage/index.ts';
 import { imageAt, partitionEvents } from '../../../cluster/metadata-log/index.ts';
@@ -11,6 +11,7 @@ import { failure, get, json, onCluster, onTopic } from '../route.ts';
 import type { Permission, Route } from '../route.ts';
 import type { NodeView } from '../node-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
+import { verifyRoutes } from '../verify-routes.ts';
 import { checkNode } from './node-checks.ts';
 import { DiskProbe, EventLoopProbe } from './probes.ts';
 
@@ -60,6 +61,7 @@ export class Inspection {
   routes(): readonly Route[] {
     const { config, ports } = this.#node.options;
     return [
+      ...verifyRoutes(this.#node),
       get('/v1/clock', onCluster('describe'), () => json({ node: config.node, time: ports.clock.local.wallNow() })),
       get('/v1/doctor', onCluster('describe'), async () =>
         json({ node: config.node, findings: await this.findings() }),

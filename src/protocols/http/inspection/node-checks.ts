@@ -5,6 +5,7 @@ import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
+import { integrityView } from '../integrity-view.ts';
 import { refusedSends } from '../space-view.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
@@ -230,6 +231,28 @@ function quarantine({ options: { store } }: ObservedNode): readonly Result[] {
   ];
 }
 
+function damage(node: ObservedNode): readonly Result[] {
+  const { problems, repairedRanges } = integrityView(node);
+  const fix = 'start any missing replicas, then run `flotilla partition verify TOPIC --repair`';
+  const repaired = warning(
+    `damaged ranges repaired since the node started: ${repairedRanges}`,
+    'check the kernel log and the SMART data, and replace the disk if the damage recurs',
+  );
+  return [...problems.map((message) => graded(false, true, message, fix)), ...(repairedRanges > 0 ? [repaired] : [])];
+}
+
+function scrub(node: ObservedNode): Result {
+  const { ageMs, intervalMs } = node.scrub.status();
+  if (ageMs === null)
+    return warning('the scrub is off, so damage is found only when it is read', 'set log.scrub.interval.ms');
+  return graded(
+    ageMs > Math.max(2 * intervalMs, DAY_MS),
+    false,
+    `the oldest scrub is ${(ageMs / DAY_MS).toFixed(1)} days old`,
+    'bring offline replicas back, or raise log.scrub.bytes.per.second',
+  );
+}
+
 function ignoredOptions(node: ObservedNode): readonly Result[] {
   return node.ignoredOptions
     .list()
@@ -278,6 +301,8 @@ export function checkNode(
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
     encryption: encryption(node),
     certificates: certificates(node),
+    damage: orPassed(damage(node), 'no known damage'),
+    scrub: [scrub(node)],
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
     queues: orPassed(stuckMessages(node.queueEngine), 'no stuck messages'),
     options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),

@@ -38,7 +38,10 @@ const cluster = endpoint({
   async handle({ view, node }) {
     const { reports } = await gather(node, REPORTS.summary, null);
     const status = view.status();
-    const { clusterId, controller, metadataTerm, metadataEnd, verdict, reasons, topics, partitions } = status;
+    const { clusterId, controller, metadataTerm, metadataEnd, topics, partitions } = status;
+    const problems = [...reports.values()].flatMap(({ integrity }) => integrity?.problems ?? []);
+    const reasons = [...new Set([...status.reasons, ...problems])];
+    const verdict = status.verdict === 'healthy' && problems.length > 0 ? 'degraded' : status.verdict;
     const nodes = status.brokers.map(
       ({
         node: id,

@@ -12,6 +12,20 @@ export const NodeSummary = Type.Object({
   freeBytes: nullable(Type.Number()),
   connections: Count,
   rates: Rates,
+  integrity: Type.Optional(
+    Type.Object({
+      damagedRanges: Count,
+      mismatchedRanges: Count,
+      repairedRanges: Count,
+      scrubAgeMs: nullable(Count, 'Time since the last complete scrub began. Null if the scrub is off.'),
+      problems: Type.Array(Type.String()),
+    }),
+  ),
+  waitingMoves: Type.Optional(
+    Type.Array(Type.Object({ topic: Type.String(), partition: Count, waitingFor: Type.String() }), {
+      description: 'From the controller: the first 200 moves that wait for a verification or a repair.',
+    }),
+  ),
   peers: Type.Array(
     Type.Object({
       node: Count,

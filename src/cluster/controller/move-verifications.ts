@@ -1,0 +1,207 @@
+/**
+ * Verifies the replicas that stay before the controller removes any other. Nothing is stored: a new controller verifies again.
+ * See "Verification" in docs/internals/reassignment.md.
+ */
+import { groupId } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import type { Clock, OffsetRange } from '../../../storage/index.ts';
+import type { LogSink } from '../../platform/ports/index.ts';
+import { isIntact, STEP_BYTES_MAX, Verification } from '../../replication/repair/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
+import type { MetadataImage, Partition } from '../metadata/index.ts';
+
+const RUNNING_MAX = 4;
+const RETRY_MIN_MS = 250;
+const RETRY_MAX_MS = 10_000;
+/** Each further round reads what was appended during the one before. */
+const ROUNDS_MAX = 3;
+const RENEWAL_MS = 2000;
+
+export interface Removal {
+  readonly partition: Partition;
+  readonly staying: readonly NodeId[];
+  readonly leaving: readonly NodeId[];
+}
+
+export interface MoveGate {
+  /** Starts the verification if need be. It continues for as long as the decision keeps asking. */
+  isVerified(image: MetadataImage, removal: Removal): boolean;
+  /** True once in a while for a removal that waits. */
+  isRenewalDue(image: MetadataImage, removal: Removal): boolean;
+}
+
+export interface WaitingMove {
+  readonly topic: string;
+  readonly partition: number;
+  readonly waitingFor: string;
+}
+
+interface Job extends Removal {
+  readonly key: string;
+  readonly topic: string;
+  readonly silent: Set<NodeId>;
+  readonly verification: Verification;
+  state: 'queued' | 'running' | 'blocked' | 'verified';
+  obstacle: string | null;
+  /** What the last attempt left, as JSON. */
+  holes: string;
+  /** Once it is verified, asking no longer prolongs it. */
+  expiresAt: number;
+  renewedAt: number;
+  retryAt: number;
+  retryMs: number;
+}
+
+interface Ports {
+  readonly rpc: RpcClient;
+  readonly clock: Clock;
+  readonly sink: LogSink;
+}
+
+export class MoveVerifications implements MoveGate {
+  readonly #ports: Ports;
+  readonly #lifetimeMs: number;
+  readonly #jobs = new Map<string, Job>();
+  readonly #queue = new Set<Job>();
+  readonly #running = new Set<Job>();
+
+  /** @param lifetimeMs longer than the time between two decisions about a waiting move */
+  constructor(ports: Ports, lifetimeMs: number) {
+    this.#ports = ports;
+    this.#lifetimeMs = lifetimeMs;
+  }
+
+  isVerified(image: MetadataImage, removal: Removal): boolean {
+    if (removal.leaving.length === 0) return true;
+    return removal.staying.length > 0 && this.#job(image, removal).state === 'verified';
+  }
+
+  isRenewalDue(image: MetadataImage, removal: Removal): boolean {
+    const [job, now] = [this.#job(image, removal), this.#ports.clock.now()];
+    if (now - job.renewedAt < RENEWAL_MS) return false;
+    job.renewedAt = now;
+    return true;
+  }
+
+  /** Those with an obstacle come first. */
+  waiting(): readonly WaitingMove[] {
+    const jobs = [...this.#jobs.values()].toSorted((left, right) => left.expiresAt - right.expiresAt);
+    const rank = ({ obstacle, state }: Job): number => (obstacle !== null ? 0 : state === 'running' ? 1 : 2);
+    return [...new Map(jobs.map((job) => [job.verification.group, job])).values()]
+      .filter(({ state }) => state !== 'verified')
+      .sort((left, right) => rank(left) - rank(right))
+      .map(({ topic, partition, obstacle, staying, verification: { checkedBytes, totalBytes } }) => {
+        const percent = Math.min(99, Math.floor((100 * checkedBytes) / Math.max(1, totalBytes)));
+        const waitingFor = obstacle ?? `verification on node ${staying.join(', ')} (${percent}%)`;
+        return { topic, partition: partition.index, waitingFor };
+      });
+  }
+
+  /** Ends the jobs that no decision asks for any more. */
+  expire(now: number): void {
+    for (const job of this.#jobs.values()) {
+      if (job.expiresAt > now) continue;
+      this.#jobs.delete(job.key);
+      this.#queue.delete(job);
+      this.#running.delete(job);
+    }
+    this.#startQueued();
+  }
+
+  #job(image: MetadataImage, { partition, staying, leaving: all }: Removal): Job {
+    const { topicId, index, removedAt, uncleanTerm } = partition;
+    const leaving = all.filter((node) => image.brokers.has(node));
+    const incarnations = staying.map((node) => `${node}@${image.brokers.get(node)?.incarnation}`).sort();
+    const key = JSON.stringify([topicId, index, removedAt, uncleanTerm, incarnations, leaving]);
+    const now = this.#ports.clock.now();
+    let job = this.#jobs.get(key);
+    if (job === undefined) {
+      const silent = new Set<NodeId>();
+      const verification = new Verification(this.#ports.rpc, groupId(`${topicId}:${index}`), staying, silent);
+      const topic = image.topicsById.get(topicId)?.name ?? topicId;
+      const times = { expiresAt: now, renewedAt: now, retryAt: now, retryMs: RETRY_MIN_MS };
+      job = {
+        key,
+        topic,
+        partition,
+        staying,
+        leaving,
+        silent,
+        verification,
+        state: 'blocked',
+        obstacle: null,
+        holes: '',
+        ...times,
+      };
+      this.#jobs.set(key, job);
+    }
+    if (job.state !== 'verified') job.expiresAt = now + this.#lifetimeMs;
+    if (job.state === 'blocked' && now >= job.retryAt) {
+      job.state = 'queued';
+      this.#queue.add(job);
+      this.#startQueued();
+    }
+    return job;
+  }
+
+  #startQueued(): void {
+    for (const job of this.#queue) {
+      if (this.#running.size >= RUNNING_MAX) return;
+      this.#queue.delete(job);
+      this.#running.add(job);
+      job.state = 'running';
+      void this.#attempt(job).then(() => {
+        this.#running.delete(job);
+        this.#startQueued();
+      });
+    }
+  }
+
+  async #attempt(job: Job): Promise<void> {
+    const { verification, topic, partition } = job;
+    job.silent.clear();
+    for (let round = 0; round < ROUNDS_MAX; round += 1) {
+      const before = verification.checkedBytes;
+      await verification.open();
+      while (this.#running.has(job)) if ((await verification.step(STEP_BYTES_MAX)) === null) break;
+      if (!this.#running.has(job)) return;
+      if (verification.checkedBytes - before < STEP_BYTES_MAX) break;
+    }
+    await verification.finish(true);
+    const obstacle = await this.#obstacle(job);
+    if (obstacle !== null && obstacle !== job.obstacle)
+      this.#ports.sink.log('warn', 'move is waiting', { topic, partition: partition.index, waitingFor: obstacle });
+    // What was read before a long wait proves little now, so the next decision starts a new job.
+    if (obstacle === null && job.retryMs === RETRY_MAX_MS && this.#running.has(job)) this.#jobs.delete(job.key);
+    job.obstacle = obstacle;
+    job.state = obstacle === null ? 'verified' : 'blocked';
+    job.retryAt = this.#ports.clock.now() + job.retryMs;
+    job.retryMs = Math.min(RETRY_MAX_MS, 2 * job.retryMs);
+  }
+
+  /** A hole is no obstacle once it is certain that no leaving replica can fill it. */
+  async #obstacle(job: Job): Promise<string | null> {
+    const { replicas } = job.verification;
+    const before = job.holes;
+    job.holes = JSON.stringify(replicas.map(({ remaining }) => remaining?.holes));
+    for (const { node, failure, remaining } of replicas) {
+      if (failure?.isOlder === false) return `verification on node ${node}: ${failure.reason}`;
+      if (remaining === null) continue;
+      const unasked = job.leaving.find((each) => remaining.unasked.includes(each));
+      for (const hole of remaining.holes) {
+        const repair = `repair of offsets ${hole.base} to ${hole.end - 1} on node ${node}`;
+        if (remaining.error !== null) return `${repair}: ${remaining.error}`;
+        if (unasked !== undefined) return `${repair}: node ${unasked} could not be asked for a copy`;
+        // The attempt may have been interrupted, or have begun before the hole was found.
+        if (job.holes !== before || (await this.#mayHaveCopy(job, hole))) return repair;
+      }
+    }
+    return null;
+  }
+
+  async #mayHaveCopy({ verification: { group }, leaving }: Job, hole: OffsetRange): Promise<boolean> {
+    const donors = new Verification(this.#ports.rpc, group, leaving);
+    await donors.readRange(hole);
+    return donors.replicas.some((donor) => donor.failure !== null || isIntact(donor, hole));
+  }
+}
