@@ -20,6 +20,7 @@ export type {
   LogChange,
   LogFailure,
   LogSettings,
+  PrefixState,
   ReadLimit,
   ReplicaLog,
   StoredBatch,

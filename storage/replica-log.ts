@@ -187,6 +187,11 @@ export interface LogFailure {
   readonly reason: string;
 }
 
+/** An opaque state of the records below `end`, of which the last has `term`. */
+export interface PrefixState extends LogPosition {
+  readonly state: Uint8Array;
+}
+
 export interface ReplicaLog {
   readonly group: GroupId;
   readonly logStart: Offset;
@@ -270,6 +275,13 @@ export interface ReplicaLog {
   saveState(name: string, end: Offset, state: Uint8Array): void;
   /** The newest saved state with end ≤ `atMost`, or null. */
   loadState(name: string, atMost: Offset): Promise<{ readonly end: Offset; readonly state: Uint8Array } | null>;
+  /**
+   * Replaces the state of the records that are deleted, or about to be. With `holdsChanges`, it is durable before any later change,
+   * unless the disk has no space for it.
+   */
+  saveStartState(state: PrefixState, holdsChanges: boolean): void;
+  /** The last one saved. The log may have been trimmed, truncated or reset since. */
+  loadStartState(): Promise<PrefixState | null>;
   /** Resolves when the change is in force (a change of `flush` needs a segment sync and a checkpoint). */
   configure(settings: LogSettings): Promise<void>;
 }

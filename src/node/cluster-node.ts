@@ -47,6 +47,7 @@ import {
   NodeBackups,
   nodeScrubber,
   partitionSettings,
+  ProducerExchange,
   REQUEST_TIMEOUT,
   VoterReconciler,
   replicationLimits,
@@ -365,6 +366,14 @@ export class ClusterNode implements NodeServices {
 
   #makeHosting(): Hosting {
     const { config, ports, store, incarnation } = this.options;
+    const producers = new ProducerExchange({
+      store,
+      self: config.node,
+      clock: ports.clock,
+      rpc: this.rpc,
+      image: () => this.image(),
+      partition: (topicId, index) => this.hosting.partition(topicId, index),
+    });
     return new Hosting({
       self: config.node,
       incarnation,
@@ -390,6 +399,7 @@ export class ClusterNode implements NodeServices {
         onQueuePartition: (partition) => this.queueEngine.host(partition),
         onPinned: (partition) => this.#forwarding.onPinned(partition),
         featureLevel: () => this.image().featureLevel,
+        producerPeers: (id) => producers.peersOf(id),
         isHeld: (id) => this.backups.holds.covers(id),
         hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(this.image(), topicId, index),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),

@@ -31,6 +31,7 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     },
   });
   store.onHoles((group) => repairs.onHoles(group));
+  store.onHoles((group) => ports.clock.defer(() => node.hosting.partition(...partitionOf(group))?.producers.onHoles()));
   store.onRewritten((group) => {
     const partition = node.hosting.partition(...partitionOf(group));
     if (partition?.failed === null) partition.producers.rebuild();

@@ -19,7 +19,7 @@ export class BackgroundLoads {
     for (const producers of this.#waiting) {
       this.#waiting.delete(producers);
       producers.load();
-      await new Promise<void>((resolve) => producers.whenReady(resolve));
+      await new Promise<void>((resolve) => producers.whenSettled(resolve));
     }
     this.#running -= 1;
   }

@@ -44,3 +44,4 @@ export { NodeBackups } from './backup/node-backups.ts';
 export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
 export { windowBatches } from './producer-window.ts';
+export { ProducerExchange } from './producer-exchange.ts';

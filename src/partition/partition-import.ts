@@ -117,7 +117,7 @@ export class PartitionImport {
   }
 
   #whenWritable(owner: ImportOwner, done: Done, write: () => void): void {
-    this.#partition.producers.whenReady(() => {
+    this.#partition.producers.whenSettled(() => {
       const refusal = this.#writes.unavailable('all');
       if (refusal !== null) return done(refusal);
       if (isSameOwner(this.#partition.settings.importing, owner)) return write();

@@ -120,16 +120,17 @@ export class PartitionWrites {
 
   /** See `Partition.produce`. */
   produce(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: Done): void {
-    this.#partition.producers.whenReady(() => {
-      const { queueHooks } = this.#partition;
-      if (queueHooks === null || origin.internal) this.#append(bytes, acks, origin, done);
+    this.#partition.producers.whenSettled(() => {
+      const { queueHooks, producers } = this.#partition;
+      if (queueHooks === null || origin.internal || producers.blockedBy !== null)
+        this.#append(bytes, acks, origin, done);
       else queueHooks.whenWritable(() => this.#append(bytes, acks, origin, done));
     });
   }
 
   /** See `Partition.writeMarker`. */
   writeMarker(marker: TransactionMarker, done: (outcome: MarkerOutcome) => void): void {
-    this.#partition.producers.whenReady(() => this.#appendMarker(marker, done));
+    this.#partition.producers.whenSettled(() => this.#appendMarker(marker, done));
   }
 
   /** Calls back, maybe at once, when the high watermark is at or above `end`, or this leadership is lost. */
@@ -316,6 +317,7 @@ export class PartitionWrites {
       const isr = replica.isrSize;
       if (isr < required) return { kind: 'not-enough-replicas', isr, required };
     }
+    if (producers.blockedBy !== null) return { kind: 'storage', reason: producers.blockedBy };
     return producers.failed ? { kind: 'storage', reason: 'cannot read the producer state' } : null;
   }
 

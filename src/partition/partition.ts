@@ -32,6 +32,7 @@ import type { ImportEnd, ImportOutcome } from './partition-import.ts';
 import type { PartitionSettings } from './partition-settings.ts';
 import { PartitionWrites } from './partition-writes.ts';
 import type { Leading } from './partition-writes.ts';
+import type { ProducerPeers } from './producer-replay.ts';
 import { ProducerTracker } from './producer-tracker.ts';
 import type { QueueHooks } from './queue-hooks.ts';
 import type { AbortedTransaction } from './aborted-transaction.ts';
@@ -67,6 +68,7 @@ export interface PartitionHooks {
   /** A forwarded batch pins the log until `settleForward` is called for it. */
   readonly onPinned?: (partition: Partition) => void;
   readonly featureLevel?: () => number;
+  readonly producerPeers?: (id: PartitionId) => ProducerPeers;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether another replica may lack committed records. */
@@ -119,13 +121,14 @@ export class Partition {
     this.#settings = settings;
     this.#hooks = hooks;
     this.#producers = new ProducerTracker({
-      log: () => this.replica.log,
+      replica: () => this.replica,
+      peers: () => hooks.producerPeers?.(id) ?? null,
       now: hooks.now,
       sink: hooks.sink,
       featureLevel: hooks.featureLevel,
       expirationMs: () => this.#settings.producerExpirationMs,
       highWatermark: () => this.#highWatermark,
-      onReady: () => {
+      onProgress: () => {
         this.#reportPins();
         this.advanceLogStart(this.#wantedLogStart);
         // Readers of committed transactions wait for it.
@@ -139,6 +142,7 @@ export class Partition {
   /** Called once, right after the replica was made with `notify: (n) => partition.notice(n)`. The owner calls `producers.load()`. */
   attach(replica: Replica): void {
     this.#replica = replica;
+    replica.beforeTrim = (logStart) => this.#producers.beforeTrim(logStart);
     this.#highWatermark = replica.highWatermark;
     if (this.#failed !== null || this.#settings.queue === undefined) return;
     this.#producers.load();
@@ -198,11 +202,13 @@ export class Partition {
 
   /** No record at or above this offset may be removed, because a source may still repeat it. Null: nothing is pinned. */
   get forwardPin(): Offset | null {
-    if (!this.#producers.covers) return this.logStart;
+    // The pins above a hole are unknown until the replay has passed it, which it can once the hole is deleted.
+    const { covers, holeEnd } = this.#producers;
+    if (!covers && holeEnd === null) return this.logStart;
     const { forwards } = this.#producers.state;
     forwards.settleBelow(this.logStart);
     const [oldest] = forwards.unsettled;
-    return oldest === undefined ? null : toOffset(oldest.base);
+    return oldest === undefined ? holeEnd : toOffset(oldest.base);
   }
 
   /** The source has committed that it will not send this batch again. */
@@ -523,6 +529,7 @@ export class Partition {
     if (before !== null || leads) this.#writes.lose();
     this.#leading = leads ? { term: notice.term, termStart: present(notice.termStart, 'start of the own term') } : null;
     this.#wantedLogStart = 0;
+    this.#producers.onRoleChange();
     this.#producers.state.forwards.forgetSettled();
     if (leads) this.#import.abortOpenTransactions();
     this.queueHooks?.onLeadership();

@@ -48,6 +48,8 @@ const WINDOW = 5;
 const PRODUCERS_MAX = 100_000;
 /** Who has a transaction open is kept, and so many are passed over to find one who has not. */
 const OLDEST_LOOKED_AT = 100;
+/** Of the producers of deleted records, the newest so many are stored with each move of the log start. */
+const START_PRODUCERS_MAX = 10_000;
 const SEQUENCE_LIMIT = 2 ** 31;
 
 export type SequenceCheck =
@@ -285,6 +287,23 @@ export class ProducerState {
       },
       featureLevel,
     );
+  }
+
+  /**
+   * What a replay from `start` cannot find: the epochs and batches below it. These are committed, so no truncation invalidates them.
+   * Transactions are left out. The replay opens those that still have records.
+   */
+  below(start: number): ProducerState {
+    const kept: (readonly [number, SeenProducer])[] = [];
+    for (const [producerId, producer] of this.#producers) {
+      const batches = producer.batches.filter(({ end }) => end <= start);
+      const end = producer.end <= start ? producer.end : batches.at(-1)?.end;
+      if (end !== undefined) kept.push([producerId, { ...producer, batches, end, openFrom: null }]);
+    }
+    kept.sort(([, a], [, b]) => a.end - b.end);
+    const state = new ProducerState();
+    for (const [producerId, producer] of kept.slice(-START_PRODUCERS_MAX)) state.#put(producerId, producer);
+    return state;
   }
 
   /** Replaces everything by what `encode` gave; all count as seen `now`. `savedAt` is the offset that the state covers. */

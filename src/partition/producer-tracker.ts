@@ -4,6 +4,7 @@
  *
  * ```
  *  opened, cut ─▶ rebuilding ──covers the log end──▶ ready ──cut──▶ rebuilding …
+ *                     ├── a hole, or no start state ──▶ blocked ──▶ rebuilding
  *                     └── the log cannot be read ──▶ failed ──cut──▶ rebuilding …
  * ```
  *
@@ -11,25 +12,27 @@
  * the log's end; a cut makes it stop, and nothing that it still reads is applied. A leader serves writes only when the
  * state covers its log (docs/internals/replication.md); those who wait go in the order in which they came, before any that comes later.
  */
-import { byteCount, offset } from '../../raft/index.ts';
-import type { Offset } from '../../raft/index.ts';
-import { readBatchHeader } from '../../storage/batch/index.ts';
-import { batchesOf } from '../../storage/index.ts';
-import type { BatchRun, ReplicaLog, StoredBatch } from '../../storage/index.ts';
+import { offset } from '../../raft/index.ts';
+import type { LogPosition, Offset } from '../../raft/index.ts';
+import { isHoleMark } from '../../storage/batch/index.ts';
+import type { PrefixState, StoredBatch } from '../../storage/index.ts';
+import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
+import type { Replica } from '../replication/replica/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
+import { hasPosition, positionAt, ProducerReplay, STATE_NAME } from './producer-replay.ts';
+import type { ProducerPeers } from './producer-replay.ts';
 import { ProducerState } from './producer-state.ts';
 
-const STATE_NAME = 'producers';
 /** Saved at the offset below which producers have expired. The log does not say when a batch was appended, so a replay needs it. */
 const EXPIRED_NAME = 'producers-expired';
 const EXPIRED_STATE = Buffer.from('{}');
-const READ_BYTES = byteCount(1 << 20);
 /** Bytes of log after which the state is saved again: bounds what a restart has to read. */
 const SAVE_EVERY_BYTES = 64 << 20;
 
 export interface TrackerOptions {
-  readonly log: () => ReplicaLog;
+  readonly replica: () => Replica;
+  readonly peers: () => ProducerPeers | null;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly sink: LogSink;
@@ -37,17 +40,19 @@ export interface TrackerOptions {
   /** Producers of which nothing was seen for so long are forgotten (Kafka: producer.id.expiration.ms). */
   readonly expirationMs: () => number;
   readonly highWatermark: () => Offset;
-  /** The state covers the log again after a rebuild that took its time. */
-  readonly onReady: () => void;
+  /** A rebuild that took its time covers the log, or is blocked. */
+  readonly onProgress: () => void;
 }
 
 export class ProducerTracker {
   readonly state = new ProducerState();
   readonly #options: TrackerOptions;
-  /** Number of the rebuild under way; a newer cut makes the older one stop. */
-  #rebuild = 0;
+  #replay: ProducerReplay | null = null;
+  #blockedBy: string | null = null;
+  /** The log start moved while the state did not reach it. */
+  #isStartUnsaved = false;
   #phase: 'rebuilding' | 'ready' | 'failed' = 'rebuilding';
-  #waiting: (() => void)[] = [];
+  #waiting: { readonly callback: () => void; readonly isRequest: boolean }[] = [];
   #releasing = false;
   #bytesSinceSave = 0;
   /** Producers have expired below the first offset, and that is saved below the second. */
@@ -73,53 +78,110 @@ export class ProducerTracker {
     return this.#phase === 'failed';
   }
 
+  /** Why the rebuild waits for a repair or for another node; null if it does not. */
+  get blockedBy(): string | null {
+    return this.#blockedBy;
+  }
+
+  /** The end of the hole that blocks the rebuild. The state is then that of the log below the hole. */
+  get holeEnd(): Offset | null {
+    return this.#replay?.holeEnd ?? null;
+  }
+
   /** Calls back once the state covers the log, or can not be made to: see `failed`. At once when nobody waits before. */
   whenReady(callback: () => void): void {
+    this.#wait(callback, false);
+  }
+
+  /** Like {@link whenReady}, but also calls back when the rebuild is blocked. For requests, which must not wait for a repair. */
+  whenSettled(callback: () => void): void {
+    if (this.#blockedBy === null) this.#wait(callback, true);
+    else callback();
+  }
+
+  #wait(callback: () => void, isRequest: boolean): void {
     if (this.ready) return callback();
-    this.#waiting.push(callback);
+    this.#waiting.push({ callback, isRequest });
     if (this.#phase !== 'rebuilding') this.#release();
   }
 
   /** Batches were appended at the end of the log. */
   grew(batches: readonly StoredBatch[]): void {
-    if (this.#phase !== 'ready') return;
+    if (this.#phase !== 'ready') return this.#replay?.onAppended();
     const now = this.#options.now();
     for (const { bytes } of batches) {
+      if (isHoleMark(bytes)) return this.rebuild();
       this.#apply(bytes, now);
       this.#bytesSinceSave += bytes.length;
     }
     this.#expire(now);
-    this.state.aborted.trim(this.#options.log().logStart);
+    const { log } = this.#options.replica();
+    this.state.aborted.trim(log.logStart);
     const last = batches.at(-1);
-    const log = this.#options.log();
     // As often as segments are closed, where they are small: as Kafka.
     if (this.#bytesSinceSave < Math.min(SAVE_EVERY_BYTES, log.settings.segmentBytesMax) || last === undefined) return;
-    this.#bytesSinceSave = 0;
-    log.saveState(STATE_NAME, last.position.end, this.state.encode(this.#options.featureLevel?.()));
+    this.#save(last.position.end);
+  }
+
+  /** The log start is about to move, so a replay will no longer find the batches below `start`. */
+  beforeTrim(start: Offset): void {
+    if (this.covers || start <= (this.#replay?.end ?? 0)) this.#saveStart(start);
+    else this.#isStartUnsaved = true;
+    this.#replay?.wake();
+  }
+
+  /** Call it in a turn of its own, when the replica has delivered its notices. */
+  onHoles(): void {
+    this.#replay?.wake();
+    const { log } = this.#options.replica();
+    // No later replay then has to pass the hole.
+    if (this.covers && log.integrity.holes.length > 0) this.#save(log.logEnd);
+  }
+
+  onRoleChange(): void {
+    if (this.holeEnd !== null) this.#replay?.wake();
+    else if (this.#blockedBy !== null) this.rebuild();
+  }
+
+  /** For another replica: the state below its log `start`, or (null) that of the whole log. Null if this one does not know it. */
+  copy(start: LogPosition | null): PrefixState | null {
+    if (!this.covers) return null;
+    const replica = this.#options.replica();
+    if (start === null) return { ...positionAt(replica, replica.log.logEnd), state: this.state.encode() };
+    // Below its own start no term can be compared, and only a leader's history is certain to last.
+    const isKnown = start.end < replica.log.logStart ? replica.leads : hasPosition(replica, start);
+    return isKnown ? { ...start, state: this.state.below(start.end).encode() } : null;
   }
 
   /** Starts the first rebuild, unless there has been one or the tracker is closed. */
   load(): void {
-    if (this.#rebuild === 0) this.rebuild();
+    if (this.#phase === 'rebuilding' && this.#replay === null) this.rebuild();
   }
 
   /** The log was opened, cut or reset: begin anew. */
   rebuild(): void {
-    this.#rebuild += 1;
     this.#expiredEnd = 0;
     this.#savedExpiredEnd = 0;
-    const log = this.#options.log();
-    if (log.logEnd === log.logStart) {
+    const replica = this.#options.replica();
+    const { log } = replica;
+    if (log.logEnd === (this.#hasStartStates() ? 0 : log.logStart)) {
       this.state.clear();
       return this.#become('ready');
     }
-    this.#phase = 'rebuilding';
-    void this.#replay(this.#rebuild);
+    this.#become('rebuilding');
+    const { now, highWatermark, peers } = this.#options;
+    this.#replay = new ProducerReplay(replica, this.state, {
+      now,
+      highWatermark,
+      peers: () => (this.#hasStartStates() ? peers() : null),
+      onBlocked: (reason) => this.#onBlocked(reason),
+      onNewStart: () => this.#saveStart(log.logStart),
+    });
+    void this.#run(this.#replay);
   }
 
   /** Nobody writes here any more: those who wait are called, to be told so by their partition. */
   close(): void {
-    this.#rebuild += 1;
     this.#become('failed');
   }
 
@@ -127,81 +189,66 @@ export class ProducerTracker {
     this.#expiredEnd = Math.max(this.#expiredEnd, this.state.expire(now - this.#options.expirationMs()));
     if (this.#expiredEnd === this.#savedExpiredEnd) return;
     // A truncation would drop a state above the high watermark.
-    const log = this.#options.log();
+    const { log } = this.#options.replica();
     const end = Math.min(this.#expiredEnd, this.#options.highWatermark(), log.logEnd);
     if (end <= this.#savedExpiredEnd) return;
     this.#savedExpiredEnd = end;
     log.saveState(EXPIRED_NAME, offset(end), EXPIRED_STATE);
   }
 
-  async #replay(rebuild: number): Promise<void> {
-    const log = this.#options.log();
+  async #run(replay: ProducerReplay): Promise<void> {
+    const { log } = this.#options.replica();
+    let isCovered = false;
     try {
-      const saved = await log.loadState(STATE_NAME, log.logEnd);
       const expired = await log.loadState(EXPIRED_NAME, log.logEnd);
-      if (rebuild !== this.#rebuild) return;
-      this.state.clear();
-      if (saved !== null) this.state.restore(saved.state, this.#options.now(), saved.end);
-      if (saved !== null && log.compactedEnd > 0) {
-        const compacted = await this.#compactedTransactions(saved.end);
-        if (rebuild !== this.#rebuild) return;
-        for (const producerId of compacted) this.state.forgetTransaction(producerId);
-      }
-      let at: Offset = saved?.end ?? log.logStart;
-      while (at < log.logEnd) {
-        const run = await log.read(at, { end: log.logEnd, bytesMax: READ_BYTES, atLeastOne: true });
-        if (rebuild !== this.#rebuild) return;
-        if (at < log.logStart) {
-          // Removed before it was read: a transaction may have ended there, a producer have gone on.
-          this.state.clear();
-          at = log.logStart;
-        } else {
-          this.#applyRun(run);
-          at = run.positions.at(-1)?.end ?? log.logEnd;
-        }
-        run.release();
-      }
-      this.#savedExpiredEnd = expired?.end ?? 0;
-      this.#expiredEnd = this.#savedExpiredEnd;
-      this.state.expireBelow(this.#expiredEnd);
+      await replay.run(() => {
+        isCovered = true;
+        this.#onCovered(expired?.end ?? 0);
+      });
     } catch (error) {
+      // Thrown by a waiter, not by the log.
+      if (isCovered) throw error;
       // The log reports the failure itself, and its replica is taken offline: nothing is served from this state.
-      if (rebuild !== this.#rebuild) return;
+      if (replay !== this.#replay) return;
       this.#options.sink.log('error', 'producer state cannot be rebuilt', { group: log.group, reason: String(error) });
       this.#become('failed');
-      return;
     }
+  }
+
+  #onCovered(expiredEnd: number): void {
+    this.#savedExpiredEnd = expiredEnd;
+    this.#expiredEnd = expiredEnd;
+    this.state.expireBelow(expiredEnd);
+    if (this.#isStartUnsaved) this.#saveStart(this.#options.replica().log.logStart);
     this.#become('ready');
-    this.#options.onReady();
+    this.#options.onProgress();
   }
 
-  /**
-   * The producers whose transaction is open in the state saved at `savedEnd`, but has no data batch left below that offset.
-   * Compaction only removes decided transactions, and may have removed the marker too, so the replay would never end them.
-   */
-  async #compactedTransactions(savedEnd: Offset): Promise<Iterable<number>> {
-    const log = this.#options.log();
-    const starts = new Map<number, Offset>();
-    for (const producerId of this.state.transactions.openProducers) {
-      const from = this.state.get(producerId)?.openFrom ?? log.compactedEnd;
-      if (from < log.compactedEnd) starts.set(producerId, offset(from));
-    }
-    for (let at = Math.max(this.state.transactions.oldestOpen ?? 0, log.logStart); at < savedEnd && starts.size > 0;) {
-      const run = await log.read(offset(at), { end: savedEnd, bytesMax: READ_BYTES, atLeastOne: true });
-      for (const batch of batchesOf(run)) {
-        const { producerId, baseOffset, control } = readBatchHeader(batch);
-        if (!control && baseOffset >= (starts.get(producerId) ?? Infinity)) starts.delete(producerId);
-      }
-      at = run.positions.at(-1)?.end ?? savedEnd;
-      run.release();
-    }
-    return starts.keys();
+  #onBlocked(reason: string | null): void {
+    if (reason === this.#blockedBy) return;
+    this.#blockedBy = reason;
+    if (reason === null) return;
+    const requests = this.#waiting.filter(({ isRequest }) => isRequest);
+    this.#waiting = this.#waiting.filter(({ isRequest }) => !isRequest);
+    for (const { callback } of requests) callback();
+    this.#options.onProgress();
   }
 
-  #applyRun(run: BatchRun): void {
-    const now = this.#options.now();
-    for (const batch of batchesOf(run)) this.#apply(batch, now);
-    this.state.transactions.settle(this.#options.highWatermark());
+  #hasStartStates(): boolean {
+    return (this.#options.featureLevel?.() ?? 0) >= FeatureLevel.V5;
+  }
+
+  #saveStart(start: Offset): void {
+    this.#isStartUnsaved = false;
+    if (!this.#hasStartStates()) return;
+    const replica = this.#options.replica();
+    const below = this.state.below(start);
+    replica.log.saveStartState({ ...positionAt(replica, start), state: below.encode() }, below.size > 0);
+  }
+
+  #save(end: Offset): void {
+    this.#bytesSinceSave = 0;
+    this.#options.replica().log.saveState(STATE_NAME, end, this.state.encode(this.#options.featureLevel?.()));
   }
 
   #apply(bytes: Uint8Array, now: number): void {
@@ -209,7 +256,10 @@ export class ProducerTracker {
     if (entry !== null) this.state.apply(entry, now);
   }
 
-  #become(phase: 'ready' | 'failed'): void {
+  #become(phase: 'rebuilding' | 'ready' | 'failed'): void {
+    this.#replay?.stop();
+    this.#replay = null;
+    this.#blockedBy = null;
     this.#phase = phase;
     this.#release();
   }
@@ -219,7 +269,7 @@ export class ProducerTracker {
     if (this.#releasing) return;
     this.#releasing = true;
     while (this.#phase !== 'rebuilding') {
-      const callback = this.#waiting.shift();
+      const callback = this.#waiting.shift()?.callback;
       if (callback === undefined) break;
       callback();
     }

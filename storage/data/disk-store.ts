@@ -17,6 +17,7 @@ import { effectiveSettings } from '../log/log-beginning.ts';
 import type { GroupRecord } from '../log/group-record.ts';
 import { EMPTY_FACTS } from '../log/log-state.ts';
 import { statePrefix } from '../log/saved-states.ts';
+import { startStateKey } from '../log/start-state.ts';
 import { PLAIN_LOG } from '../replica-log.ts';
 import type { LogFailure, LogSettings, ReplicaLog } from '../replica-log.ts';
 import type { FileCache } from '../segment/file-cache.ts';
@@ -361,7 +362,9 @@ export class DiskStore implements Store {
   async #forgetStates(record: GroupRecord): Promise<readonly KeyValueChange[]> {
     const prefix = statePrefix(record.log);
     const states = await this.#parts.meta.range({ from: prefix, to: `${prefix.slice(0, -1)}0` });
-    return states.map(([key]) => ({ kind: 'delete', key }));
+    // The start state may still be on its way to the store.
+    const keys = new Set([...states.map(([key]) => key), startStateKey(record.log)]);
+    return [...keys].map((key) => ({ kind: 'delete', key }));
   }
 
   /** The failed log, closed again. When nothing is missing after all, for a fault may have passed, it has no failure. */

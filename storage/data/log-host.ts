@@ -18,6 +18,7 @@ import type { KeyValue } from '../key-value.ts';
 import type { HostedLog, LogEnvironment } from '../log/log-environment.ts';
 import { ReadAhead } from '../log/read-ahead.ts';
 import { ReferencePolicy } from '../log/reference-policy.ts';
+import { StartStates } from '../log/start-state.ts';
 import type { TailBudget } from '../log/tail-budget.ts';
 import type { StoreLimits } from '../open-store.ts';
 import type { LogFailure } from '../replica-log.ts';
@@ -70,6 +71,7 @@ export class LogHost implements LogEnvironment {
   readonly tails: TailBudget;
   readonly readAhead = new ReadAhead();
   readonly referencePolicy: ReferencePolicy;
+  readonly startStates: StartStates;
   readonly #options: LogHostOptions;
   readonly #wiper: JournalWiper;
   #touched = new Set<HostedLog>();
@@ -92,6 +94,7 @@ export class LogHost implements LogEnvironment {
     this.tails = options.tails;
     const { journal, clock, disk } = options;
     this.referencePolicy = new ReferencePolicy({ journal, clock, syncLatency: disk.syncLatency });
+    this.startStates = new StartStates(options.keyValue, clock, () => this.#waiters.has('key-value store'));
     this.#wiper = new JournalWiper({
       journal,
       checkpoint: () => this.checkpoint(),

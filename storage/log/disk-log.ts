@@ -19,6 +19,7 @@ import type {
   LogChange,
   LogFailure,
   LogSettings,
+  PrefixState,
   ReadLimit,
   ReplicaLog,
   StoredBatch,
@@ -340,6 +341,16 @@ export class DiskLog implements ReplicaLog, HostedLog {
 
   loadState(name: string, atMost: Offset): Promise<{ readonly end: Offset; readonly state: Uint8Array } | null> {
     return this.#states.load(this.#environment.keyValue(), name, atMost);
+  }
+
+  saveStartState(state: PrefixState, holdsChanges: boolean): void {
+    if (this.offline || this.#closed) return;
+    const saved = this.#environment.startStates.save(this.#record.log, state);
+    if (holdsChanges) this.#policy.holdForCopy(this.#facts, () => saved.then(() => !this.pipeline.stopped));
+  }
+
+  loadStartState(): Promise<PrefixState | null> {
+    return this.#environment.startStates.load(this.#record.log);
   }
 
   configure(settings: LogSettings): Promise<void> {

@@ -9,6 +9,7 @@ import type { LogFailure, LogSettings } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { ReferencePolicy } from './reference-policy.ts';
+import type { StartStates } from './start-state.ts';
 import type { TailBudget } from './tail-budget.ts';
 
 /** What the host must know of a log. */
@@ -44,6 +45,7 @@ export interface LogEnvironment {
   readonly clock: Clock;
   readonly journal: Journal;
   readonly keyValue: () => KeyValue;
+  readonly startStates: StartStates;
   readonly tails: TailBudget;
   readonly readAhead: ReadAhead;
   readonly referencePolicy: Pick<ReferencePolicy, 'prefersSync'>;

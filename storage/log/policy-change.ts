@@ -7,7 +7,7 @@
  * No journal record and no segment write of two policies mix behind one checkpoint.
  *
  * A quarantine copy holds changes back in the same way, so that a truncation reaches the journal only after the copy is durable.
- * So does a deferred check of the log's files.
+ * So do a deferred check of the log's files, and the write of its start state.
  */
 import type { LogSettings } from '../replica-log.ts';
 import type { GroupRecord } from './group-record.ts';

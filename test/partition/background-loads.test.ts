@@ -14,7 +14,7 @@ it('reads a few logs at once, and a slow one does not delay the others', async (
       loads.mostAtOnce = Math.max(loads.mostAtOnce, loads.started - loads.ended);
       loaded = new Promise((resolve) => clock.setTimer(duration, resolve)).then(() => (loads.ended += 1));
     };
-    background.add({ load, whenReady: (callback) => void loaded.then(callback) });
+    background.add({ load, whenSettled: (callback) => void loaded.then(callback) });
   };
   for (let index = 0; index < 250; index += 1) add(index === 0 ? 60_000 : 10);
   await clock.advance(1000);

@@ -118,7 +118,12 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
     producerMark: (producerId) => partition.producers.state.get(producerId),
     whenCommitted: (end, settled) => {
       if (!leads()) return settled('lost');
-      partition.whenCommitted(end, (result) => settled(result === 'reached' && leads() ? 'committed' : 'lost'));
+      partition.whenCommitted(end, (result) => {
+        const settle = (): void => settled(result === 'reached' && leads() ? 'committed' : 'lost');
+        // A new coordinator cannot append while its producer state is being fetched.
+        if (result === 'lost' || partition.producers.covers) settle();
+        else partition.producers.whenReady(settle);
+      });
     },
     readCommitted,
     advanceLogStart: (to) => {

@@ -99,6 +99,8 @@ export interface ReplicaOptions {
 export class Replica {
   readonly group: GroupId;
   readonly log: ReplicaLog;
+  /** Called inside a step, just before the log start moves. It must not call the replica. */
+  beforeTrim: ((logStart: Offset) => void) | null = null;
   readonly #options: ReplicaOptions;
   readonly #core: CoreState;
   readonly #notices: Notice[] = [];
@@ -347,6 +349,7 @@ export class Replica {
   #persist(effect: Persist): void {
     if (effect.quarantine === true) this.#hasQuarantined = true;
     const append = this.#bytesOf(effect.append);
+    if (effect.logStart !== null) this.beforeTrim?.(effect.logStart);
     this.log.persist(
       {
         hardState: effect.hardState,

@@ -16,6 +16,7 @@ import type {
   LogChange,
   LogFailure,
   LogSettings,
+  PrefixState,
   ReadLimit,
   ReplicaLog,
   StoredBatch,
@@ -245,6 +246,13 @@ export class MemoryReplicaLog implements ReplicaLog {
   }
   loadState(name: string, atMost: Offset): Promise<{ readonly end: Offset; readonly state: Uint8Array } | null> {
     return Promise.resolve(this.#saved.findLast((saved) => saved.name === name && saved.end <= atMost) ?? null);
+  }
+  #startState: PrefixState | null = null;
+  saveStartState(state: PrefixState): void {
+    this.#startState = state;
+  }
+  loadStartState(): Promise<PrefixState | null> {
+    return Promise.resolve(this.#startState);
   }
   configure(settings: LogSettings): Promise<void> {
     this.settings = settings;

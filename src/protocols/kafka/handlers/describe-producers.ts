@@ -20,10 +20,10 @@ function failed(partitionIndex: number, code: number, errorMessage: string | nul
 /** As this replica's log has them; waits while they are being read from it. */
 async function describe(partition: Partition, index: number): Promise<Answer> {
   const { producers } = partition;
-  await new Promise<void>((resolve) => producers.whenReady(resolve));
+  await new Promise<void>((resolve) => producers.whenSettled(resolve));
   const refusal = partition.refuseRead(null, true);
   if (refusal !== null) return failed(index, refusalCode(refusal), refusalMessage(refusal));
-  if (producers.failed) return failed(index, errorCode('KAFKA_STORAGE_ERROR'));
+  if (!producers.covers) return failed(index, errorCode('KAFKA_STORAGE_ERROR'));
   return {
     partitionIndex: index,
     errorCode: 0,

@@ -14,6 +14,7 @@
  */
 import { WorkBudget } from '../../../../storage/index.ts';
 import type { Isolation, Partition, PartitionRefusal } from '../../../partition/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
@@ -36,6 +37,8 @@ const MAX_TIMESTAMP = -3;
 const EARLIEST_LOCAL = -4;
 const LATEST_TIERED = -5;
 const EARLIEST_PENDING_UPLOAD = -6;
+/** How long a request waits for producer state. Partitions that are still loading then get a retriable error. */
+const LOAD_WAIT_MS = 10_000;
 const NOTHING: Found = { offset: -1, timestamp: -1 };
 
 /** First version that knows each special timestamp. */
@@ -102,12 +105,34 @@ async function listOne(
   };
 }
 
+/** The last stable offset needs producer state, which an idle partition loads on first use. */
+async function loadProducers(broker: BrokerView, { topics }: ListOffsetsRequest, budget: WorkBudget): Promise<void> {
+  const loading = new Set<Partition>();
+  const wakers = new Set<() => void>();
+  for (const { name, partitions } of topics) {
+    const topic = findTopic(broker, name, '', false);
+    for (const { partitionIndex, timestamp } of partitions) {
+      if (timestamp < LATEST && timestamp !== MAX_TIMESTAMP) continue;
+      if (budget.exhausted()) await budget.nextSlice();
+      const hosted = findPartition(broker, topic, partitionIndex)?.hosted ?? null;
+      if (hosted === null || hosted.leading === null || loading.has(hosted)) continue;
+      loading.add(hosted);
+      hosted.producers.whenSettled(() => {
+        loading.delete(hosted);
+        if (loading.size === 0) for (const wake of wakers) wake();
+      });
+    }
+  }
+  if (loading.size > 0) await sleep(broker.clock, LOAD_WAIT_MS, wakers);
+}
+
 async function listAll(
   broker: BrokerView,
   request: ListOffsetsRequest,
   context: RequestContext,
 ): Promise<HandlerResult<ListOffsetsResponse>> {
   const budget = WorkBudget.of(broker.clock);
+  if (isolationOf(request.isolationLevel) === 'committed') await loadProducers(broker, request, budget);
   const topics = [];
   for (const { name, partitions } of request.topics) {
     const seen = new Map<number, number>();

@@ -270,3 +270,24 @@ describe('InitProducerId', () => {
     });
   });
 });
+
+it.each([
+  [100, { errorCode: 0, offset: 5 }],
+  [11_000, { errorCode: 78 }],
+])(
+  'a committed ListOffsets waits, within a limit, for producer state that loads in %i ms',
+  async (loadMs, expected) => {
+    const { rig, hosted } = await filled();
+    hosted.at(1).log.readsHeld = true;
+    hosted.partition().producers.rebuild();
+    const listed = rig.ask<Listed>(listOffsetsHandler(rig.broker), 7, {
+      replicaId: -1,
+      isolationLevel: 1,
+      topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }],
+    });
+    await rig.clock.advance(loadMs);
+    hosted.at(1).log.openReads();
+    await rig.clock.advance(5);
+    expect(only(await listed)).toMatchObject(expected);
+  },
+);
