@@ -86,11 +86,31 @@ function mayBeAcknowledged(state: CoreState): boolean {
   return newestTerm(state.log) < (state.assignment?.uncomparedTerm ?? 0);
 }
 
+/** Whether the election of an unannounced leader may have been unclean: it is no direct successor from the last known ISR. */
+function mayBeUnclean(state: CoreState): boolean {
+  const { assignment, senderInTerm, term } = state;
+  if (assignment === null || !isUnannounced(state)) return false;
+  return (
+    assignment.leader === null || term > assignment.term + 1 || !assignment.isr.some((node) => node === senderInTerm)
+  );
+}
+
+/**
+ * Whether a log that ends below its leader's start may hold acknowledged records that the leader never had. The logs cannot be
+ * compared, so only the election tells. A voter that merely fell behind retention must not fill its quarantine.
+ */
+function mayBeAbandoned(state: CoreState): boolean {
+  const { config, log, term } = state;
+  // The jump began at the last term of the winner's log, which may be lower than that of this one.
+  const hasJumped = term - lastPosition(log).term >= (config.uncomparedTermMargin ?? Infinity) / 2;
+  return config.policy === 'quorum' ? hasJumped : mayBeAcknowledged(state);
+}
+
 /** Cuts the log at `end`; false when that would take back what is committed. */
 function cutTo(state: CoreState, end: Offset): boolean {
   if (end >= state.log.end) return true;
-  // After a time without a leader, only metadata says whether the election was safe.
-  if (isUnannounced(state) && state.assignment?.leader === null) return false;
+  // Only metadata says whether the election was safe.
+  if (mayBeUnclean(state)) return false;
   if (end < state.highWatermark) {
     if (isUnannounced(state)) return false;
     if (!isOutlived(state)) {
@@ -296,7 +316,10 @@ export function onReset(state: CoreState, role: FollowerRole, from: NodeId, rese
       `reset to ${end} is below the local high watermark ${state.highWatermark} in term ${state.term}`,
     );
   }
-  if (end < state.log.end && mayBeAcknowledged(state)) writeQuarantine(state);
+  const { log } = state;
+  const isPrefix = log.start === log.end || (end >= log.end && term === lastPosition(log).term);
+  if (!isPrefix && mayBeUnclean(state)) return;
+  if (end <= log.end ? mayBeAcknowledged(state) : !isPrefix && mayBeAbandoned(state)) writeQuarantine(state);
   writeReset(state, reset.start);
   state.highWatermark = end;
   replyMatched(state, role, from, reset, end);

@@ -40,6 +40,13 @@ export function syncFault(error: unknown): unknown {
   return isFull ? new DiskError('io', error.path, error.message, { cause: error }) : error;
 }
 
+/** For the rejection of a `datasync` itself. Even with EROFS the kernel may have dropped pages, so it never counts as `denied`. */
+export function datasyncFailed(error: unknown): never {
+  throw error instanceof DiskError && error.kind !== 'io'
+    ? new DiskError('io', error.path, error.message, { cause: error })
+    : error;
+}
+
 /** Whether the disk cannot give what is there, such as a sector that is worn out: it will not the next time either. */
 export function isUnreadable(error: unknown): error is DiskError {
   return error instanceof DiskError && error.kind === 'io';

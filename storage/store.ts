@@ -112,13 +112,12 @@ export interface SnapshotStore {
 
 /** What is left of a log that an operator goes on with. */
 export interface Salvaged {
-  /** One past the last record that is left. */
+  /** The log end. Records below it that are lost are holes. */
   readonly end: Offset;
-  /** Where the log ended as far as anybody can tell: what lies between is lost. */
   readonly lostTo: Offset;
   /** Null: all files are good; what was acknowledged and did not reach them is lost. */
   readonly damage: LogFailure | null;
-  /** Paths of the files that were put aside. */
+  /** The new entries of the quarantine. */
   readonly aside: readonly string[];
 }
 
@@ -144,12 +143,14 @@ export interface Store {
   /** The group's log, if it is open. */
   logOf(group: GroupId): ReplicaLog | null;
   closeLog(group: GroupId): Promise<void>;
-  /** Deletes the group's files and hard state; called when it was *removed* in applied metadata, or to rebuild it from peers. */
+  /** Deletes the group's files and hard state; called when it was *removed* in applied metadata. */
   deleteLog(group: GroupId): Promise<void>;
   /**
-   * Cuts a log that has failed before its damage and puts what lies behind aside; it is opened again with {@link openLog}, as
-   * one that may have lost records. Null: it has not failed. Rejects with `DiskError`; it can be asked for again.
+   * Closes a failed log so that {@link openLog} opens it with all that can be placed. The rest goes to the quarantine, and the log
+   * then has `rebuildTo`. A voter keeps its term and vote. Rejects with `DiskError`; it can be asked for again.
    */
+  rebuildLog(group: GroupId, isVoter: boolean): Promise<void>;
+  /** Like {@link rebuildLog} where no leader can help: keeps every intact batch and the known end, with holes. Null: it has not failed. */
   salvageLog(group: GroupId): Promise<Salvaged | null>;
   /**
    * Calls `listener` when a log fails after it was opened. A disk too full for any log is told in the name of the

@@ -124,6 +124,8 @@ export class ImageChecks {
     for (const member of [...isr, ...elr]) {
       const replica = this.#replica(member, record);
       if (replica === null || image.brokers.get(member)?.incarnation !== replica.core.config.incarnation) continue;
+      // Like a node that is down, a log that cannot be opened does not show its end. It is checked when it returns.
+      if (replica.log.failure?.transient !== undefined && !isr.includes(member)) continue;
       const { logEnd } = replica.log;
       const loss = record.unclean ? null : this.#options.lossOf(replica);
       const isBehind = committed !== null && logEnd < committed.end;

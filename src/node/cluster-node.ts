@@ -506,6 +506,7 @@ export class ClusterNode implements NodeServices {
       return;
     }
     this.options.store.onLogFailure((group, failure) => this.failed.onLogFailure(group, failure));
+    this.options.store.onHoles((group) => this.hosting.refreshStage(group));
     this.options.store.onHeldUp((group, reason) => this.hosting.refuseWaiting(group, reason));
     await this.#found.openAll();
     this.#metadata = opened;

@@ -236,7 +236,7 @@ export class Hosting {
   #activity({ group, log }: Replica): Activity {
     return {
       isDormant: this.#deferred.has(group) || !log.isChecked,
-      hasHoles: false,
+      hasHoles: log.integrity.holes.length > 0,
       isIncomplete: log.rebuildTo !== undefined,
     };
   }
@@ -377,21 +377,19 @@ export class Hosting {
 
   /** Tries the log of a blocked or failed replica again. It gives up no record. */
   reopen(group: GroupId): void {
-    this.#retry(group, () => this.#options.store.closeLog(group));
+    this.#retry('reopen', group, () => this.#options.store.closeLog(group));
   }
 
   /** Like `reopen`, but continues with a shorter log if it must. The leader sends the rest again. */
   rebuild(group: GroupId): void {
     const { store } = this.#options;
-    this.#retry(group, ({ replication }) =>
-      replication === 'quorum' ? store.closeLog(group) : store.deleteLog(group),
-    );
+    this.#retry('rebuild', group, ({ replication }) => store.rebuildLog(group, replication === 'quorum'));
   }
 
-  #retry(group: GroupId, close: (record: PartitionRecord) => Promise<void>): void {
+  #retry(kind: 'reopen' | 'rebuild', group: GroupId, close: (record: PartitionRecord) => Promise<void>): void {
     const entry = present(this.#entries.get(group), 'a replica to reopen');
     assert(entry.state.outage !== null, () => `${group} is to be reopened, but is ${entry.state.stage}`);
-    this.#advance(entry, { kind: 'retry', now: this.#options.hooks.now() });
+    this.#advance(entry, { kind, now: this.#options.hooks.now() });
     this.#after(group, async () => {
       // It was salvaged or removed meanwhile.
       if (!entry.state.isReopening) return;

@@ -3,7 +3,7 @@
  *
  * ```
  *  opening ─▶ dormant ◀─▶ active ◀─▶ repairing          any ─ refused access, stepping aside ─▶ blocked ─ reopened ─▶ active
- *                           ▲                           any ─ other faults ─▶ failed ─ reopened ─▶ rebuilding
+ *                           ▲                           any ─ other faults ─▶ failed ─ rebuilt ─▶ rebuilding
  *                           └─ caught up ─ rebuilding   any ─ unassigned ─▶ removed
  * ```
  */
@@ -62,14 +62,14 @@ export interface Activity {
 export type ReplicaEvent =
   | { readonly kind: 'opened' | 'changed'; readonly activity: Activity }
   | { readonly kind: 'fault'; readonly outage: Outage }
-  | { readonly kind: 'retry'; readonly now: number }
+  | { readonly kind: 'reopen' | 'rebuild'; readonly now: number }
   | { readonly kind: 'removed' };
 
 export const OPENING: ReplicaState = { stage: 'opening', outage: null, isReopening: false, retries: 0, retryAt: 0 };
 
 const RETRY_MS_MIN = 1000;
-const BLOCKED_RETRY_MS_MAX = 8000;
-const FAILED_RETRY_MS_MAX = 60_000;
+const REOPEN_MS_MAX = 8000;
+const REBUILD_MS_MAX = 60_000;
 /** After this long without a fault, the backoff starts again. */
 const STABLE_MS = 60_000;
 
@@ -93,8 +93,9 @@ export function nextState(state: ReplicaState, event: ReplicaEvent): ReplicaStat
       const outage = { cause, reason, term, since };
       return { ...state, stage: STAGE_OF_CAUSE[cause], outage, isReopening: false, retries };
     }
-    case 'retry': {
-      const pauseMax = state.stage === 'blocked' ? BLOCKED_RETRY_MS_MAX : FAILED_RETRY_MS_MAX;
+    case 'reopen':
+    case 'rebuild': {
+      const pauseMax = event.kind === 'reopen' ? REOPEN_MS_MAX : REBUILD_MS_MAX;
       const retryAt = event.now + Math.min(pauseMax, RETRY_MS_MIN * 2 ** state.retries);
       return { ...state, isReopening: true, retries: state.retries + 1, retryAt };
     }

@@ -4,7 +4,7 @@
  * ```
  *  one moment: journal marker + facts of all changed logs
  *    ─▶ their segments written up to it, synced (two files at a time), directories too
- *    ─▶ of a log whose disk refused that: what the journal has of it is put beside its files
+ *    ─▶ of a log whose disk refused that: what the journal has of it is rescued
  *    ─▶ ONE synced batch: group records, saved states, journal sequence covered
  *    ─▶ journal files that hold nothing newer are free again
  * ```
@@ -15,7 +15,7 @@ import type { GroupId, TermStart } from '../../raft/index.ts';
 import { forEachConcurrently, RECOVERY_CONCURRENCY } from '../concurrently.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValueChange } from '../key-value.ts';
-import { encodeGroupRecord, groupKey } from '../log/group-record.ts';
+import { encodeGroupRecord, groupKey, reachedBy, REBUILD_FORMAT } from '../log/group-record.ts';
 import type { DiskLog } from '../log/disk-log.ts';
 import type { LogCapture } from '../log/log-capture.ts';
 import type { LogFacts } from '../log/log-state.ts';
@@ -32,6 +32,7 @@ export interface CheckpointerOptions {
   readonly journal: Journal;
   readonly meta: MetaStore;
   readonly life: number;
+  readonly formatVersion: () => number;
   /** The group's log, when the store has it open: a deleted one must not be recorded again. */
   readonly logOf: (group: GroupId) => DiskLog | undefined;
   readonly rescue: Pick<JournalRescue, 'rescue' | 'gaveUp'>;
@@ -152,16 +153,20 @@ export class Checkpointer {
 
   /** What the segments of a log lack that failed since the last checkpoint is in the journal until this one is made. */
   async #rescue(captures: Map<DiskLog, LogCapture>): Promise<void> {
-    const { rescue, logOf } = this.#options;
-    const lacking = [...captures].filter(([log, { record }]) => {
-      const isNews = log.record.failure === null && record.failure !== null && !record.whole;
-      return isNews && record.flush === 'always' && logOf(log.group) === log;
+    const { rescue, logOf, formatVersion } = this.#options;
+    const halted = [...captures].filter(([log, { record }]) => {
+      const isNews = log.record.failure === null && record.failure !== null;
+      return isNews && (!record.whole || record.rescued) && logOf(log.group) === log;
     });
-    if (lacking.length === 0) return;
-    const rescued = await rescue.rescue(lacking.map(([log]) => log));
-    for (const [log, capture] of lacking)
-      if (rescued.has(log))
-        captures.set(log, { ...capture, record: { ...capture.record, whole: true, rescued: true } });
+    const lacking = halted.flatMap(([log, { record }]) => (record.rescued ? [] : log));
+    const saved = lacking.length === 0 ? null : await rescue.rescue(lacking);
+    for (const [log, { record, states }] of halted) {
+      const rescued = record.rescued || saved?.has(log) === true;
+      // Batches that bypass the journal are safe only if no write or sync has failed.
+      const whole = rescued && (record.flush === 'always' || log.failure?.transient !== undefined);
+      const reached = formatVersion() >= REBUILD_FORMAT ? reachedBy(log.facts) : undefined;
+      captures.set(log, { states, record: { ...record, whole, rescued, reached } });
+    }
   }
 }
 

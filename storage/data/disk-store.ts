@@ -6,7 +6,7 @@
  * ```
  */
 import { assert, millis, offset, term } from '../../raft/index.ts';
-import type { GroupId, Incarnation, Offset, Voter } from '../../raft/index.ts';
+import type { GroupId, Incarnation, Voter } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -32,8 +32,9 @@ import type { LogHost } from './log-host.ts';
 import { LogCreations } from './log-creations.ts';
 import { removeLogDirectory } from './log-removal.ts';
 import { reopenLog } from './log-reopening.ts';
-import { salvage } from './log-salvage.ts';
-import { removeRescued, setRescuedAside } from './rescued-records.ts';
+import { makeLogDirectory, salvage } from './log-salvage.ts';
+import type { SalvagePurpose } from './log-salvage.ts';
+import { removeRescued } from './rescued-records.ts';
 import type { MetaStore } from './meta-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import type { SequenceFile } from './sequence-file.ts';
@@ -104,7 +105,6 @@ export class DiskStore implements Store {
     this.#records = new Map(parts.records);
     this.#logs = parts.logs;
     this.#identity = parts.identity;
-    parts.host.useFormat(parts.identity.formatVersion);
     this.#stored = parts.stored;
     this.#nextLog = parts.nextLog;
     this.#creations = new LogCreations({
@@ -186,43 +186,63 @@ export class DiskStore implements Store {
   }
 
   closeLog(group: GroupId): Promise<void> {
-    return this.#serially(group, async () => {
-      const log = this.#logs.get(group);
-      if (log === undefined) return;
-      await log.refuse();
-      await this.#parts.checkpointer.run();
-      await this.#retire(log);
-      this.#records.set(group, log.record);
-    });
+    return this.#serially(group, () => this.#closeLog(group));
+  }
+
+  async #closeLog(group: GroupId): Promise<void> {
+    const log = this.#logs.get(group);
+    if (log === undefined) return;
+    const { checkpointer } = this.#parts;
+    await log.refuse();
+    // The retries of a log whose failure is recorded cost no checkpoint.
+    if (log.record.failure === null || checkpointer.running) await checkpointer.run();
+    await this.#retire(log);
+    this.#records.set(group, log.record);
+  }
+
+  async rebuildLog(group: GroupId, isVoter: boolean): Promise<void> {
+    await this.#serially(group, () => this.#salvage(group, isVoter ? 'voter' : 'follower'));
   }
 
   salvageLog(group: GroupId): Promise<Salvaged | null> {
-    return this.#serially(group, async () => {
-      const log = this.#logs.get(group);
-      if (log !== undefined && !log.offline) return null;
-      // Its record names everything that it took on only when a checkpoint has seen that it failed.
-      if (log !== undefined) await this.#parts.checkpointer.run();
-      const record = log?.record ?? this.#records.get(group);
-      if (record === undefined || record.failure === null) return null;
-      if (log !== undefined) await this.#retire(log);
-      this.#records.set(group, record);
-      const { logEnd, failure } = await this.#lookAgain(record);
-      if (failure === null) return { end: logEnd, lostTo: logEnd, damage: null, aside: [] };
-      const { meta, disk, host } = this.#parts;
-      const answer = await salvage(host.ports, this.#path(record), record, failure);
-      // Under another number: what the journal still says of the old log means nothing any more.
-      const left = { ...answer.record, log: this.#nextLog };
-      this.#nextLog += 1;
-      const put = { kind: 'put', key: groupKey(group), value: encodeGroupRecord(left) } as const;
-      const changes = [...(await this.#forgetStates(record)), put, putJson('log-number', this.#nextLog)];
-      await meta.apply(changes, { sync: true });
-      this.#records.set(group, left);
-      const { end, lostTo, aside } = answer.salvaged;
-      if (record.rescued && end < lostTo)
-        return { ...answer.salvaged, aside: [...aside, await setRescuedAside(disk, this.#path(record))] };
-      await removeRescued(disk, this.#path(record));
-      return answer.salvaged;
-    });
+    return this.#serially(group, () => this.#salvage(group, 'operator'));
+  }
+
+  async #salvage(group: GroupId, purpose: SalvagePurpose): Promise<Salvaged | null> {
+    if (this.#logs.get(group)?.offline === false) return null;
+    await this.#closeLog(group);
+    const failed = this.#records.get(group);
+    if (failed === undefined || failed.failure === null) return null;
+    const { host, files, quarantine } = this.#parts;
+    const directory = this.#path(failed);
+    const earlier = new Set(quarantine.entries);
+    let record = await this.#lookAgain(failed);
+    const damage = record.failure?.kind === 'damaged' ? record.failure : null;
+    while (record.failure !== null) {
+      const log = { directory, record, fault: record.failure };
+      const left = await salvage(host, log, purpose).finally(() => files.forgetBelow(directory));
+      record = await (left === null ? this.#lookAgain(record) : this.#replaceRecord(record, left));
+    }
+    const added = quarantine.entries.filter((entry) => !earlier.has(entry) && entry.log === failed.directory);
+    return { end: record.facts.logEnd, lostTo: record.facts.logEnd, damage, aside: added.map(({ path }) => path) };
+  }
+
+  async #replaceRecord(failed: GroupRecord, left: GroupRecord): Promise<GroupRecord> {
+    const { meta, disk, host } = this.#parts;
+    // Under another number: what the journal still says of the old log means nothing any more.
+    const record = { ...left, log: this.#nextLog };
+    this.#nextLog += 1;
+    const put = { kind: 'put', key: groupKey(record.group), value: encodeGroupRecord(record) } as const;
+    const changes = [...(await this.#forgetStates(failed)), put];
+    // No replay brings back the state of the deleted prefix.
+    const value = record.facts.logStart > 0 ? await meta.get(startStateKey(failed.log)) : null;
+    if (value !== null) changes.push({ kind: 'put', key: startStateKey(record.log), value });
+    await meta.apply([...changes, putJson('log-number', this.#nextLog)], { sync: true });
+    if (meta.gaveUp !== null) throw new DiskError('full', meta.gaveUp.path, meta.gaveUp.message);
+    this.#records.set(record.group, record);
+    await makeLogDirectory(host, this.#path(record));
+    await removeRescued(disk, this.#path(failed), failed.log);
+    return record;
   }
 
   deleteLog(group: GroupId): Promise<void> {
@@ -265,7 +285,10 @@ export class DiskStore implements Store {
   async #removeFiles(record: GroupRecord, mark: string): Promise<void> {
     const { meta, disk, directory } = this.#parts;
     try {
+      await removeRescued(disk, this.#path(record), record.log);
       await removeLogDirectory(disk, this.#path(record));
+      // A late reader's handle would keep the space in use.
+      this.#parts.files.forgetBelow(this.#path(record));
       await disk.syncDirectory(logsPath(directory));
     } catch (error) {
       this.#removeLater(record, mark);
@@ -367,23 +390,25 @@ export class DiskStore implements Store {
     return [...keys].map((key) => ({ kind: 'delete', key }));
   }
 
-  /** The failed log, closed again. When nothing is missing after all, for a fault may have passed, it has no failure. */
-  async #lookAgain(record: GroupRecord): Promise<{ readonly logEnd: Offset; readonly failure: LogFailure | null }> {
+  /** Opens and closes a failed log. The new record has no failure if the fault has passed. */
+  async #lookAgain(record: GroupRecord): Promise<GroupRecord> {
     const { host } = this.#parts;
     const log = await reopenLog(host, this.#path(record), record, { ...PLAIN_LOG, flush: record.flush }, true);
     this.#logs.set(record.group, log);
     if (!log.offline) await this.#welcomeBack(log, record);
-    const failure = log.offline ? log.health.failure : null;
-    await this.#retire(log);
-    if (failure === null) this.#records.set(record.group, log.record);
-    return { logEnd: log.logEnd, failure };
+    await this.#closeLog(record.group);
+    return log.record;
   }
 
   /** It had failed and is good again. What was rescued of the journal is in its segments, and must never be replayed again. */
   async #welcomeBack(log: DiskLog, record: GroupRecord): Promise<void> {
     this.#parts.host.changed(log);
     await this.#parts.checkpointer.run();
-    if (!log.offline) await removeRescued(this.#parts.disk, this.#path(record));
+    const { disk, meta } = this.#parts;
+    if (log.offline || log.record.rescued || meta.gaveUp !== null) return;
+    await removeRescued(disk, this.#path(record), record.log).then(undefined, (error: unknown) =>
+      log.onDiskError(error),
+    );
   }
 
   async #retire(log: DiskLog): Promise<void> {

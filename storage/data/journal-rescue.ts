@@ -1,10 +1,10 @@
 /**
  * Logs whose segments could not be written: a checkpoint that passes them frees the only other place that has what was acknowledged
- * since the last one. So it is put beside their files first.
+ * since the last one. So it is copied first.
  *
  * ```
  *  write or sync fails ─▶ next checkpoint ─▶ journal, file by file ─▶ rescued.journal of each such log ─▶ "failed" ─▶ journal recycled
- *                                  no space: the checkpoint waits, and so does the journal │ any other refusal: given up, once
+ *                         no space or access: the checkpoint waits, and so does the journal │ any other refusal: given up, once
  * ```
  */
 import { millis } from '../../raft/index.ts';
@@ -17,7 +17,7 @@ import { groupByLog } from '../journal/record-scan.ts';
 import type { JournalPass } from '../journal/record-scan.ts';
 import type { DiskLog } from '../log/disk-log.ts';
 import { DamageError } from '../segment/damage.ts';
-import { RescuedFile } from './rescued-records.ts';
+import { RescuedFile, rescuedPath } from './rescued-records.ts';
 
 const AGAIN_MS = millis(1000);
 
@@ -27,6 +27,7 @@ export interface JournalRescueOptions {
   readonly journal: Pick<Journal, 'uncovered'>;
   /** Of the last life, which are in no checkpoint until the first of this one. */
   readonly replayed: JournalPass;
+  readonly formatVersion: () => number;
   /** There is no space for it, and it waits; null: there is. */
   readonly onFull: (error: DiskError | null) => void;
 }
@@ -65,7 +66,9 @@ export class JournalRescue {
 
   /** Answers those of `logs` of which everything is kept now. One call at a time. */
   async rescue(logs: readonly DiskLog[]): Promise<ReadonlySet<DiskLog>> {
-    for (const log of logs) this.#files.set(log, new RescuedFile(this.#options.disk, log.set.directory));
+    const { disk, formatVersion } = this.#options;
+    for (const log of logs)
+      this.#files.set(log, new RescuedFile(disk, rescuedPath(log.set.directory, log.record.log, formatVersion())));
     try {
       await this.#each((file) => file.begin());
       for await (const records of this.#pieces()) {
@@ -75,12 +78,13 @@ export class JournalRescue {
       await this.#each((file) => file.end());
       return new Set(this.#files.keys());
     } catch (error) {
+      if (error instanceof DiskError && (await this.#waitOut(error))) return await this.rescue([...this.#files.keys()]);
       // The journal itself cannot be read. At start-up that fails the start, and the journal is kept for the next one.
-      if (error instanceof DiskError && this.#replayed !== null) this.#gaveUp = error;
       if (error instanceof DamageError || error instanceof DiskError) return new Set();
       throw error;
     } finally {
       this.#files.clear();
+      this.#options.onFull(null);
     }
   }
 
@@ -105,20 +109,25 @@ export class JournalRescue {
   }
 
   async #try(log: DiskLog, action: () => Promise<void>): Promise<boolean> {
-    for (let hasWaited = false; ; hasWaited = true) {
+    for (;;) {
       const isWanted = this.#files.has(log) && this.#gaveUp === null;
       try {
         if (isWanted) await (this.#action = action());
-        if (hasWaited) this.#options.onFull(null);
         return isWanted;
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        const isFull = error.kind === 'full';
-        if (this.#replayed !== null || (isFull && !this.#waits)) this.#gaveUp = error;
-        if (this.#gaveUp !== null || !isFull) return false;
-        this.#options.onFull(error);
-        await new Promise<void>((resolve) => this.#options.clock.setTimer(AGAIN_MS, resolve));
+        if (!(await this.#waitOut(error))) return false;
       }
     }
+  }
+
+  /** Resolves to true, after a pause, if the refused action should be repeated. */
+  async #waitOut(error: DiskError): Promise<boolean> {
+    const mayPass = error.kind === 'full' || error.kind === 'denied';
+    if (this.#replayed !== null || (mayPass && !this.#waits)) this.#gaveUp = error;
+    if (this.#gaveUp !== null || !mayPass) return false;
+    this.#options.onFull(error);
+    await new Promise<void>((resolve) => this.#options.clock.setTimer(AGAIN_MS, resolve));
+    return true;
   }
 }

@@ -72,6 +72,7 @@ export class LogHost implements LogEnvironment {
   readonly readAhead = new ReadAhead();
   readonly referencePolicy: ReferencePolicy;
   readonly startStates: StartStates;
+  formatVersion = 0;
   readonly #options: LogHostOptions;
   readonly #wiper: JournalWiper;
   #touched = new Set<HostedLog>();
@@ -120,6 +121,7 @@ export class LogHost implements LogEnvironment {
 
   /** The directory is durably marked with this format. */
   useFormat(formatVersion: number): void {
+    this.formatVersion = formatVersion;
     if (formatVersion >= REFERENCES_FORMAT) this.referencePolicy.roundBytesMin = this.#options.limits.referenceBytesMin;
   }
 

@@ -7,6 +7,7 @@ import { DiskError } from '../disk.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
 import type { LogRecords } from '../journal/record-scan.ts';
 import { DiskLog } from '../log/disk-log.ts';
+import { reachedBy, REBUILD_FORMAT, storedFailure } from '../log/group-record.ts';
 import type { GroupRecord } from '../log/group-record.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
 import { failureOf } from '../log/log-failed.ts';
@@ -17,7 +18,8 @@ import { proveSegment } from '../log/segment-proof.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import { DamageError } from '../segment/damage.ts';
 import { SegmentSet } from '../segment/segment-set.ts';
-import { readRescued, rescueRecords } from './rescued-records.ts';
+import { checkAccess } from './access-check.ts';
+import { readRescued, rescuedPath, rescueRecords } from './rescued-records.ts';
 
 export interface Circumstances {
   /** Look at every file: the node did not stop in order. */
@@ -27,7 +29,7 @@ export interface Circumstances {
   readonly mayDefer?: boolean;
 }
 
-type Failed = Pick<GroupRecord, 'whole' | 'lossy'> & { readonly failure: LogFailure };
+type Failed = Pick<GroupRecord, 'whole' | 'lossy' | 'reached'> & { readonly failure: LogFailure };
 
 /** The log as it was at its checkpoint; nothing was written after it. */
 export async function reopenLog(
@@ -43,8 +45,8 @@ export async function reopenLog(
 }
 
 /**
- * A log that had failed: somebody may have brought its files back. It is used again only when everything is there that it
- * ever took on, read and checked from end to end.
+ * A log that had failed: the fault may have passed. It is used again only if it reaches the end that it had. Damage becomes holes
+ * where it can be repaired. Any other log is read and checked from end to end.
  */
 async function lookAgain(
   environment: LogEnvironment,
@@ -54,15 +56,17 @@ async function lookAgain(
 ): Promise<DiskLog> {
   const broken = (failure: LogFailure | null): DiskLog =>
     brokenLog(environment, path, { ...record, failure }, settings);
-  if (!record.whole) return broken(record.failure);
+  if (!record.whole) return broken(storedFailure(record.failure));
   try {
     const { ports } = environment;
+    await checkAccess(ports.disk, path);
     const rescued = record.rescued ? await readRescued(ports.disk, path, record.log) : NO_RECORDS;
     if (rescued instanceof DamageError) return broken(damageOf(rescued));
     const before = { ...record, failure: null, whole: false };
-    const circumstances = { thorough: true, powerLost: false };
+    const circumstances = { thorough: true, powerLost: record.lossy };
     const log = await tryRecover(environment, path, before, rescued, settings, circumstances);
     if ('failed' in log) return broken(log.failed.failure);
+    if (ports.isRepairable?.(record.group) === true) return log;
     for (const summary of log.set.summaries()) {
       const { damage } = await proveSegment(ports, path, summary, log.set.hasGaps);
       if (damage !== null) return broken(damage);
@@ -99,7 +103,8 @@ export async function recoverLog(
   if (recovered instanceof DiskLog) return recovered;
   const { failed } = recovered;
   const rescued = failed.whole && !records.isEmpty;
-  if (rescued) await rescueRecords(environment.ports.disk, path, records);
+  if (rescued)
+    await rescueRecords(environment.ports.disk, rescuedPath(path, record.log, environment.formatVersion), records);
   const log = brokenLog(environment, path, { ...record, ...failed, rescued }, settings);
   // The journal's records of it will be recycled: that it is not well must be known for ever.
   if (!records.isEmpty) environment.changed(log);
@@ -140,8 +145,14 @@ async function tryRecover(
   } catch (error) {
     const failure = failureOf(error);
     if (failure === null) throw error;
+    const reached = environment.formatVersion >= REBUILD_FORMAT ? reachedBy(plan.facts) : undefined;
     return {
-      failed: { failure: lasting(environment, error, failure, record), whole: true, lossy: record.lossy || lost },
+      failed: {
+        reached,
+        failure: lasting(environment, error, failure, record),
+        whole: true,
+        lossy: record.lossy || lost,
+      },
     };
   }
 }
@@ -176,7 +187,7 @@ async function checkIdleFiles(
 function lasting(environment: LogEnvironment, error: unknown, failure: LogFailure, { group }: GroupRecord): LogFailure {
   const isLocal = error instanceof DiskError && error.kind === 'io' && group !== METADATA_GROUP;
   if (isLocal && environment.ioErrorIsDamage) return { ...failure, kind: 'damaged' };
-  return failure.kind === 'full' ? { ...failure, kind: 'disk' } : failure;
+  return failure.kind === 'full' ? { ...failure, kind: 'disk', transient: 'full' } : failure;
 }
 
 function damageOf({ path, position, reason }: DamageError): LogFailure {

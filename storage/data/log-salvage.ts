@@ -1,72 +1,151 @@
 /**
- * What an operator goes on with when a log has failed for good: the files before the damage, and the record of them.
- *
- * Segments that may lack what was acknowledged (a write failed) and are good as far as the record knows are read to their
- * end: what reached them is kept.
+ * Makes a log usable that cannot be reopened as it is. What it gives up goes to the quarantine first.
+ * See "Rebuilding" in docs/internals/replica-stages.md.
  */
-import { offset } from '../../raft/index.ts';
+import { assert, isUpToDate, offset, term } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
-import type { GroupRecord } from '../log/group-record.ts';
-import { recoverFiles } from '../log/recover-files.ts';
+import { compactedAtMost, reachedBy, REBUILD_FORMAT } from '../log/group-record.ts';
+import type { GroupRecord, Reached } from '../log/group-record.ts';
+import type { LogEnvironment } from '../log/log-environment.ts';
+import { EMPTY_FACTS } from '../log/log-state.ts';
 import { planRecovery } from '../log/recovery-plan.ts';
 import type { RecoveryPlan } from '../log/recovery-plan.ts';
-import { salvageFiles, salvageReferenced } from '../log/salvage.ts';
+import { salvageFiles } from '../log/salvage.ts';
+import type { FilePiece, SalvagedFiles } from '../log/salvage.ts';
 import type { LogFailure } from '../replica-log.ts';
 import { DamageError } from '../segment/damage.ts';
-import type { IndexPorts } from '../segment/segment-index.ts';
-import type { Salvaged } from '../store.ts';
-import { readRescued } from './rescued-records.ts';
+import { FileWindow, salvageInto } from '../segment/file-window.ts';
+import { segmentFileName } from '../segment/segment-name.ts';
+import { findRescued, readRescued } from './rescued-records.ts';
 
-/** For what is cut or scanned here; the log's own follow when it is opened. */
-const SHAPE = { segmentBytesMax: 1 << 30, indexIntervalBytes: 4096, compact: false };
+/** A `follower` or `voter` gets the rest from its leader. For an `operator` there is no other source. */
+export type SalvagePurpose = 'follower' | 'voter' | 'operator';
+
+export interface FailedLog {
+  readonly directory: string;
+  readonly record: GroupRecord;
+  /** Why it could not be reopened. */
+  readonly fault: LogFailure;
+}
 
 /**
- * The record is the caller's to store. Rejects with the disk's error; it can be repeated. `fault` is why the log could not be opened:
- * when nothing is damaged, only the disk keeps it from taking back what was rescued, and nobody need go on without.
+ * Resolves to the record that the caller must store, or to null if the old one should be tried again.
+ * Rejects with `DiskError`, and can be repeated.
  */
 export async function salvage(
-  ports: IndexPorts,
-  directory: string,
-  failed: GroupRecord,
-  fault: LogFailure,
-): Promise<{ readonly record: GroupRecord; readonly salvaged: Salvaged }> {
-  const plan = await planOf(ports, directory, failed);
-  const hadEnd = plan instanceof DamageError ? failed.facts.logEnd : plan.facts.logEnd;
-  const known = await salvageFiles(ports, directory, failed);
-  const hasReferences = !(plan instanceof DamageError) && plan.referenced !== null;
-  const { record } = known;
-  const { damage, aside } =
-    known.damage === null && hasReferences && fault.kind === 'damaged'
-      ? { damage: fault, aside: await salvageReferenced(ports, directory, fault) }
-      : known;
-  if (failed.rescued && damage === null && !(plan instanceof DamageError))
-    throw new DiskError('io', fault.path, `no data is lost, but the disk is not writable: ${fault.reason}`);
-  const left = known.damage === null ? await scanned(ports, directory, record) : record;
-  const end = left.facts.logEnd;
-  return { record: left, salvaged: { end, lostTo: offset(Math.max(end, hadEnd)), damage, aside } };
-}
-
-/** What the log was when it failed. */
-async function planOf(ports: IndexPorts, directory: string, failed: GroupRecord): Promise<RecoveryPlan | DamageError> {
-  const rescued = failed.rescued ? await readRescued(ports.disk, directory, failed.log) : NO_RECORDS;
-  return rescued instanceof DamageError ? rescued : planRecovery({ ...failed, failure: null }, rescued);
-}
-
-async function scanned(ports: IndexPorts, directory: string, record: GroupRecord): Promise<GroupRecord> {
-  const { facts } = record;
-  const plan = {
-    facts,
-    keep: facts.logEnd,
-    from: facts.logEnd,
-    referenced: null,
-    batches: null,
-    scan: { limit: null, opened: [] },
-    unsynced: false,
-    touchesFiles: true,
+  environment: LogEnvironment,
+  log: FailedLog,
+  purpose: SalvagePurpose,
+): Promise<GroupRecord | null> {
+  const { ports } = environment;
+  const { directory, record, fault } = log;
+  if (fault.transient !== undefined) throw unwritable(fault);
+  const { plan, isComplete } = await planOf(environment, log);
+  const acceptsLoss = purpose === 'operator';
+  const isMissing = !(await ports.disk.exists(directory));
+  if (isMissing && acceptsLoss) await makeLogDirectory(environment, directory);
+  const startsEmpty = isMissing && !acceptsLoss;
+  if (record.flush === 'always' && isComplete && !startsEmpty) {
+    if (!isMissing) await removeForeignFile(environment, log);
+    return null;
+  }
+  const reached = record.reached ?? (isComplete ? reachedBy(plan.facts) : undefined);
+  if (purpose === 'voter' && (reached === undefined || environment.formatVersion < REBUILD_FORMAT))
+    throw new DiskError('io', directory, 'the vote of this quorum replica is unknown: move it to another node');
+  // Without the journal's records, only an operator may trust the batches after the checkpoint.
+  const endMax = isComplete || acceptsLoss ? (plan.scan?.limit ?? Infinity) : plan.facts.logEnd;
+  const rules = { endMax, termMax: reached?.hardState.term ?? Infinity, acceptsLoss };
+  const left = startsEmpty ? NOTHING : await salvageFiles(ports, directory, record, plan, rules);
+  const rescued = !isComplete || plan.batches !== null ? await findRescued(ports.disk, directory, record.log) : null;
+  const journal = rescued === null ? [] : [await wholeFile(environment, rescued)];
+  await quarantine(environment, record, [...left.unplaced, ...journal]);
+  // Removing the directory is the way out of a conflict, and the term may be a part of that.
+  const { hardState } = startsEmpty && purpose === 'follower' ? left.facts : (reached ?? left.facts);
+  const lastTerm = left.facts.terms.at(-1)?.term ?? term(0);
+  const kept = offset(Math.min(plan.keep ?? 0, left.facts.logEnd));
+  const isMarked = !acceptsLoss && environment.formatVersion >= REBUILD_FORMAT;
+  return {
+    ...compactedAtMost(record, kept),
+    facts: { ...left.facts, hardState: hardState.term < lastTerm ? { term: lastTerm, votedFor: null } : hardState },
+    highWatermark: offset(Math.min(record.highWatermark, kept)),
+    segments: left.segments,
+    moving: [],
+    states: [],
+    lossy: record.lossy || acceptsLoss,
+    failure: null,
+    whole: false,
+    rescued: false,
+    reached: undefined,
+    rebuildTo: isMarked ? rebuildTarget(record, reached ?? reachedBy(plan.facts)) : undefined,
   };
-  const found = await recoverFiles(ports, directory, record, plan, SHAPE, true, false);
-  found.set.directoryDirty = true;
-  await found.set.sync();
-  return { ...record, facts: found.facts, segments: found.set.summaries() };
+}
+
+const NOTHING: SalvagedFiles = {
+  facts: { ...EMPTY_FACTS, hardState: { term: term(0), votedFor: null } },
+  segments: [],
+  unplaced: [],
+};
+
+export async function makeLogDirectory({ ports: { disk } }: LogEnvironment, directory: string): Promise<void> {
+  await disk.makeDirectory(directory);
+  await disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));
+}
+
+/** A log may fail again while it is rebuilt. */
+function rebuildTarget({ rebuildTo }: GroupRecord, { position }: Reached): Reached['position'] {
+  return rebuildTo !== undefined && isUpToDate(rebuildTo, position) ? rebuildTo : position;
+}
+
+/** `isComplete`: it includes all that the journal had of the log. Otherwise it is the checkpoint's. */
+async function planOf(
+  { ports }: LogEnvironment,
+  { directory, record }: FailedLog,
+): Promise<{ readonly plan: RecoveryPlan; readonly isComplete: boolean }> {
+  const rescued = record.rescued ? await readRescued(ports.disk, directory, record.log) : NO_RECORDS;
+  const plan = rescued instanceof DamageError ? rescued : await planRecovery(record, rescued);
+  if (!(plan instanceof DamageError)) return { plan, isComplete: record.whole || record.rescued };
+  const checkpoint = await planRecovery(record, NO_RECORDS);
+  assert(!(checkpoint instanceof DamageError), 'a plan without records is consistent');
+  return { plan: checkpoint, isComplete: false };
+}
+
+function unwritable({ path, reason }: LogFailure): DiskError {
+  return new DiskError('io', path, `no data is lost, but the disk is not writable: ${reason}`);
+}
+
+/** The journal knows all offsets and terms, so any damage becomes a hole, except for a file that contradicts it. */
+async function removeForeignFile(environment: LogEnvironment, { record, fault }: FailedLog): Promise<void> {
+  if (fault.position === null) throw unwritable(fault);
+  assert(environment.ports.isRepairable?.(record.group) === true, 'only a log that can have holes is salvaged');
+  const piece = await wholeFile(environment, fault.path);
+  // Recovery would only create it again.
+  if (piece.to === 0) throw new DiskError('io', fault.path, fault.reason);
+  await quarantine(environment, record, [piece]);
+  await environment.ports.disk.removeFile(fault.path);
+}
+
+async function wholeFile({ ports }: LogEnvironment, path: string): Promise<FilePiece> {
+  const file = await FileWindow.open(ports, path);
+  await file.close();
+  return { path, from: 0, to: file.size };
+}
+
+async function quarantine(
+  environment: LogEnvironment,
+  record: GroupRecord,
+  pieces: readonly FilePiece[],
+): Promise<void> {
+  const bytes = pieces.reduce((sum, { from, to }) => sum + to - from, 0);
+  if (bytes === 0) return;
+  const isCopied = await environment.quarantine.copy(record.directory, bytes, async (target) => {
+    const names = new Set<string>();
+    for (const [index, piece] of pieces.entries()) {
+      const { path, base } = piece;
+      const name = base === undefined ? path.slice(path.lastIndexOf('/') + 1) : segmentFileName(base, 'log');
+      await salvageInto(environment.ports, path, piece, `${target}/${names.has(name) ? `${name}.${index}` : name}`);
+      names.add(name);
+    }
+  });
+  if (!isCopied) throw new DiskError('full', record.directory, `the quarantine needs ${bytes} free bytes`);
 }

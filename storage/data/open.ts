@@ -16,9 +16,9 @@ import type { JournalFileBytes, Replay } from '../journal/journal-replay.ts';
 import { Journal } from '../journal/journal.ts';
 import { readRanges, runWithSharedScans } from '../journal/record-scan.ts';
 import type { JournalPass, LogRecovery } from '../journal/record-scan.ts';
-import type { KeyValueError } from '../key-value.ts';
+import type { KeyValueChange, KeyValueError } from '../key-value.ts';
 import type { DiskLog } from '../log/disk-log.ts';
-import { decodeGroupRecord, GROUP_PREFIX, GROUP_PREFIX_END } from '../log/group-record.ts';
+import { decodeGroupRecord, encodeGroupRecord, GROUP_PREFIX, GROUP_PREFIX_END, groupKey } from '../log/group-record.ts';
 import type { GroupRecord } from '../log/group-record.ts';
 import { TailBudget } from '../log/tail-budget.ts';
 import type { OpenStore, StoreOptions } from '../open-store.ts';
@@ -45,6 +45,7 @@ import type { Circumstances } from './log-reopening.ts';
 import { MetaStore } from './meta-store.ts';
 import { Quarantine } from './quarantine.ts';
 import { journalLoss, metaLoss } from './replay-checks.ts';
+import { removeStaleRescued } from './rescued-records.ts';
 import { SequenceFile, sequencePath } from './sequence-file.ts';
 import { snapshotDirectory, SnapshotFiles } from './snapshot-files.ts';
 import { clearUnknownLogs } from './unknown-logs.ts';
@@ -105,8 +106,11 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   const parts = await construct(options, opened, found, replayed, files);
   const mayDefer = opened.identity.formatVersion >= 4 && found.records.size > (options.checkedLogsMax ?? Infinity);
   const powerLost = standing.kind === 'other-boot';
+  const marked = powerLost ? markUnsyncedLossy(found.records) : [];
+  parts.host.useFormat(opened.identity.formatVersion);
+  await removeStaleRescued(disk, options.directory, found.records.values());
   await recoverLogs(options, parts, found, replayed, { thorough: true, powerLost, mayDefer });
-  const refusing = refusingDisk(parts.logs, found.records);
+  const refusing = refusingDisk(options, parts.logs, found.records);
   if (refusing !== null) return { kind: 'disk', path: refusing.path, reason: refusing.reason };
   // All logs are known. From here on a want of handles would pass for their failure, and be recorded as one.
   disk.beginToWait({
@@ -125,6 +129,7 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   await clearUnknownLogs(disk, parts.quarantine, logsPath(options.directory), known);
   await parts.checkpointer.run([
     ...identity,
+    ...marked,
     putJson('standing', stored),
     ...deleted.map((key) => ({ kind: 'delete', key }) as const),
   ]);
@@ -158,14 +163,31 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   });
 }
 
+/** An offline log could not sync the batches that bypassed the journal. It may be reopened many starts after the power loss. */
+function markUnsyncedLossy(records: Found['records']): readonly KeyValueChange[] {
+  const changes: KeyValueChange[] = [];
+  for (const [group, known] of records) {
+    if (!known.rescued || known.flush === 'always') continue;
+    const record = { ...known, lossy: true };
+    records.set(group, record);
+    changes.push({ kind: 'put', key: groupKey(group), value: encodeGroupRecord(record) });
+  }
+  return changes;
+}
+
 /**
  * The fault of the disk that keeps this start from knowing a log: to be repaired first, and nothing is lost till then. A sector that
  * cannot be read is no such fault, but damage of its log (`log-reopening.ts`); nor is what an earlier life has recorded: that log
- * stays offline, until it is made anew from its leader, and the others serve.
+ * stays offline, and the others serve. The same holds for a partition whose files the node may not open.
  */
-function refusingDisk(logs: ReadonlyMap<GroupId, DiskLog>, records: Found['records']): LogFailure | null {
+function refusingDisk(
+  { isRepairable }: StoreOptions,
+  logs: ReadonlyMap<GroupId, DiskLog>,
+  records: Found['records'],
+): LogFailure | null {
   for (const [group, { failure }] of logs) {
     const isOld = group !== METADATA_GROUP && records.get(group)?.failure !== null;
+    if (failure?.transient === 'denied' && isRepairable?.(group) === true) continue;
     if (failure?.kind === 'disk' && !isOld) return failure;
   }
   return null;
@@ -301,14 +323,23 @@ async function construct(
     fatal,
   });
   const pass: JournalPass = () => readRanges(disk, replayed.ranges, opened.identity.salt);
+  const formatVersion = (): number => host.formatVersion;
   const rescue = new JournalRescue({
+    formatVersion,
     disk,
     clock,
     journal,
     replayed: pass,
     onFull: (error) => host.noteSpace('rescue', error),
   });
-  const checkpointer = new Checkpointer({ journal, meta, life, logOf: (group) => logs.get(group), rescue });
+  const checkpointer = new Checkpointer({
+    journal,
+    meta,
+    life,
+    formatVersion,
+    logOf: (group) => logs.get(group),
+    rescue,
+  });
   const quarantine = new Quarantine(options);
   const buffers = new BufferPool(READ_BUFFER_BYTES, READ_BUFFERS_KEPT, LARGE_READ_BUFFER_BYTES);
   const host: LogHost = new LogHost({
@@ -382,7 +413,7 @@ async function recoverLogs(
     // Records of a deleted log are ignored: a group that was created again has a new log number.
     if (!replayed.logs.has(known.log)) continue;
     // So are those of a log that halted: it accepted nothing since, and its records were rescued.
-    if (known.failure !== null && known.whole && known.rescued) continue;
+    if (known.failure !== null && known.rescued) continue;
     const path = `${logsPath(options.directory)}/${known.directory}`;
     // Until the owner names the log's settings: what recovery writes goes by these.
     const settings = { ...PLAIN_LOG, flush: known.flush };

@@ -1,5 +1,5 @@
 /**
- * What the journal said of a log that cannot be used, kept beside its files: the journal is recycled, and with it would go
+ * What the journal said of a log that cannot be used, kept in a file of its own: the journal is recycled, and with it would go
  * what was acknowledged and never reached the segments.
  *
  * ```
@@ -7,25 +7,45 @@
  *  write, sync fails ───┘
  *  start ─▶ checkpoint + rescued.journal: recovery as on the day of the damage
  * ```
+ * From format 5 the file is `journal/rescued-<log number>`, because the log's directory may be missing or not writable.
  */
-import { isUnreadable, syncFault } from '../disk.ts';
+import { datasyncFailed, isUnreadable, syncFault } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import { RANGE_BYTES } from '../journal/journal-replay.ts';
 import type { PlacedRecord } from '../journal/journal-replay.ts';
 import { decodeRecord, encodeRecordHead, prepareEntry } from '../journal/journal-record.ts';
 import type { JournalRecord } from '../journal/journal-record.ts';
-import { NO_RECORDS } from '../journal/record-scan.ts';
 import type { LogRecords } from '../journal/record-scan.ts';
-import { freeName } from '../log/salvage.ts';
+import { REBUILD_FORMAT } from '../log/group-record.ts';
+import type { GroupRecord } from '../log/group-record.ts';
 import { DamageError } from '../segment/damage.ts';
 import { readWhole } from '../read-whole.ts';
 import { removeIfThere } from '../segment/segment-index.ts';
+import { journalPath } from './data-directory.ts';
 
 const NAME = 'rescued.journal';
+const PREFIX = 'rescued-';
 /** The file is read by nobody who does not know what it is. */
 const SALT = 0;
 /** Two buffers each. */
 const RECORDS_PER_WRITE = 256;
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/'));
+}
+
+/** For log number `log`, whose segments are in `directory`. */
+export function rescuedPath(directory: string, log: number, formatVersion: number): string {
+  if (formatVersion < REBUILD_FORMAT) return `${directory}/${NAME}`;
+  return `${journalPath(parentOf(parentOf(directory)))}/${PREFIX}${log}`;
+}
+
+/** The format may have risen since the file was written. */
+export async function findRescued(disk: Disk, directory: string, log: number): Promise<string | null> {
+  for (const path of [rescuedPath(directory, log, REBUILD_FORMAT), `${directory}/${NAME}`])
+    if (await disk.exists(path)) return path;
+  return null;
+}
 
 function encode(record: JournalRecord): readonly Uint8Array[] {
   const group = Buffer.from(record.group, 'utf8');
@@ -38,12 +58,12 @@ function encode(record: JournalRecord): readonly Uint8Array[] {
 /** Such a file while it is written. Everything rejects with the disk's error; what was refused for want of space can be repeated. */
 export class RescuedFile {
   readonly #disk: Disk;
-  readonly #directory: string;
+  readonly #path: string;
   #bytes = 0;
 
-  constructor(disk: Disk, directory: string) {
+  constructor(disk: Disk, path: string) {
     this.#disk = disk;
-    this.#directory = directory;
+    this.#path = path;
   }
 
   /** Makes it, over what an earlier damage left. */
@@ -68,15 +88,15 @@ export class RescuedFile {
   /** Makes it durable. Not to be repeated: what one sync has lost the next one calls durable. */
   async end(): Promise<void> {
     try {
-      await this.#during((file) => file.datasync());
-      await this.#disk.syncDirectory(this.#directory);
+      await this.#during((file) => file.datasync().then(undefined, datasyncFailed));
+      await this.#disk.syncDirectory(parentOf(this.#path));
     } catch (error) {
       throw syncFault(error);
     }
   }
 
   async #during(action: (file: DiskFile) => Promise<void>): Promise<void> {
-    const file = await this.#disk.open(`${this.#directory}/${NAME}`, 'create');
+    const file = await this.#disk.open(this.#path, 'create');
     try {
       await action(file);
     } finally {
@@ -86,19 +106,20 @@ export class RescuedFile {
 }
 
 /** Writes them durably, over what an earlier damage left. Rejects with the disk's error. */
-export async function rescueRecords(disk: Disk, directory: string, records: LogRecords): Promise<void> {
+export async function rescueRecords(disk: Disk, path: string, records: LogRecords): Promise<void> {
+  const directory = parentOf(path);
   // The damage may be that it is missing.
   if (!(await disk.exists(directory))) await disk.makeDirectory(directory);
-  const file = new RescuedFile(disk, directory);
+  const file = new RescuedFile(disk, path);
   await file.begin();
   await records.scan((chunk) => file.add(chunk));
   await file.end();
 }
 
-/** The records of log number `log`, in order; none when nothing was rescued. Rejects with the disk's error. */
+/** The records of log number `log`, in order. Rejects with the disk's error. */
 export async function readRescued(disk: Disk, directory: string, log: number): Promise<LogRecords | DamageError> {
-  const path = `${directory}/${NAME}`;
-  if (!(await disk.exists(path))) return NO_RECORDS;
+  const path = await findRescued(disk, directory, log);
+  if (path === null) return new DamageError(directory, null, 'the rescued journal records of this log are missing');
   let bytes: Buffer;
   try {
     bytes = await readWhole(disk, path);
@@ -136,15 +157,20 @@ function* decodeChunks(bytes: Buffer, path: string, log: number): Generator<read
   }
 }
 
-/** They are of behind a damage, and given up: kept with what else is. Answers the file's new name. */
-export async function setRescuedAside(disk: Disk, directory: string): Promise<string> {
-  const path = `${directory}/${NAME}`;
-  const name = await freeName(disk, path);
-  await disk.rename(path, name);
-  return name;
+/** They are in the log again, or of the past. */
+export async function removeRescued(disk: Disk, directory: string, log: number): Promise<void> {
+  const path = await findRescued(disk, directory, log);
+  if (path !== null) await removeIfThere(disk, path);
 }
 
-/** They are in the log again, or of the past. */
-export function removeRescued(disk: Disk, directory: string): Promise<void> {
-  return removeIfThere(disk, `${directory}/${NAME}`);
+/** At a start: removes the files that a crash left after their log was reopened or deleted. */
+export async function removeStaleRescued(
+  disk: Disk,
+  dataDirectory: string,
+  records: Iterable<GroupRecord>,
+): Promise<void> {
+  const directory = journalPath(dataDirectory);
+  const needed = new Set([...records].flatMap(({ rescued, log }) => (rescued ? `${PREFIX}${log}` : [])));
+  for (const { name } of await disk.list(directory))
+    if (name.startsWith(PREFIX) && !needed.has(name)) await disk.removeFile(`${directory}/${name}`);
 }

@@ -7,7 +7,7 @@
  * ```
  */
 import { assert, byteCount, offset } from '../../raft/index.ts';
-import type { ByteCount, GroupId, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
+import type { ByteCount, GroupId, LogPosition, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { LogIntegrity } from '../log-integrity.ts';
 import { holdAll } from '../receive-buffers.ts';
@@ -70,6 +70,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   #wanted: LogSettings;
   #highWatermark: Offset;
   #lossy: boolean;
+  rebuildTo: LogPosition | undefined;
   readonly health: LogHealth;
   #closed = false;
   #cuts = 0;
@@ -102,6 +103,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.#wanted = this.#settings;
     this.health = new LogHealth(record.failure);
     this.#lossy = record.lossy;
+    this.rebuildTo = record.rebuildTo;
     this.#highWatermark = offset(Math.max(Math.min(record.highWatermark, kept), facts.logStart));
     this.#tail = new Tail(facts.logEnd);
     this.#states = new SavedStates(record.log, record.states, kept);
@@ -329,7 +331,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   noteCaughtUp(): void {
-    if (!this.#lossy) return;
+    if (!this.#lossy && this.rebuildTo === undefined) return;
+    this.rebuildTo = undefined;
     this.#lossy = false;
     this.#environment.changed(this);
   }
@@ -393,7 +396,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const isFull = failure.kind === 'full' && !this.offline;
     this.#fail(failure);
     if (isFull) return this.#environment.full(this);
-    this.health.halt();
+    this.health.halt(failure);
     this.#environment.tails.shrank(this.#tail.reset(this.logEnd));
     void this.pipeline.stop();
   }
@@ -423,12 +426,21 @@ export class DiskLog implements ReplicaLog, HostedLog {
       facts,
       highWatermark,
       lossy: this.#lossy,
+      // The changes that completed a rebuild may still be held back.
+      rebuildTo: this.#policy.facts === null ? this.rebuildTo : this.#record.rebuildTo,
       states: states.states,
     };
+    const wasOffline = this.offline;
     this.pipeline.forgetMark();
     // What is moved from the barrier on is not in its list of segments.
     const segments = this.health.halted ? null : await this.pipeline.barrier(() => this.#moves.forget());
-    return captureOf(this.#record, { record: { ...record, gaps: this.set.hasGaps }, states }, segments, this.health);
+    return captureOf(
+      this.#record,
+      { record: { ...record, gaps: this.set.hasGaps }, states },
+      segments,
+      this.health,
+      wasOffline,
+    );
   }
 
   /** The capture goes to the store now; answers the record to put there. Since it was made, files may have been moved, or cut. */

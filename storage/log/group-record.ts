@@ -5,10 +5,11 @@
  * batch with the journal sequence that they cover; replay of later journal records wins over them.
  */
 import { groupId, offset, term } from '../../raft/index.ts';
-import type { GroupId, HardState, Offset, TermStart, Voter } from '../../raft/index.ts';
+import type { GroupId, HardState, LogPosition, Offset, TermStart, Voter } from '../../raft/index.ts';
 import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } from '../json.ts';
 import type { FlushPolicy, LogFailure } from '../replica-log.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
+import { termBefore } from './log-state.ts';
 import type { LogFacts } from './log-state.ts';
 
 export interface GroupRecord {
@@ -40,10 +41,33 @@ export interface GroupRecord {
    */
   readonly whole: boolean;
   /**
-   * Of a log that had failed, until a checkpoint has seen it well: what the journal still said of it lies beside its files. Any other
+   * Of a log that had failed, until a checkpoint has seen it well: what the journal still said of it is in a file of its own. Any other
    * such file is of the past.
    */
   readonly rescued: boolean;
+  /** Of a log that failed after its checkpoint: how far it had got, in case the rescued records are lost. */
+  readonly reached?: Reached | undefined;
+  /** See `ReplicaLog.rebuildTo`. */
+  readonly rebuildTo?: LogPosition | undefined;
+}
+
+export interface Reached {
+  readonly position: LogPosition;
+  readonly hardState: HardState;
+}
+
+/** The first directory format with `reached`, `rebuildTo`, and rescued records outside the log's directory. */
+export const REBUILD_FORMAT = 5;
+
+export function reachedBy(facts: LogFacts): Reached {
+  return { position: { end: facts.logEnd, term: termBefore(facts, facts.logEnd) }, hardState: facts.hardState };
+}
+
+/** Only an attempt to reopen the log can tell whether its failure is transient. */
+export function storedFailure(failure: LogFailure | null): LogFailure | null {
+  if (failure === null) return null;
+  const { transient: _transient, ...stored } = failure;
+  return stored;
 }
 
 export const GROUP_PREFIX = 'group/';
@@ -105,6 +129,8 @@ interface GroupJson {
   readonly whole?: boolean;
   /** Absent: it may be. */
   readonly rescued?: boolean;
+  readonly reached?: Reached | undefined;
+  readonly rebuildTo?: LogPosition | undefined;
 }
 
 /** The value to store. */
@@ -140,9 +166,11 @@ export function encodeGroupRecord(record: GroupRecord): Buffer {
     states: record.states,
     lossy: record.lossy,
     gaps: record.gaps,
-    failure: record.failure,
+    failure: storedFailure(record.failure),
     whole: record.whole,
     rescued: record.rescued,
+    reached: record.reached,
+    rebuildTo: record.rebuildTo,
   };
   return Buffer.from(JSON.stringify(json), 'utf8');
 }
@@ -184,6 +212,8 @@ export function decodeGroupRecord(bytes: Uint8Array): GroupRecord | string {
     failure: json.failure,
     whole: json.whole ?? false,
     rescued: json.failure !== null && (json.rescued ?? true),
+    reached: json.reached,
+    rebuildTo: json.rebuildTo,
   };
 }
 
@@ -215,13 +245,17 @@ const isWholeList: Check = (value) => isListOf(value, isWhole);
 const isNullOrNumber: Check = (value) => value === null || typeof value === 'number';
 const SEGMENT: readonly Check[] = [isWhole, isWhole, isWhole, isWhole, isNullOrNumber, isWhole];
 
+const isVote: Check = (value) => value === null || isVoter(value);
+const isPosition: Check = (value) => isJsonObject(value) && isWhole(value['end']) && isWhole(value['term']);
+const isHardState: Check = (value) => isJsonObject(value) && isWhole(value['term']) && isVote(value['votedFor']);
+
 const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = {
   group: isName,
   log: isWhole,
   directory: isName,
   flush: (value) => value === 'always' || value === 'interval' || value === 'os',
   term: isWhole,
-  votedFor: (value) => value === null || isVoter(value),
+  votedFor: isVote,
   logStart: isWhole,
   logStartTerm: isWhole,
   logEnd: isWhole,
@@ -241,4 +275,7 @@ const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = 
   failure: (value) => value === null || isJsonObject(value),
   whole: (value) => value === undefined || isFlag(value),
   rescued: (value) => value === undefined || isFlag(value),
+  reached: (value) =>
+    value === undefined || (isJsonObject(value) && isPosition(value['position']) && isHardState(value['hardState'])),
+  rebuildTo: (value) => value === undefined || isPosition(value),
 };

@@ -26,10 +26,15 @@ export function captureOf(
   { record, states }: LogCapture,
   segments: readonly SegmentSummary[] | null,
   health: LogHealth,
+  wasOffline: boolean,
 ): LogCapture | null {
-  const failure = health.offline ? health.failure : null;
+  // If it went offline during the capture, the journal has later records of it. The next checkpoint records the failure.
+  const failure = wasOffline || health.halted ? health.failure : null;
   const whole = last.failure === null ? last.rescued : last.whole;
   if (health.halted) return { record: { ...last, failure, whole }, states: NO_STATES };
   if (segments === null) return null;
-  return { record: { ...record, segments, failure, whole: failure !== null, rescued: false }, states };
+  return {
+    record: { ...record, segments, failure, whole: failure !== null, rescued: false, reached: undefined },
+    states,
+  };
 }

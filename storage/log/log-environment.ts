@@ -49,6 +49,8 @@ export interface LogEnvironment {
   readonly tails: TailBudget;
   readonly readAhead: ReadAhead;
   readonly referencePolicy: Pick<ReferencePolicy, 'prefersSync'>;
+  /** The data directory is durably marked with it. */
+  readonly formatVersion: number;
   /** See `StoreOptions`. */
   readonly ioErrorIsDamage: boolean;
   /** See `data/quarantine.ts`. */

@@ -33,5 +33,7 @@ export function failureOf(error: unknown): LogFailure | null {
   if (error instanceof DamageError)
     return { kind: 'damaged', path: error.path, position: error.position, reason: error.reason };
   if (!(error instanceof DiskError)) return null;
-  return { kind: error.kind === 'full' ? 'full' : 'disk', path: error.path, position: null, reason: error.message };
+  const place = { path: error.path, position: null, reason: error.message };
+  if (error.kind === 'denied' || error.kind === 'handles') return { kind: 'disk', transient: error.kind, ...place };
+  return { kind: error.kind === 'full' ? 'full' : 'disk', ...place };
 }

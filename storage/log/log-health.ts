@@ -45,7 +45,9 @@ export class LogHealth {
     return true;
   }
 
-  halt(): void {
+  halt(cause: LogFailure): void {
+    // A failed write may lose data, so it outranks a refused access.
+    if (this.#failure?.transient !== undefined && cause.kind !== 'full') this.#failure = cause;
     this.#halted = true;
   }
 

@@ -8,7 +8,7 @@
  * only, and must not be lost with it. Such an error is kept and given to the next user of the path.
  */
 import { assert } from '../../raft/index.ts';
-import { syncFault } from '../disk.ts';
+import { datasyncFailed } from '../disk.ts';
 import type { Disk, DiskFile, OpenMode } from '../disk.ts';
 import { BatchBoundaries } from './batch-boundaries.ts';
 
@@ -98,11 +98,12 @@ export class FileCache {
 
   /** Opens the file (or finds it open); release it. Rejects with the disk's error, or with one that was kept for this path. */
   async use(path: string, mode: OpenMode): Promise<OpenFile> {
+    // A late reader of a deleted log may have opened the file that had this name.
+    if (mode === 'exclusive') this.forget(path);
     // Opened anew beside that sync, the file would never tell that it failed.
     for (let closing = this.#closing.get(path); closing !== undefined; closing = this.#closing.get(path)) await closing;
     if (this.#failed.has(path)) throw this.#failed.get(path);
     const found = this.tryUse(path);
-    assert(found === null || mode !== 'exclusive', () => `${path} is to be made, and is open`);
     if (found !== null) return found;
     const opening = this.#opening.get(path) ?? this.#openFile(path, mode);
     const file = await opening;
@@ -201,10 +202,10 @@ export class FileCache {
       // Told to the next user of the path: its log, which then fails.
       if (failure !== null) this.#failed.set(path, failure);
     };
-    const closing: Promise<void> = file.file.datasync().then(
-      () => end(null),
-      (error: unknown) => end(syncFault(error)),
-    );
+    const closing: Promise<void> = file.file
+      .datasync()
+      .then(undefined, datasyncFailed)
+      .then(() => end(null), end);
     this.#closing.set(path, closing);
   }
 

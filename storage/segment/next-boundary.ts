@@ -89,7 +89,7 @@ async function endByCrc(window: FileWindow, from: number, header: BatchHeader, l
 }
 
 /** The positions in the range whose bytes could be a header. Unreadable sectors have none. */
-async function* headerLookalikes(window: FileWindow, from: number, to: number): AsyncGenerator<number> {
+export async function* headerLookalikes(window: FileWindow, from: number, to: number): AsyncGenerator<number> {
   for (let start = from; start < Math.min(to, window.size); start += STEP_BYTES) {
     const bytes = await window.salvage(start, Math.min(to, start + STEP_BYTES + BATCH_HEADER_BYTES - 1));
     for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; at += 1)

@@ -13,7 +13,7 @@
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isErasureMark, isHoleMark } from '../batch/index.ts';
-import { DiskError, syncFault } from '../disk.ts';
+import { datasyncFailed, DiskError, syncFault } from '../disk.ts';
 import type { Pending } from '../disk.ts';
 import { asBuffer, readInt64 } from '../int64.ts';
 import type { StoredBatch } from '../replica-log.ts';
@@ -389,7 +389,7 @@ export class SegmentSet {
     try {
       segment.dirty = false;
       open.dirty = false;
-      await open.file.datasync();
+      await open.file.datasync().then(undefined, datasyncFailed);
     } finally {
       open.release();
     }

@@ -387,6 +387,29 @@ describe('a truncated suffix', () => {
     expect(persistOf(bench.receive(2, probe))).toMatchObject({ truncateTo: 1, quarantine });
   });
 
+  const reset = (end: number, before: number) => {
+    return { kind: 'reset', term: 4, progressId: 1, start: { end, term: before }, termStart: 1, highWatermark: end };
+  };
+
+  it.each([
+    [{ uncleanTerm: term(4) }, 3, 4, true],
+    [{ uncleanTerm: term(4) }, 9, 4, true],
+    [{ uncomparedTerm: term(4) }, 9, 4, true],
+    [{ uncleanTerm: term(4) }, 9, 2, false],
+    [{}, 9, 4, false],
+  ])('after %j and a reset to offset %i of term %i is quarantined: %s', (election, end, before, quarantine) => {
+    const bench = isrBench({ log: [2, 2, 2] });
+    assign(bench, { ...led, ...election });
+    expect(persistOf(bench.receive(2, reset(end, before)))).toMatchObject({ reset: { end }, quarantine });
+  });
+
+  it.each([probe, reset(9, 4)])('survives the $kind of an unannounced leader from outside the ISR', (message) => {
+    const bench = isrBench({ log: [2, 2, 2] });
+    assign(bench, { term: term(3), leader: { node: nodeId(3), incarnation: lifeOf(3) }, isr: [nodeId(1), nodeId(3)] });
+    bench.receive(2, message);
+    expect(bench.core.log.end).toBe(3);
+  });
+
   it('stays until metadata says how a leaderless partition got its leader', () => {
     const bench = isrBench({ log: [2, 2, 2] });
     assign(bench, { term: term(3), leader: null });

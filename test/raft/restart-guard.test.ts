@@ -99,6 +99,15 @@ describe('a restarted voter', () => {
     expect(flags).toEqual([witness, witness]);
   });
 
+  it.each([
+    [2, false],
+    [1001, true],
+  ])('that is reset beyond its end in term %i quarantines its log: %s', (inTerm, quarantine) => {
+    const bench = restarted({ config: { uncomparedTermMargin: 1000 } });
+    const reset = { term: inTerm, progressId: 1, start: { end: 9, term: inTerm }, termStart: 1, highWatermark: 9 };
+    expect(persistOf(bench.receive(2, { kind: 'reset', ...reset }))).toMatchObject({ quarantine });
+  });
+
   it.each([true, false])('quarantines what its first leader truncates (restarted: %s)', (quarantine) => {
     expect(persistOf(heartbeat(restarted({ restarted: quarantine }), 1, 1))).toMatchObject({
       truncateTo: 1,

@@ -2,6 +2,8 @@
 import { expect } from 'vitest';
 import { millis, present } from '../../raft/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
+import { countingReplicas } from '../../src/cluster/metadata/index.ts';
+import { partitionGroup } from '../../src/partition/index.ts';
 
 /** Little is served from memory, segments are small: what is old is read from files. */
 export const SMALL = { settings: ['tail.max.bytes=16384', 'log.segment.bytes=1048576'] };
@@ -19,6 +21,15 @@ export function damage(stage: Stage, number: number, topic: string): string {
   expect(segments(stage, number, topic).length).toBeGreaterThan(1);
   disk.flipBit(path, (disk.cachedBytes(path)?.length ?? 0) * 4);
   return path;
+}
+
+/** Unlike damage in a segment, this fails the log. */
+export function removeDirectory(stage: Stage, number: number, topic = 't'): void {
+  const { disk } = stage.cluster.machine(number);
+  const { directory, name } = disk.parent(segments(stage, number, topic)[0].replace(/\/[^/]+$/, ''));
+  directory.unlink(name);
+  disk.writeBack();
+  disk.damages += 1;
 }
 
 /** More than one segment in every replica. */
@@ -40,6 +51,24 @@ export function untilFull(stage: Stage, topic = 't'): Promise<number> {
     30_000,
     'all are in sync',
   );
+}
+
+export function counting({ cluster }: Stage, topic = 't'): readonly number[] {
+  const [image, record] = [cluster.image(), cluster.record(topic, 0)];
+  return image === null || record === null ? [] : countingReplicas(image, record);
+}
+
+/** In the order of the assignment. */
+export function stages({ cluster }: Stage, topic = 't'): readonly string[] {
+  const { replicas = [], topicId = '' } = cluster.record(topic, 0) ?? {};
+  return replicas.map((node) => cluster.node(node)?.node.hosting.stageOf(partitionGroup(topicId, 0)) ?? 'down');
+}
+
+export function untilActive(stage: Stage, topic = 't'): Promise<number> {
+  const isActive = (): boolean =>
+    stage.cluster.leader(topic, 0) !== null &&
+    stages(stage, topic).every((each, at) => each === 'active' && at < counting(stage, topic).length);
+  return stage.cluster.until(isActive, 30_000, 'all replicas are active and count');
 }
 
 /** An operator's word: any live replica may lead. */

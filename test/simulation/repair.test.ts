@@ -1,30 +1,41 @@
 /** Stories of logs that fail while their node runs, or that a start finds failed: damage, faults of the disk; and what comes of it. */
 import { describe, expect, it } from 'vitest';
 import { present } from '../../raft/index.ts';
-import { damage, electUncleanly, errors, failed, fill, isr, segments, SMALL, untilFull } from './damage.ts';
+import {
+  damage,
+  electUncleanly,
+  errors,
+  failed,
+  fill,
+  isr,
+  segments,
+  SMALL,
+  stages,
+  untilActive,
+  untilFull,
+} from './damage.ts';
 import { tell } from './story.ts';
 
 describe('a damaged segment', () => {
-  it('of a leader, found by a consumer: another leads, the replica is rebuilt, nothing is missing', async () => {
+  it('of a leader, found by a consumer: it is repaired in place, and nothing is missing', async () => {
     await tell(SMALL, async (stage) => {
       const { cluster } = stage;
       await stage.topic('t');
       await fill(stage);
       const writer = stage.writer({ topic: 't', padding: 1000, idempotent: true }).start();
       const leader = cluster.leader('t', 0) ?? 0;
-      const path = damage(stage, leader, 't');
-      stage.reader({ topic: 't' }).start();
-      await cluster.until(() => ![null, leader].includes(cluster.leader('t', 0)), 5000, 'another leader');
-      await untilFull(stage);
-      expect(failed(stage, leader)).toEqual({ total: 1, offline: 0 });
-      expect(errors(stage, leader, 'replica is offline')).toHaveLength(1);
-      expect(errors(stage, leader, 'replica is offline')[0]).toMatch(new RegExp(`${path} at byte [0-9]+`));
+      damage(stage, leader, 't');
+      const reader = stage.reader({ topic: 't' }).start();
+      await cluster.until(() => stages(stage).includes('repairing'), 5000, 'the damage is found');
+      await cluster.until(() => reader.count >= 40, 5000, 'all is read');
+      await untilActive(stage);
+      expect([cluster.leader('t', 0), failed(stage, leader)]).toEqual([leader, { total: 0, offline: 0 }]);
       expect(writer.longestGap).toBeLessThan(1000);
       await stage.end();
     });
   });
 
-  it('of a leader, found by a follower that catches up: the other follower leads, and both are brought up', async () => {
+  it('of a leader, found by a follower that catches up: the other follower has the copy', async () => {
     await tell(SMALL, async (stage) => {
       const { cluster } = stage;
       await stage.topic('t');
@@ -34,14 +45,13 @@ describe('a damaged segment', () => {
       await fill(stage);
       damage(stage, leader, 't');
       cluster.startDead();
-      await cluster.until(() => ![null, leader].includes(cluster.leader('t', 0)), 10_000, 'another leader');
-      await untilFull(stage);
-      expect(failed(stage, leader)).toEqual({ total: 1, offline: 0 });
+      await untilActive(stage);
+      expect(cluster.node(leader)?.node.repairs.totals.repaired).toBe(1);
       await stage.end();
     });
   });
 
-  it('that a start finds: the replica is out of the ISR from the registration on, and rebuilt', async () => {
+  it('that a start finds: it is repaired without a reader', async () => {
     await tell(SMALL, async (stage) => {
       const { cluster } = stage;
       await stage.topic('t');
@@ -52,8 +62,8 @@ describe('a damaged segment', () => {
       cluster.machine(other).disk.truncateAtRest(segments(stage, other, 't')[0] ?? '', 1000);
       cluster.startDead();
       await cluster.untilReady();
-      await untilFull(stage);
-      expect(failed(stage, other)).toEqual({ total: 1, offline: 0 });
+      await untilActive(stage);
+      expect(cluster.node(other)?.node.repairs.totals.repaired).toBe(1);
       await stage.end();
     });
   });
@@ -69,10 +79,9 @@ describe('a replica that cannot be rebuilt', () => {
       cluster.kill(3);
       await fill(stage);
       expect(isr(stage)).toEqual([leader]);
-      damage(stage, leader, 't');
-      const reader = stage.reader({ topic: 't' }).start();
-      await cluster.until(() => cluster.replica(leader, 't', 0)?.failed !== null, 5000, 'it has failed');
-      reader.stop();
+      const mend = cluster.machine(leader).disk.inject({ operation: 'datasync', path: /logs\/t-0\./, times: Infinity });
+      await cluster.wait(present(cluster.node(leader), 'node').store.checkpoint());
+      await cluster.until(() => cluster.leader('t', 0) === null, 5000, 'it has failed');
       cluster.startDead();
       await cluster.untilReady();
       await cluster.run(3000);
@@ -80,26 +89,10 @@ describe('a replica that cannot be rebuilt', () => {
       expect(errors(stage, leader, 'run an unclean election')).toHaveLength(1);
       expect(segments(stage, leader, 't').length).toBeGreaterThan(1);
       expect(await electUncleanly(stage, 't')).toMatchObject({ kind: 'done' });
+      mend();
       await untilFull(stage);
       expect(cluster.leader('t', 0)).not.toBe(leader);
-      cluster.stopClients();
-    });
-  });
-
-  it('because its vote is lost with its log stays offline; the other voters go on', async () => {
-    await tell(SMALL, async (stage) => {
-      const { cluster } = stage;
-      await stage.topic('q', { configs: { replication: 'quorum' } });
-      await fill(stage, 'q');
-      const leader = cluster.leader('q', 0) ?? 0;
-      damage(stage, leader, 'q');
-      const reader = stage.reader({ topic: 'q' }).start();
-      await cluster.until(() => ![null, leader].includes(cluster.leader('q', 0)), 10_000, 'another leader');
-      const writer = stage.writer({ topic: 'q' }).start();
-      await cluster.until(() => writer.acked > 20, 5000, 'records are committed');
-      expect(failed(stage, leader)).toEqual({ total: 1, offline: 1 });
-      expect(cluster.record('q', 0)?.lossy).toMatchObject([{ node: leader, failed: true }]);
-      await cluster.until(() => reader.count > 50, 5000, 'all are read');
+      expect(cluster.node(leader)?.store.status().quarantine[0]?.bytes).toBeGreaterThan(40 * 40_000);
       cluster.stopClients();
     });
   });

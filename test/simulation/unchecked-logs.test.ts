@@ -2,11 +2,11 @@
 import { expect, it, vi } from 'vitest';
 import { Consumer, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/node-view.ts';
-import { electUncleanly, segments, untilFull } from './damage.ts';
+import { electUncleanly, removeDirectory, segments, stages, untilFull } from './damage.ts';
 import { tell } from './story.ts';
 
-/** Node 1 leads t-0, whose check waits for `release`. Nodes in `damaged` have a truncated segment. */
-function afterOutage({ damaged = [1], configs = {} }, story) {
+/** Node 1 leads t-0, whose check waits for `release`. Nodes in `damaged` have a truncated segment, those in `failed` no directory. */
+function afterOutage({ failed = [], damaged = failed.length > 0 ? [] : [1], configs = {} }, story) {
   return tell({ sizes: { assignmentSlice: 1 } }, async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: Array(4).fill([1, 2, 3]), configs });
@@ -20,6 +20,7 @@ function afterOutage({ damaged = [1], configs = {} }, story) {
     const bytesOn = (node) => Buffer.from(cluster.machine(node).disk.cachedBytes(path) ?? []);
     const written = bytesOn(1);
     for (const node of damaged) cluster.machine(node).disk.truncateAtRest(path, 1000);
+    for (const node of failed) removeDirectory(stage, node);
     cluster.startDead();
     // Keeps the others fenced, so that node 1 is elected.
     await cluster.until(() => cluster.nodes().length === 3, 5000, 'all run');
@@ -57,7 +58,7 @@ it.each(['1', '2'])('a write checks only the logs that it needs (min.insync.repl
 );
 
 it('a move to the unchecked leader waits for the check and for the report of its damage', () =>
-  afterOutage({}, async ({ cluster, release }) => {
+  afterOutage({ failed: [1] }, async ({ cluster, release }) => {
     await cluster.wait(
       new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [1] }]),
     );
@@ -107,10 +108,10 @@ it('lowering min.insync.replicas keeps the ELR', () =>
     expect(cluster.record('t', 0)).toMatchObject({ isr: [1], elr: [2, 3] });
   }));
 
-it.each([[[2]], [[1, 2]]])('a damaged follower keeps what it has until a checked log leads (damaged: %j)', (damaged) =>
-  afterOutage({ damaged }, async ({ cluster, bytesOn }) => {
-    await cluster.run(4000);
-    expect([cluster.record('t', 0).elr, bytesOn(2).length]).toEqual([[3], 1000]);
+it.each([[[2]], [[1, 2]]])('a failed follower is not rebuilt until a checked log leads (failed: %j)', (failed) =>
+  afterOutage({ failed }, async (stage) => {
+    await stage.cluster.run(4000);
+    expect([stage.cluster.record('t', 0).elr, stages(stage).slice(0, 2)]).toEqual([[3], ['dormant', 'failed']]);
   }),
 );
 
@@ -153,7 +154,7 @@ function withOneCopy({ replicas = [4, 5], isDamaged = true, configs = {} }, stor
     const producer = new Producer(cluster.client('producer'), { acks: 'all', idempotent: false });
     await cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(2000) }));
     for (const node of [5, 4]) await cluster.wait(cluster.stop(node));
-    if (isDamaged) cluster.machine(4).disk.truncateAtRest(segments(stage, 4, 't')[0], 1000);
+    if (isDamaged) removeDirectory(stage, 4);
     cluster.startDead([5]);
     await cluster.untilReady();
     await cluster.run(50);

@@ -77,15 +77,16 @@ describe('records whose segment could not be written', () => {
     await expectAll(rig, await rig.openLog(store));
   });
 
-  it('lie aside when an older one is damaged, and an operator goes on without', async () => {
+  it('are in the log again when an older one is damaged, if that can be repaired', async () => {
     const { rig, store, mend } = await failing('damaged, too');
     await recycleJournal(rig, store);
     mend();
     rig.machine.disk.flipBit('/data/logs/topic-a-0/00000000000000000000.log', 4500 * 8);
-    const salvaged = await rig.run(store.salvageLog(GROUP));
-    expect(salvaged).toMatchObject({ end: 4, lostTo: 20 });
-    expect(salvaged?.aside).toContain(`${RESCUED}.damaged`);
-    expect((await rig.openLog(store)).logEnd).toBe(4);
+    rig.kill();
+    const log = await rig.openLog(await rig.tryOpen({}, { isRepairable: () => true }));
+    expect((await rig.readAll(log, 10)).map(({ bytes }) => bytes)).toEqual(
+      batches.slice(10, 20).map(({ bytes }) => bytes),
+    );
   });
 
   it('are kept while the disk goes on refusing them', async () => {

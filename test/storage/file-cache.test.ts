@@ -72,3 +72,14 @@ it('a sync that fails when its file is removed already says nothing of the one t
   await rig.world.runFor(10);
   (await rig.run(files.use(PATH, 'write'))).release();
 });
+
+it('a late reader of a deleted log does not lend its handle to the next file of that name', async () => {
+  const rig = new StoreRig('late reader');
+  const { disk } = rig.machine.ports();
+  const files = new FileCache(disk, 10);
+  (await rig.run(files.use(PATH, 'create'))).release();
+  await rig.run(disk.removeFile(PATH));
+  const next = await rig.run(files.use(PATH, 'exclusive'));
+  await rig.run(Promise.resolve(next.file.write([Buffer.from('new')], 0)));
+  expect(Buffer.from(rig.machine.disk.cachedBytes(PATH) ?? []).toString()).toBe('new');
+});

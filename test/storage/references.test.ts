@@ -199,17 +199,26 @@ describe('damage to referenced batches', () => {
     await expectAfterRestart(rig);
   });
 
-  it('is set aside when the operator accepts the loss', async () => {
-    const { rig, disk } = await filled('salvaged');
+  it('that replaces a file becomes a hole in a rebuild, and that file is quarantined', async () => {
+    const { rig } = await filled('salvaged');
     rig.kill();
-    disk.flipBit(segment(5), 4500 * 8);
-    const store = await rig.open();
-    expect(await rig.run(store.salvageLog(GROUP))).toMatchObject({
-      end: 7,
-      lostTo: 15,
-      aside: [`${segment(5)}.damaged`, `${segment(10)}.damaged`, '/data/logs/topic-a-0/rescued.journal.damaged'],
-    });
-    rig.powerLoss('lose-all');
-    await expectAfterRestart(rig, batches.slice(0, 7));
+    const file = await rig.run(rig.machine.ports().disk.open(segment(5), 'write'));
+    const others = batches
+      .slice(5, 10)
+      .map(({ position: { base, term, bytes } }) => makeBatch(base, term, { bytes, fill: 99 }));
+    await rig.run(
+      Promise.resolve(
+        file.write(
+          others.map(({ bytes }) => bytes),
+          0,
+        ),
+      ),
+    );
+    rig.kill();
+    const store = await rig.tryOpen({}, { isRepairable: () => true });
+    await rig.run(store.rebuildLog(GROUP, false));
+    const log = await rig.openLog(store, SMALL);
+    expect([log.failure, log.logEnd, store.status().quarantine.length]).toEqual([null, 15, 1]);
+    expect(log.integrity.holes).toMatchObject([{ base: 5, end: 10 }]);
   });
 });

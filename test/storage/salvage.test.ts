@@ -1,183 +1,220 @@
-/** Going on with what is left of a damaged log: cut before the damage, the rest put aside, nothing of it forgotten or brought back. */
+/** Logs that are blocked or have failed: reopened, rebuilt or salvaged without deleting a record. */
 import { describe, expect, it } from 'vitest';
 import { spoilSectors } from '../../chaos/sim/index.ts';
-import type { ReplicaLog, Store } from '../../storage/index.ts';
-import { GROUP, makeBatch, StoreRig } from './store-rig.ts';
+import type { FlushPolicy, ReplicaLog, Store } from '../../storage/index.ts';
+import { change, GROUP, makeBatch, OTHER, StoreRig, vote } from './store-rig.ts';
 
-const SMALL = { segmentBytesMax: 10_000, indexIntervalBytes: 1500 };
 const DIRECTORY = '/data/logs/topic-a-0';
-const batches = Array.from({ length: 40 }, (_, index) => makeBatch(index, 1 + Math.floor(index / 20), { bytes: 1000 }));
+const RESCUED = '/data/journal/rescued-1';
+const batches = Array.from({ length: 41 }, (_, index) => makeBatch(index, index < 25 ? 1 : 2, { bytes: 1000 }));
 
 function segment(base: number): string {
   return `${DIRECTORY}/${String(base).padStart(20, '0')}.log`;
 }
 
-/** Forty batches in segments of ten; `flipped` is damaged, found by a read, and the store still open. */
-async function damaged(
-  seed: string,
-  flipped: { readonly base: number; readonly byte: number },
-  logStart = 0,
-): Promise<{ readonly rig: StoreRig; readonly store: Store; readonly log: ReplicaLog; readonly was: Buffer }> {
-  const rig = new StoreRig(seed);
-  const first = await rig.open();
-  const filled = await rig.openLog(first, SMALL);
-  for (let at = 0; at < 40; at += 10) await rig.persist(filled, { append: batches.slice(at, at + 10) });
-  filled.saveState('producers', filled.logEnd, Buffer.from('state'));
-  if (logStart > 0) await rig.persist(filled, { logStart });
-  await rig.run(first.close());
-  rig.kill();
-  rig.machine.disk.flipBit(segment(flipped.base), flipped.byte * 8);
-  const was = Buffer.from(rig.machine.disk.cachedBytes(segment(flipped.base)) ?? []);
-  const store = await rig.open();
-  const log = await rig.openLog(store, SMALL);
-  await rig.readAll(log).catch(() => undefined);
-  expect(log.failure).toMatchObject({ kind: 'damaged' });
-  return { rig, store, log, was };
+/** Forty batches in segments of ten. The checkpoint covers fifteen. */
+class Rig extends StoreRig {
+  readonly disk = this.machine.disk;
+  flush: FlushPolicy;
+  store: Store;
+  log: ReplicaLog;
+
+  static async filled(flush: FlushPolicy, level = 5, seed = 1): Promise<Rig> {
+    const rig = new Rig(seed);
+    rig.flush = flush;
+    await rig.start();
+    await rig.run(rig.store.setFeatureLevel(level));
+    await rig.persist(rig.log, { hardState: vote(1), append: batches.slice(0, 15) });
+    await rig.run(rig.store.checkpoint());
+    await rig.persist(rig.log, { hardState: vote(2), append: batches.slice(15, 40) });
+    await rig.world.runFor(100);
+    return rig;
+  }
+
+  async start(): Promise<void> {
+    this.store = await this.tryOpen({ referenceBytesMin: Infinity }, { isRepairable: () => true });
+    await this.reopen(Promise.resolve());
+  }
+
+  async reopen(closed: Promise<unknown> = this.store.closeLog(GROUP)): Promise<void> {
+    await this.run(closed);
+    this.log = await this.openLog(this.store, { segmentBytesMax: 10_000, flush: this.flush });
+  }
+
+  async restartAfter(damage: (rig: Rig) => unknown): Promise<void> {
+    this.kill();
+    await damage(this);
+    this.kill();
+    await this.start();
+  }
+
+  remove(path: string): Promise<void> {
+    const { disk } = this.machine.ports();
+    return this.run(path === DIRECTORY ? disk.removeTree(path) : disk.removeFile(path));
+  }
+
+  /** Refuses `operation` from the next append and checkpoint on. */
+  async refuse(operation: string, error = 'denied'): Promise<void> {
+    this.disk.inject({ operation, error, path: DIRECTORY, times: Infinity });
+    this.log.persist(change({ append: batches.slice(40) }), () => undefined);
+    void this.store.checkpoint();
+    await this.world.runFor(1000);
+  }
+
+  /** The log end, and the offsets of the holes. */
+  async shape(): Promise<unknown> {
+    const { integrity, logStart, logEnd, failure } = this.log;
+    expect(failure).toBeNull();
+    for (let base = logStart; base < logEnd;)
+      base = (await this.run(integrity.verify({ base, end: logEnd }, 1 << 20))).end;
+    return [logEnd, ...integrity.holes.map(({ base, end }) => `${base}-${end}`)];
+  }
+
+  /** The batches that no segment has durably, neither in the log nor in the quarantine. */
+  gone(): readonly number[] {
+    const paths = this.disk.paths().filter((path) => path.includes('topic-a-0'));
+    const files = paths.map((path) => Buffer.from(this.disk.durableBytes(path) ?? []));
+    return batches.slice(0, 40).flatMap(({ bytes }, at) => (files.some((file) => file.includes(bytes)) ? [] : at));
+  }
 }
 
-async function readBack(rig: StoreRig, log: ReplicaLog): Promise<readonly number[]> {
-  return (await rig.readAll(log)).map(({ position }) => position.base);
-}
-
-function numbers(from: number, to: number): readonly number[] {
-  return Array.from({ length: to - from }, (_, index) => from + index);
-}
-
-describe('a log that is salvaged', () => {
-  it('ends before the damage; the damaged file and all after it lie aside as they were', async () => {
-    const { rig, store, was } = await damaged('middle', { base: 20, byte: 4500 });
-    const salvaged = await rig.run(store.salvageLog(GROUP));
-    expect(salvaged).toEqual({
-      end: 24,
-      lostTo: 40,
-      damage: { kind: 'damaged', path: segment(20), position: 4000, reason: 'the CRC does not match' },
-      aside: [`${segment(20)}.damaged`, `${segment(30)}.damaged`],
-    });
-    expect(Buffer.from(rig.machine.disk.durableBytes(`${segment(20)}.damaged`) ?? [])).toEqual(was);
-    const log = await rig.openLog(store, SMALL);
-    expect([log.failure, log.lossy, log.recovered.terms]).toMatchObject([null, true, [{ term: 1 }, { term: 2 }]]);
-    expect(await readBack(rig, log)).toEqual(numbers(0, 24));
-    expect(await rig.run(log.loadState('producers', log.logEnd))).toBe(null);
-    await rig.persist(log, { append: [makeBatch(24, 3)] });
+describe.each(['always', 'os'] as const)('a log with flush=%s', (flush) => {
+  it.each(['open', 'write', 'rename', 'syncDirectory'])('is whole after %s was denied', async (operation) => {
+    const rig = await Rig.filled(flush);
+    await rig.refuse(operation);
+    await rig.reopen();
+    await rig.restartAfter(() => undefined);
+    if (operation !== 'rename') expect(rig.log.failure).toMatchObject({ transient: 'denied' });
+    rig.disk.faults.clear();
+    await rig.reopen();
     rig.powerLoss('lose-all');
-    expect(await readBack(rig, await rig.openLog(await rig.open(), SMALL))).toEqual(numbers(0, 25));
+    await rig.start();
+    expect([rig.log.failure, rig.log.lossy, rig.gone()]).toEqual([null, false, []]);
+    expect([rig.disk.find(RESCUED), rig.store.status().quarantine]).toEqual([null, []]);
   });
 
-  it.each([
-    { title: 'in its first batch', base: 0, byte: 500, logStart: 0, left: numbers(0, 0), end: 0 },
-    { title: 'in the first batch of a later segment', base: 20, byte: 500, logStart: 0, left: numbers(0, 20), end: 20 },
-    { title: 'above a log start', base: 10, byte: 7500, logStart: 13, left: numbers(13, 17), end: 17 },
-    { title: 'in what lies below the log start', base: 10, byte: 1500, logStart: 13, left: [], end: 13 },
-  ])('with the damage $title', async ({ title, base, byte, logStart, left, end }) => {
-    const rig = new StoreRig(title);
-    const first = await rig.open();
-    const filled = await rig.openLog(first, SMALL);
-    for (let at = 0; at < 40; at += 10) await rig.persist(filled, { append: batches.slice(at, at + 10) });
-    if (logStart > 0) await rig.persist(filled, { logStart });
-    await rig.run(first.close());
-    rig.kill();
-    rig.machine.disk.flipBit(segment(base), byte * 8);
-    // Below the log start nobody reads: there another segment is damaged too.
-    if (byte === 1500) rig.machine.disk.flipBit(segment(30), 500 * 8);
-    const store = await rig.open();
-    await rig.readAll(await rig.openLog(store, SMALL)).catch(() => undefined);
-    expect(await rig.run(store.salvageLog(GROUP))).toMatchObject({ end, lostTo: 40 });
-    const log = await rig.openLog(store, SMALL);
-    expect([log.failure, log.logStart, log.logEnd]).toEqual([null, logStart, end]);
-    expect((await readBack(rig, log)).filter((at) => at >= logStart)).toEqual(left);
-    await rig.persist(log, { append: [makeBatch(end, 3)] });
-    rig.kill();
-    expect((await rig.openLog(await rig.open(), SMALL)).logEnd).toBe(end + 1);
+  it('remembers a power loss while it was blocked', async () => {
+    const rig = await Rig.filled(flush);
+    await rig.refuse('write');
+    rig.powerLoss('lose-all');
+    await rig.start();
+    await rig.restartAfter(() => rig.disk.faults.clear());
+    expect([rig.log.failure, rig.log.lossy]).toEqual([null, flush === 'os']);
   });
 
-  it('ends before a sector that cannot be read; the copy of its file has zeros there', async () => {
-    const rig = new StoreRig('sector');
-    const store = await rig.open();
-    const filled = await rig.openLog(store, SMALL);
-    for (let at = 0; at < 40; at += 10) await rig.persist(filled, { append: batches.slice(at, at + 10) });
-    await rig.run(store.close());
-    rig.kill();
-    const was = Buffer.from(rig.machine.disk.cachedBytes(segment(20)) ?? []);
-    spoilSectors(rig.machine.disk, segment(20), 4500, 10);
-    const again = await rig.open();
-    await rig.readAll(await rig.openLog(again, SMALL)).catch(() => undefined);
-    expect(await rig.run(again.salvageLog(GROUP))).toMatchObject({
-      end: 24,
-      lostTo: 40,
-      damage: { path: segment(20) },
-    });
-    expect(await readBack(rig, await rig.openLog(again, SMALL))).toEqual(numbers(0, 24));
-    was.fill(0, 4096, 8192);
-    expect(Buffer.from(rig.machine.disk.durableBytes(`${segment(20)}.damaged`) ?? [])).toEqual(was);
+  it('holds the journal below format 5 until its directory takes the rescued records', async () => {
+    const rig = await Rig.filled(flush, 4);
+    const other = await rig.openLog(rig.store, {}, OTHER);
+    await rig.refuse('write');
+    expect(other.failure?.kind).toBe('full');
+    rig.disk.faults.clear();
+    await rig.reopen();
+    expect([other.failure, rig.log.failure, rig.gone()]).toEqual([null, null, []]);
   });
 
-  it('is not another one after a crash at any moment: it can be asked for again', async () => {
-    for (let steps = 1; steps < 400; steps += 1) {
-      const { rig, store, was } = await damaged(`crash ${steps}`, { base: 20, byte: 4500 });
+  it('has failed if a sync returned EROFS', async () => {
+    const rig = await Rig.filled(flush);
+    await rig.refuse('datasync');
+    expect([rig.log.failure?.kind, rig.log.failure?.transient]).toEqual(['disk', undefined]);
+  });
+
+  it('leaves no rescued records when it is deleted', async () => {
+    const rig = await Rig.filled(flush);
+    await rig.refuse('write');
+    expect(rig.disk.find(RESCUED)).not.toBeNull();
+    await rig.run(rig.store.deleteLog(GROUP));
+    expect(rig.disk.find(RESCUED)).toBeNull();
+  });
+
+  it('is not salvaged while it is sound or only blocked', async () => {
+    const rig = await Rig.filled(flush);
+    expect(await rig.run(rig.store.salvageLog(GROUP))).toBeNull();
+    await rig.refuse('write');
+    expect(await rig.run(rig.store.salvageLog(GROUP).catch(String))).toContain('no data is lost');
+  });
+
+  it('keeps the end that it had when a write failed', async () => {
+    const rig = await Rig.filled(flush);
+    await rig.refuse('write', 'io');
+    rig.disk.faults.clear();
+    await rig.reopen(rig.store.salvageLog(GROUP));
+    expect(await rig.shape()).toEqual(flush === 'os' ? [41, '40-41'] : [41]);
+    expect([rig.gone(), rig.store.status().quarantine]).toEqual([[], []]);
+  });
+
+  it('keeps the state of its deleted prefix in a rebuild', async () => {
+    const rig = await Rig.filled(flush);
+    rig.log.saveStartState({ end: 22, term: 1, state: Buffer.from('producers') }, true);
+    await rig.persist(rig.log, { logStart: 22 });
+    await rig.refuse('write', 'io');
+    rig.disk.faults.clear();
+    await rig.reopen(rig.store.rebuildLog(GROUP, false));
+    expect([rig.log.logStart, await rig.shape()]).toEqual([22, [flush === 'os' ? 40 : 41]]);
+    expect(await rig.run(rig.log.loadStartState())).toMatchObject({ end: 22 });
+  });
+
+  it('keeps its vote and position if its rescued records are damaged', async () => {
+    const rig = await Rig.filled(flush);
+    await rig.refuse('write');
+    rig.disk.faults.clear();
+    await rig.restartAfter(() => rig.disk.flipBit(RESCUED, 100));
+    await rig.reopen(rig.store.rebuildLog(GROUP, true));
+    rig.powerLoss('lose-all');
+    await rig.start();
+    expect([await rig.shape(), rig.gone()]).toEqual([[15], []]);
+    expect([rig.log.recovered.hardState, rig.log.rebuildTo]).toEqual([vote(2), { end: 41, term: 2 }]);
+  });
+
+  it('is all holes when it is salvaged without its directory', async () => {
+    const rig = await Rig.filled(flush);
+    await rig.run(rig.store.close());
+    await rig.restartAfter(() => rig.remove(DIRECTORY));
+    await rig.reopen(rig.store.salvageLog(GROUP));
+    expect(await rig.shape()).toEqual([40, '0-10', '10-20', '20-30', '30-40']);
+  });
+});
+
+describe.each([
+  ['a bit in the last batch', (rig) => rig.disk.flipBit(segment(30), 9500 * 8), [39], [39]],
+  ['a bit at the end of a file', (rig) => rig.disk.flipBit(segment(10), 9500 * 8), [40, '19-20'], [40, '19-20']],
+  ['a bit where the term changes', (rig) => rig.disk.flipBit(segment(20), 5500 * 8), [25], [40, '25-26']],
+  ['an unreadable header', (rig) => spoilSectors(rig.disk, segment(30), 3000, 10), [33], [40, '33-34']],
+  ['a missing file', (rig) => rig.remove(segment(10)), [40, '10-15', '15-20'], [40, '10-15', '15-20']],
+])('after the checkpoint, %s', (_, damage, rebuilt, salvaged) => {
+  async function failed(seed = 1): Promise<Rig> {
+    const rig = await Rig.filled('os', 5, seed);
+    rig.disk.writeBack();
+    await rig.restartAfter(damage);
+    expect(rig.log.failure).toMatchObject({ kind: 'damaged' });
+    return rig;
+  }
+
+  it('costs an operator no later record', async () => {
+    const rig = await failed();
+    await rig.reopen(rig.store.salvageLog(GROUP));
+    expect([await rig.shape(), rig.log.lossy]).toEqual([salvaged, true]);
+  });
+
+  it('is rebuilt with nothing deleted, whenever the node dies', async () => {
+    for (let steps = 1; steps < 2000; steps += 13) {
+      const rig = await failed(steps);
       let left = steps;
-      rig.machine.disk.watch = (_operation, _phase, path) => {
-        if (!path.startsWith(DIRECTORY)) return;
-        left -= 1;
-        if (left === 0) rig.kill();
-      };
-      const whole = await rig.run(store.salvageLog(GROUP)).then(
+      rig.disk.watch = () => (left -= 1) === 0 && rig.kill();
+      const isDone = await rig.reopen(rig.store.rebuildLog(GROUP, false)).then(
         () => true,
         () => false,
       );
-      rig.machine.disk.watch = null;
-      if (!whole) rig.powerLoss();
-      const again = whole ? store : await rig.open();
-      const log = await rig.openLog(again, SMALL);
-      // Killed before a checkpoint has seen the damage: it is found again.
-      await rig.readAll(log).catch(() => undefined);
-      if (log.failure !== null) expect(await rig.run(again.salvageLog(GROUP))).toMatchObject({ end: 24, lostTo: 40 });
-      expect(await readBack(rig, await rig.openLog(again, SMALL))).toEqual(numbers(0, 24));
-      const aside = rig.machine.disk.paths().filter((path) => path.startsWith(`${segment(20)}.damaged`));
-      expect(aside.map((path) => Buffer.from(rig.machine.disk.cachedBytes(path) ?? []).equals(was))).toContain(true);
-      if (whole) return;
+      rig.disk.watch = null;
+      await rig.restartAfter(() => undefined);
+      await rig.reopen(rig.store.rebuildLog(GROUP, false));
+      expect([await rig.shape(), rig.log.rebuildTo !== undefined]).toEqual([rebuilt, true]);
+      expect(rig.gone().filter((at) => !isLost(salvaged, at))).toEqual([]);
+      if (isDone) return;
     }
-    expect.unreachable('the salvage never ended');
-  });
-
-  it('that has not failed is left alone', async () => {
-    const rig = new StoreRig('well');
-    const store = await rig.open();
-    await rig.persist(await rig.openLog(store), { append: batches.slice(0, 2) });
-    expect(await rig.run(store.salvageLog(GROUP))).toBe(null);
-    expect(rig.machine.disk.paths().filter((path) => path.includes('damaged'))).toEqual([]);
-  });
-
-  it('whose write failed keeps everything that reached its files', async () => {
-    const rig = new StoreRig('write failed');
-    const store = await rig.open();
-    const log = await rig.openLog(store, SMALL);
-    await rig.persist(log, { append: batches.slice(0, 5) });
-    await rig.run(store.checkpoint());
-    await rig.persist(log, { append: batches.slice(5, 9) });
-    await rig.world.runFor(20);
-    rig.machine.disk.inject({ operation: 'datasync', path: /00\.log$/ });
-    await rig.run(store.checkpoint());
-    expect(log.failure).toMatchObject({ kind: 'disk' });
-    expect(await rig.run(store.salvageLog(GROUP))).toMatchObject({ end: 9, damage: null, aside: [] });
-    expect(await readBack(rig, await rig.openLog(store, SMALL))).toEqual(numbers(0, 9));
+    expect.unreachable('the rebuild never ended');
   });
 });
 
-it('a log whose fault has passed is salvaged whole, with what only the journal held', async () => {
-  const rig = new StoreRig('passed');
-  const first = await rig.open();
-  const filled = await rig.openLog(first, SMALL);
-  await rig.persist(filled, { append: batches.slice(0, 30) });
-  await rig.run(first.checkpoint());
-  await rig.persist(filled, { append: batches.slice(30) });
-  rig.powerLoss('lose-all');
-  rig.machine.disk.inject({ operation: 'read', path: '.log', error: 'io', times: 1 });
-  const store = await rig.open();
-  expect((await rig.openLog(store, SMALL)).failure).not.toBeNull();
-  expect(await rig.run(store.salvageLog(GROUP))).toEqual({ end: 40, lostTo: 40, damage: null, aside: [] });
-  const log = await rig.openLog(store, SMALL);
-  expect([log.failure, log.lossy]).toEqual([null, false]);
-  expect(await readBack(rig, log)).toEqual(numbers(0, 40));
-  rig.powerLoss('lose-all');
-  expect(await readBack(rig, await rig.openLog(await rig.open(), SMALL))).toEqual(numbers(0, 40));
-});
+function isLost([end, ...holes]: readonly (number | string)[], at: number): boolean {
+  return at >= end || holes.map((hole) => hole.split('-').map(Number)).some(([from, to]) => from <= at && at < to);
+}

@@ -59,12 +59,12 @@ class Rig {
         takeOffline: () => this.state.outage === null && this.fail('log-failed'),
         reopen: () => {
           this.reopenedAt.push(this.clock.now());
-          this.#advance({ kind: 'retry', now: this.clock.now() });
+          this.#advance({ kind: 'reopen', now: this.clock.now() });
         },
         rebuild: (group: GroupId) => {
           this.rebuilt.push(group);
           this.rebuiltAt.push(this.clock.now());
-          this.#advance({ kind: 'retry', now: this.clock.now() });
+          this.#advance({ kind: 'rebuild', now: this.clock.now() });
           this.open(true);
         },
       },
