@@ -1,13 +1,19 @@
 /** Connects the repair of damaged logs to a node's store, metadata and partitions. */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
+import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { isServedElsewhere, isUncommitted } from '../partition/index.ts';
 import type { Hosting } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
+import type { RepairOutcome } from '../replication/repair/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
+
+/** The next leader may have the same trouble. */
+const GIVE_WAY_INTERVAL_MS = 60_000;
 
 interface RepairingNode {
   readonly options: ClusterNodeOptions;
@@ -25,10 +31,8 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     sink: ports.log,
     logOf: (group) => store.logOf(group),
     peersOf: (group) => replicasOf(node.image(), group).filter((peer) => peer !== config.node),
-    mayAsk: (peer) => {
-      const status = node.transport.status(peer);
-      return status?.connected === true && (status.identity?.software.maxLevel ?? 0) >= FeatureLevel.V5;
-    },
+    mayAsk: (peer) => node.transport.status(peer)?.connected === true && !isOlder(node, peer),
+    onUnfilled: givingWay(node),
   });
   store.onHoles((group) => repairs.onHoles(group));
   store.onHoles((group) => ports.clock.defer(() => node.hosting.partition(...partitionOf(group))?.producers.onHoles()));
@@ -37,6 +41,32 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     if (partition?.failed === null) partition.producers.rebuild();
   });
   return repairs;
+}
+
+function isOlder({ transport }: RepairingNode, peer: NodeId): boolean {
+  return (transport.status(peer)?.identity?.software.maxLevel ?? Infinity) < FeatureLevel.V5;
+}
+
+function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome) => void {
+  const { config, ports } = node.options;
+  const recent = new Map<GroupId, number>();
+  return (group, outcome) => {
+    const [topicId, index] = partitionOf(group);
+    const record = node.image().topicsById.get(topicId)?.partitions[index];
+    const partition = node.hosting.partition(topicId, index);
+    if (record === undefined || partition?.leading == null) return;
+    if (isUncommitted(record, partition.highWatermark, outcome))
+      return node.hosting.stepAside(group, 'an uncommitted batch is damaged, and no other replica has it');
+    const others = countingReplicas(node.image(), record).filter((peer) => peer !== config.node);
+    const now = ports.clock.now();
+    for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
+    if (recent.has(group) || !isServedElsewhere(others, outcome, (peer) => isOlder(node, peer))) return;
+    recent.set(group, now);
+    node.hosting.stepAside(
+      group,
+      `its damage cannot be repaired: ${outcome.error ?? 'its peers run an older release'}`,
+    );
+  };
 }
 
 function partitionOf(group: GroupId): [topicId: string, index: number] {

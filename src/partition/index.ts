@@ -45,3 +45,4 @@ export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
 export { windowBatches } from './producer-window.ts';
 export { ProducerExchange } from './producer-exchange.ts';
+export { isServedElsewhere, isUncommitted } from './recovery/unfilled-holes.ts';

@@ -1,0 +1,99 @@
+/** Whole clusters whose replicas are all damaged, or have a batch that no replica can provide. */
+import { describe, expect, it } from 'vitest';
+import { Producer } from '../../src/client/index.ts';
+import { segments } from './damage.ts';
+import { tell } from './story.ts';
+
+function hands({ cluster }) {
+  const logOf = (node) => cluster.replica(node, 't', 0)?.replica.log;
+  const find = (node, text) =>
+    segments({ cluster }, node, 't')
+      .map((path) => ({ path, at: Buffer.from(cluster.machine(node).disk.cachedBytes(path)).indexOf(text) }))
+      .find(({ at }) => at >= 0);
+  let producers = 0;
+  return {
+    logOf,
+    has: (node, text) => find(node, text) !== undefined,
+    holes: (node) => logOf(node)?.integrity.holes.length,
+    flip: (node, text) => cluster.machine(node).disk.flipBit(find(node, text).path, find(node, text).at * 8),
+    verify: (node) => cluster.wait(logOf(node).integrity.verify({ base: 0, end: logOf(node).logEnd }, Infinity)),
+    write: async (texts, acks = 'all') => {
+      const producer = new Producer(cluster.client(`writer${(producers += 1)}`), { acks, idempotent: false });
+      for (const text of texts)
+        await cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.from(text) }));
+      for (const { node } of cluster.nodes()) await cluster.wait(node.options.store.checkpoint());
+    },
+  };
+}
+
+const TEXTS = ['<first>', '<second>', '<third>', '<fourth>'];
+/** Node 1 is the controller, and has no replica. */
+const CLUSTER = { nodes: 4, voters: 1 };
+const REPLICAS = [2, 3, 4];
+
+describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
+  const topic = { assignments: [REPLICAS], configs: { replication } };
+
+  it('replicas with one good copy of each batch repair each other after a restart', async () => {
+    await tell(CLUSTER, async (stage) => {
+      const { cluster } = stage;
+      const { write, flip, has } = hands(stage);
+      await stage.topic('t', topic);
+      await write(TEXTS);
+      for (const node of REPLICAS) await cluster.wait(cluster.stop(node));
+      for (const [index, text] of TEXTS.entries())
+        for (const node of REPLICAS) if (node !== REPLICAS[index % 3]) flip(node, text);
+      cluster.startDead();
+      await cluster.until(() => REPLICAS.every((node) => TEXTS.every((text) => has(node, text))), 20_000, 'repairs');
+      await write(['<later>']);
+      expect(cluster.image().uncleanElections).toBe(0);
+    });
+  });
+
+  it('a follower passes a hole that nobody can fill, and all fill it when the good copy returns', async () => {
+    await tell(CLUSTER, async (stage) => {
+      const { cluster } = stage;
+      const { write, flip, has, holes, verify } = hands(stage);
+      await stage.topic('t', topic);
+      await write(['<early>']);
+      const leader = cluster.leader('t', 0);
+      const [behind, holder] = REPLICAS.filter((node) => node !== leader);
+      await cluster.wait(cluster.stop(behind));
+      await write(TEXTS);
+      await cluster.wait(cluster.stop(holder));
+      flip(leader, '<second>');
+      await verify(leader);
+      cluster.startDead([holder]);
+      await cluster.until(() => has(behind, '<fourth>'), 30_000, 'the follower has caught up');
+      expect([holes(leader), holes(behind)]).toEqual([1, 1]);
+      cluster.startDead();
+      await cluster.until(
+        () => REPLICAS.every((node) => has(node, '<second>') && holes(node) === 0),
+        20_000,
+        'repairs',
+      );
+    });
+  });
+
+  it('a leader gives way if its damaged last batch never reached the others', async () => {
+    await tell(CLUSTER, async (stage) => {
+      const { cluster } = stage;
+      const { write, flip, has, holes } = hands(stage);
+      await stage.topic('t', topic);
+      await write(TEXTS);
+      const leader = cluster.leader('t', 0);
+      const others = REPLICAS.filter((node) => node !== leader);
+      for (const node of others) cluster.world.network.block(cluster.machine(leader), cluster.machine(node));
+      await write(['<uncommitted>'], 1);
+      for (const node of [...others, leader]) cluster.kill(node);
+      flip(leader, '<uncommitted>');
+      cluster.heal();
+      cluster.startDead();
+      await cluster.until(() => holes(leader) === 1, 10_000, 'the damage is found');
+      await cluster.until(() => holes(leader) === 0, 40_000, 'the batch is truncated');
+      await write(['<later>']);
+      await cluster.until(() => REPLICAS.every((node) => has(node, '<later>')), 20_000, 'all follow');
+      expect(REPLICAS.filter((node) => TEXTS.every((text) => has(node, text)))).toEqual(REPLICAS);
+    });
+  });
+});
