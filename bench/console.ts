@@ -1,5 +1,5 @@
 /**
- * `npm run console:bench [-- PARTITIONS]`: how soon the console shows a cluster, and a leader change, in headless Chromium.
+ * `npm run task -- console:bench [PARTITIONS]`: how soon the console shows a cluster, and a leader change, in headless Chromium.
  *
  * The very first view includes each node's loading of the API. A leader change counts from when the controller recorded it.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
+ * `npm run task -- bench [NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
  *
  * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
  * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.

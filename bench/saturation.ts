@@ -1,5 +1,5 @@
 /**
- * `npm run saturation [-- --seconds 300 --busy 8 --flush always]`: saturating acks=all writes to three nodes beside
+ * `npm run task -- saturation [--seconds 300 --busy 8 --flush always]`: saturating acks=all writes to three nodes beside
  * processes that burn CPU. No node fails, so no leader may change. Exits with 1 if one does, and prints the nodes' reasons.
  */
 import { spawn } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * `npm run fuzz`: structured fuzz of everything that reads bytes from outside, on all cores.
+ * `npm run task -- fuzz`: structured fuzz of everything that reads bytes from outside, on all cores.
  *
  * ```
  *  targets ─▶ pieces ─▶ threads: make an input, run it ─▶ outcomes counted, failures shrunk and told ─▶ verdict

@@ -1,9 +1,9 @@
 /**
- * The command line of `npm run fuzz`, read and checked before anything runs.
+ * The command line of `npm run task -- fuzz`, read and checked before anything runs.
  */
 import { parseArgs } from 'node:util';
 
-export const USAGE = `npm run fuzz -- [options]
+export const USAGE = `npm run task -- fuzz [options]
   --executions N     of all targets together, or of those named; default 1000000
   --seconds N        end after so many seconds instead
   --target NAME      one target; may be repeated; default all

@@ -107,7 +107,7 @@ export class Report {
 
 /** How to run a failure again. */
 function commandOf({ target, seed, index }: Failure): string {
-  return `npm run fuzz -- --target ${target} --seed ${seed} --index ${index}`;
+  return `npm run task -- fuzz --target ${target} --seed ${seed} --index ${index}`;
 }
 
 /** The input as an argument of the command: in hex, or in a file when it is long. */
@@ -124,6 +124,6 @@ export function failureText(failure: Failure): string {
     `FAILURE in ${failure.target}, case ${failure.case}: ${failure.kind}`,
     `  ${failure.message.split('\n').slice(0, 12).join('\n  ')}`,
     `  again: ${commandOf(failure)}`,
-    `  again, shrunk: npm run fuzz -- --target ${failure.target} --case '${failure.case}' --input ${inputArgument(failure)}`,
+    `  again, shrunk: npm run task -- fuzz --target ${failure.target} --case '${failure.case}' --input ${inputArgument(failure)}`,
   ].join('\n');
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run interop [-- CLIENT …]`: stock clients of five languages do one list of things to Flotilla, and what comes of it is
+ * `npm run task -- interop [CLIENT …]`: stock clients of five languages do one list of things to Flotilla, and what comes of it is
  * compared with what Kafka did.
  *
  *   --behaviours a,b      only these
@@ -11,7 +11,7 @@
  *   --transactions        instead: transactions a second with Kafka's own client, for --seconds (default 15) with each system
  *   --table               only prints the table for docs/clients-reference.md, from the last run
  *
- * `npm run interop -- PROTOCOL [ARGUMENT …]` runs the suite in `interop/PROTOCOL` instead, and `protocols` runs all of those.
+ * `npm run task -- interop PROTOCOL [ARGUMENT …]` runs the suite in `interop/PROTOCOL` instead, and `protocols` runs all of those.
  *
  * Exit code 0: all outcomes are the same. 1: some differ, or a driver failed or is not here; each is printed with both outcomes.
  */
@@ -48,11 +48,11 @@ const SUITES = [...readdirSync('interop'), 'rocketmq/grpc'].filter((name) =>
   existsSync(join('interop', name, 'main.ts')),
 );
 
-const USAGE = `npm run interop [-- CLIENT … OPTIONS]     each client does its list to a cluster of this build
+const USAGE = `npm run task -- interop [CLIENT … OPTIONS]     each client does its list to a cluster of this build
 options: see interop/README.md
 clients: ${CLIENTS.map(({ name }) => name).join(' ')}
 behaviours: ${Object.keys(BEHAVIOURS).join(' ')}
-other protocols: npm run interop -- ${[...SUITES, 'protocols'].join('|')}
+other protocols: npm run task -- interop ${[...SUITES, 'protocols'].join('|')}
 `;
 
 function usage(problem: string): never {

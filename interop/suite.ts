@@ -1,7 +1,7 @@
 /**
  * Runs the stock clients of one protocol against Flotilla and compares their outcomes with those recorded from the real server.
  *
- *   npm run interop -- PROTOCOL [DRIVER ...] [--nodes N] [--flotilla ADDRESSES | --record ADDRESSES]
+ *   npm run task -- interop PROTOCOL [DRIVER ...] [--nodes N] [--flotilla ADDRESSES | --record ADDRESSES]
  *
  * A driver takes one address per node as arguments and prints one JSON line per step: `["step", outcome]`.
  */

@@ -1,8 +1,8 @@
 /**
- * `npm run interop -- --transactions`: how many transactions a second Kafka's own client gets through, one after the other, with
+ * `npm run task -- interop --transactions`: how many transactions a second Kafka's own client gets through, one after the other, with
  * Flotilla and with a Kafka that runs, so that the two can be compared on one machine.
  *
- * The program is `drivers/java/Transactions.java`; what it asks is what `npm run bench -- transactions` asks with our own client. One
+ * The program is `drivers/java/Transactions.java`; what it asks is what `npm run task -- bench transactions` asks with our own client. One
  * system at a time: the others should be idle.
  */
 import { spawnSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
  * `npm run task -- NAME [arguments]`: the long-running checks and measurements that are not part of `npm test`.
- * It builds what the task needs and runs its TypeScript entry. Older tasks are also npm scripts of the same name.
+ * It builds what the task needs and runs its TypeScript entry. Without a name, it lists the tasks.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Transactions of 100 records of 200 bytes over three partitions, RF 3: one producer, one transaction after the other, and ten producers
- * side by side. Our own client; `npm run interop -- --transactions` asks the same with Kafka's.
+ * side by side. Our own client; `npm run task -- interop --transactions` asks the same with Kafka's.
  */
 import { TransactionalProducer } from '../../src/client/index.ts';
 import { makeTopic, startBenchCluster } from '../bench-cluster.ts';

@@ -1,9 +1,9 @@
-/** `npm run fuzz:queues`: runs of fuzz/queues/run.ts with consecutive seeds. Every fourth seed runs at feature level 2. */
+/** `npm run task -- fuzz:queues`: runs of fuzz/queues/run.ts with consecutive seeds. Every fourth seed runs at feature level 2. */
 import { parseArgs } from 'node:util';
 import { fuzzQueues } from './run.ts';
 import type { Tally } from './run.ts';
 
-const USAGE = `npm run fuzz:queues -- [options]
+const USAGE = `npm run task -- fuzz:queues [options]
   --seed N       the first seed; default 1
   --seeds N      default 50
   --requests N   for each seed; default 2000
@@ -38,7 +38,7 @@ async function main(): Promise<number> {
     } catch (error) {
       failures += 1;
       console.log(`${error instanceof Error ? error.message : String(error)}`);
-      console.log(`repeat it: npm run fuzz:queues -- --seed ${seed} --seeds 1 --requests ${requests}\n`);
+      console.log(`repeat it: npm run task -- fuzz:queues --seed ${seed} --seeds 1 --requests ${requests}\n`);
     }
   }
   for (const outcome of [...total.keys()].sort()) console.log(`${String(total.get(outcome)).padStart(8)}  ${outcome}`);

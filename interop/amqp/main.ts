@@ -1,4 +1,7 @@
-/** `npm run interop:amqp`: stock AMQP clients against Flotilla, compared with their recorded outcomes on RabbitMQ. See `../suite.ts`. */
+/**
+ * `npm run task -- interop:amqp`: stock AMQP clients against Flotilla, compared with their recorded outcomes on
+ * RabbitMQ. See `../suite.ts`.
+ */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { startCluster } from '../../chaos/testing.ts';

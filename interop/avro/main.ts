@@ -1,5 +1,5 @@
 /**
- * `npm run interop -- avro [--pairs N] [--seed N]`: compares Flotilla with Apache Avro on generated schemas. It checks the verdict of
+ * `npm run task -- interop avro [--pairs N] [--seed N]`: compares Flotilla with Apache Avro on generated schemas. It checks the verdict of
  * `SchemaCompatibility`, the text of `Schema.toString`, and the decoding and encoding of a random value. It needs no cluster.
  */
 import { spawnSync } from 'node:child_process';

@@ -1,4 +1,7 @@
-/** `npm run generated:beanstalk`: compares Flotilla with beanstalkd on generated command sequences. ../generated.ts has the options. */
+/**
+ * `npm run task -- generated:beanstalk`: compares Flotilla with beanstalkd on generated command sequences.
+ * ../generated.ts has the options.
+ */
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import type { Socket } from 'node:net';

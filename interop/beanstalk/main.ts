@@ -1,5 +1,6 @@
 /**
- * `npm run interop:beanstalk [DRIVER ...]`: runs each driver against a fresh beanstalkd and a fresh three-node cluster, and compares
+ * `npm run task -- interop:beanstalk [DRIVER ...]`:
+ * runs each driver against a fresh beanstalkd and a fresh three-node cluster, and compares
  * the lines that it prints. A driver takes one address per node. `BEANSTALKD` names the program if it is not on the path.
  */
 import { execFile } from 'node:child_process';

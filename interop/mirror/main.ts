@@ -1,5 +1,5 @@
 /**
- * `npm run interop -- mirror [--kafka-nodes 3] [--keep]`: a migration from a real Kafka. Two mirrors copy it, one over SASL_SSL, while
+ * `npm run task -- interop mirror [--kafka-nodes 3] [--keep]`: a migration from a real Kafka. Two mirrors copy it, one over SASL_SSL, while
  * stock clients write and a node of each cluster is killed. After the promotion the same clients compare both clusters.
  */
 import { execFile, spawn } from 'node:child_process';

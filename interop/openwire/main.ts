@@ -1,4 +1,4 @@
-/** `npm run interop -- openwire`: ActiveMQ's Java client on Flotilla, compared with its recorded outcomes on ActiveMQ Classic. */
+/** `npm run task -- interop openwire`: ActiveMQ's Java client on Flotilla, compared with its recorded outcomes on ActiveMQ Classic. */
 import { startCluster } from '../../chaos/testing.ts';
 import { runSuite } from '../suite.ts';
 import { javaProgram, source } from './java.ts';

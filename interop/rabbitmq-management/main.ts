@@ -1,5 +1,6 @@
 /**
- * `npm run interop -- rabbitmq-management`: tools that use RabbitMQ's management API, compared with their recorded outcomes on RabbitMQ.
+ * `npm run task -- interop rabbitmq-management`: tools that use RabbitMQ's management API, compared with their recorded
+ * outcomes on RabbitMQ.
  * `--record` and `--flotilla` take a management URL and an AMQP address. See `../suite.ts`.
  */
 import { cpSync, mkdirSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * `npm run interop -- rabbitmq-stomp`: RabbitMQ's STOMP destinations on Flotilla, compared with the outcomes recorded from RabbitMQ.
+ * `npm run task -- interop rabbitmq-stomp`: RabbitMQ's STOMP destinations on Flotilla, compared with the outcomes recorded from RabbitMQ.
  * The addresses are those of STOMP, followed by one of AMQP. See `../suite.ts`.
  */
 import { join } from 'node:path';

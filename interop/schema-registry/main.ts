@@ -1,5 +1,6 @@
 /**
- * `npm run interop -- schema-registry [DRIVER …]`: the registry clients of Node.js, Python and Go run their usual flows on three nodes.
+ * `npm run task -- interop schema-registry [DRIVER …]`: the registry clients of Node.js, Python and Go run their usual
+ * flows on three nodes.
  *
  * Confluent's server is not openly available, so nothing is compared: each driver asserts its own results. It takes the URLs of two nodes,
  * writes through the first and reads through the second. Exit code 0: all drivers passed.

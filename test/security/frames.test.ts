@@ -1,4 +1,4 @@
-/** Malformed frames against a whole node. Size fields are in kafka-connection.test.ts, random input in `npm run fuzz`. */
+/** Malformed frames against a whole node. Size fields are in kafka-connection.test.ts, random input in `npm run task -- fuzz`. */
 import { describe, expect, it } from 'vitest';
 import { SERVED_APIS } from '../../src/kafka-wire/index.ts';
 import { batch, frame, produceBody, startNode } from './raw-clients.ts';

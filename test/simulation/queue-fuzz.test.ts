@@ -1,4 +1,4 @@
-/** A short run of `npm run fuzz:queues`. */
+/** A short run of `npm run task -- fuzz:queues`. */
 import { expect, it } from 'vitest';
 import { REQUEST_NAMES } from '../../fuzz/queues/requests.ts';
 import { fuzzQueues } from '../../fuzz/queues/run.ts';

@@ -1,4 +1,4 @@
-/** RabbitMQ's STOMP destinations. `npm run interop -- rabbitmq-stomp` compares more of them with the real server. */
+/** RabbitMQ's STOMP destinations. `npm run task -- interop rabbitmq-stomp` compares more of them with the real server. */
 import { expect, it } from 'vitest';
 import { ANONYMOUS } from '../../src/security/index.ts';
 import { bodies, frameOf, send, start, subscribe } from './stomp-rig.ts';

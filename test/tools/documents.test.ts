@@ -2,6 +2,7 @@
  * The documents against the code: links and commands lead somewhere, and reference tables have every row there is, as the code
  * has it. What a failure shows as expected can be copied into the page.
  */
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Command, Option } from 'commander';
@@ -170,6 +171,13 @@ describe('documents', () => {
     const unknown = documents().flatMap((path) => unknownScripts(read(path)).map((name) => `${path}: ${name}`));
     expect(unknown).toEqual([]);
     expect(unknownScripts('npm run nothing-of-the-kind, npm run check')).toEqual(['nothing-of-the-kind']);
+  });
+
+  it('name tasks that `npm run task` lists', () => {
+    const listed = execFileSync(process.execPath, [join(root, 'scripts/task.mjs')], { encoding: 'utf8' });
+    const named = documents().flatMap((path) => read(path).match(/(?<=npm run task -- )[a-z][\w:-]*/g) ?? []);
+    expect(named).toContain('bench');
+    expect(named.filter((name) => !listed.includes(`\n  ${name} `))).toEqual([]);
   });
 
   it.each(tables)('%s has the whole table %s', (page, header, rows) => {

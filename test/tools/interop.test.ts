@@ -1,4 +1,4 @@
-/** What `npm run interop` makes of what drivers print; the clients themselves are not run here. */
+/** What `npm run task -- interop` makes of what drivers print; the clients themselves are not run here. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Behaviour, Outcome } from '../../interop/behaviour.ts';
 import { compare, table } from '../../interop/comparison.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run upgrade -- [commit or built directory]`: upgrades a cluster from a release (default: the last) under load, downgrades it,
+ * `npm run task -- upgrade [commit or built directory]`: upgrades a cluster from a release (default: the last) under load, downgrades it,
  * upgrades it again and raises the feature level. Every acknowledged record must be read back in order.
  */
 import assert from 'node:assert/strict';

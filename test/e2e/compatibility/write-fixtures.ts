@@ -1,4 +1,7 @@
-/** `npm run upgrade:fixtures -- [commit or built directory]`: archives the data directories that a build of level 3 or later writes. */
+/**
+ * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 3
+ * or later writes.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `npm run upgrade:api -- [commit or built directory]`: adds the public API of a build to the snapshot. Never removes a line. */
+/** `npm run task -- upgrade:api [commit or built directory]`: adds the public API of a build to the snapshot. Never removes a line. */
 import { writeFileSync } from 'node:fs';
 import { CURRENT_BUILD, resolveBuild } from './builds.ts';
 import { API_SNAPSHOT, publicApi, readSnapshot } from './public-api.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run replace-nodes [-- --kill]`: replaces all three nodes in turn, then grows to five voters and shrinks to one, under
+ * `npm run task -- replace-nodes [--kill]`: replaces all three nodes in turn, then grows to five voters and shrinks to one, under
  * idempotent acks=all kafkajs producers and a consumer group. Fails if a record is lost or duplicated, or a commit is
  * lost. Gaps are only reported, because they depend on the machine.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run testing:start-stop [COUNT [AT_ONCE]]`: starts and stops real clusters, by default 200 and four at once. Fails if one
+ * `npm run task -- testing:start-stop [COUNT [AT_ONCE]]`: starts and stops real clusters, by default 200 and four at once. Fails if one
  * does not start, or leaves a process, a port or a file.
  */
 import { execFileSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { isFree } from '../../../src/platform/runtime/free-ports.ts';
 
 const [count = 200, atOnce = 4] = process.argv.slice(2).map(Number);
 if (![count, atOnce].every((value) => Number.isInteger(value) && value > 0)) {
-  console.error('usage: npm run testing:start-stop -- [COUNT [AT_ONCE]]');
+  console.error('usage: npm run task -- testing:start-stop [COUNT [AT_ONCE]]');
   process.exit(64);
 }
 const scratch = mkdtempSync(join(tmpdir(), 'flotilla-start-stop-'));

@@ -1,5 +1,5 @@
 /**
- * `npm run testing:runners`: installs the tarball into an empty project, and runs two clusters and `checkMachine` there under Jest,
+ * `npm run task -- testing:runners`: installs the tarball into an empty project, and runs two clusters and `checkMachine` there under Jest,
  * vitest and node:test, each without configuration. It downloads Jest.
  */
 import { execFileSync } from 'node:child_process';

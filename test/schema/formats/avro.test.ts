@@ -1,4 +1,4 @@
-/** Avro schemas. `npm run interop -- avro` compares many more with Apache Avro. */
+/** Avro schemas. `npm run task -- interop avro` compares many more with Apache Avro. */
 import avsc from 'avsc';
 import { describe, expect, it } from 'vitest';
 import { attempt, bytesOf, parsed, reasonOf, valueOf } from './parsed.ts';
