@@ -97,7 +97,7 @@ async function buildSimulator(root, target, options) {
   await buildModuleArchive(root, metafile);
 }
 
-/** Call after `dist/lib` is compiled. `plugins` leave out the native addons and unused source files. */
+/** Call after `dist/lib` is compiled. `plugins` leave out unused source files. */
 export async function buildExports(root, common, plugins) {
   const target = join(root, 'dist/lib/exports');
   mkdirSync(target);

@@ -1,13 +1,11 @@
 /** Copies the declarations that a package's entry points reach. They are CommonJS, so `import` and `require` share one copy. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 
 /** Captures the list of names, if there is one, and the path. */
 const RELATIVE_IMPORT = /(?:\{([^{}]*)\} from |from |import |import\()['"](\.[^'"]+)\.[tj]s['"]/g;
 const RE_EXPORT = /^(export (?:type )?)\{([^{}]*)\}( from .*)$/gm;
 const EVERY_NAME = '*';
-/** Generated code refers to its types, and users do not install it. */
-const PROTOBUF = '"protobufjs/minimal.js"';
 
 function specifiers(list) {
   return [...list.matchAll(/(?:type )?([\w$]+)(?: as ([\w$]+))?/g)].map(([text, name, alias = name]) => ({
@@ -50,9 +48,7 @@ export function buildTypes(root, target, entries) {
   for (const [module, { text }] of reachedFrom(root, Object.values(entries))) {
     const file = join(target, 'types', `${module}.d.ts`);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, text.replace(PROTOBUF, '"./protobufjs.js"'));
-    if (text.includes(PROTOBUF))
-      cpSync(join(root, 'node_modules/protobufjs/index.d.ts'), join(dirname(file), 'protobufjs.d.ts'));
+    writeFileSync(file, text);
   }
   for (const [name, module] of Object.entries(entries))
     for (const extension of ['d.ts', 'd.mts'])

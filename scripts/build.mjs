@@ -55,20 +55,10 @@ const entries = {
   'power-node': 'chaos/live/power-node.ts',
 };
 
-/** Bundles classic-level's JavaScript but leaves the file that loads its prebuilt addon where the addon is. */
-const nativeAddons = {
-  name: 'native-addons',
-  setup(bundler) {
-    bundler.onResolve({ filter: /^\.\/binding(\.js)?$/ }, (found) =>
-      /[\\/]classic-level$/.test(found.resolveDir) ? { path: 'classic-level/binding.js', external: true } : undefined,
-    );
-  },
-};
-
 const common = {
   absWorkingDir: root,
   bundle: true,
-  external: Object.keys(readJson('package.json').dependencies).filter((name) => name !== 'classic-level'),
+  external: Object.keys(readJson('package.json').dependencies),
   // Less to read and parse: a third of a node's start. Names stay, so that stack traces can be read.
   minifyWhitespace: true,
   minifySyntax: true,
@@ -162,7 +152,7 @@ async function buildBundles() {
   const target = join(root, 'dist/bin');
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
-  const plugins = [nativeAddons, apart, protocolsApart, await zstdFrom('./zstd.js')];
+  const plugins = [apart, protocolsApart, await zstdFrom('./zstd.js')];
   const optional = { ...protocolEntries(), mirror: 'src/mirror/engine/index.ts' };
   await build({
     ...common,
@@ -181,7 +171,7 @@ async function buildBundles() {
   await build({
     ...common,
     outdir: target,
-    entryPoints: { winston: 'winston', yaml: 'yaml' },
+    entryPoints: { yaml: 'yaml' },
   });
   await build({
     ...common,
@@ -270,7 +260,7 @@ async function buildLibrary() {
     mkdirSync(join(root, 'dist/lib', dirname(file)), { recursive: true });
     cpSync(join(root, file), join(root, 'dist/lib', file));
   }
-  await buildExports(root, common, [nativeAddons, onlyUsedFiles]);
+  await buildExports(root, common, [onlyUsedFiles]);
   writeBuildId();
   compileMutants();
 }

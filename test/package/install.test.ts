@@ -1,5 +1,5 @@
 /** Each way to install the packages, followed by what users do next. */
-import { cpSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -67,10 +67,21 @@ beforeAll(async () => {
 });
 
 describe('the tarball', () => {
-  it('installs with npm in at most 45 MB', async () => {
+  it('installs with npm in at most 55 MB', async () => {
     const project = await installTwice('npm', tarball);
-    expect(installedMegabytes(project)).toBeLessThanOrEqual(45);
+    expect(installedMegabytes(project)).toBeLessThanOrEqual(55);
     await expectWorking(project);
+  });
+
+  it('declares protobufjs, level and winston, and compiles in no copy of them', () => {
+    const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+    expect(Object.keys(dependencies)).toEqual(expect.arrayContaining(['protobufjs', 'level', 'winston']));
+    const maps = readdirSync(join(root, 'dist/bin')).filter((name) => name.endsWith('.map'));
+    const sources = maps
+      .flatMap((name) => JSON.parse(readFileSync(join(root, 'dist/bin', name), 'utf8')).sources)
+      .join();
+    expect(sources.includes('node_modules/commander/')).toBe(true);
+    expect(sources.match(/node_modules\/(protobufjs|(\w+-)?level|winston)\//g)).toBeNull();
   });
 
   it("loads a user's override of a dependency, also after it ran out of file handles", async () => {
@@ -82,10 +93,13 @@ describe('the tarball', () => {
     writeFileSync(join(project, 'package.json'), JSON.stringify({ overrides }));
     await npm(project, 'install', tarball);
     const program = `const load = () => require('./node_modules/flotilla/dist/bin/jose.js');
+      const loadWinston = () => require('./node_modules/flotilla/dist/bin/winston.js');
       const handles = [];
       assert.throws(() => { for (;;) handles.push(fs.openSync('package.json')); }, { code: 'EMFILE' });
       assert.throws(load, { code: 'EMFILE' });
+      assert.throws(loadWinston, { code: 'EMFILE' });
       handles.forEach((handle) => fs.closeSync(handle));
+      assert.equal(loadWinston(), require('winston'));
       String(load().isPatched)`;
     expect(await run(project, 'sh', '-c', 'ulimit -n 64 && "$0" -p "$1"', process.execPath, program)).toBe('true');
   });

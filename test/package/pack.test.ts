@@ -175,8 +175,10 @@ describe('installed into an empty folder', () => {
     const { before, after, isOneCopy, files } = JSON.parse(run(folder, process.execPath, ['log-alone.cjs']));
     expect([after, isOneCopy]).toEqual([before, true]);
     const bundle = join(folder, 'node_modules/flotilla/dist/lib/exports/log-bundle.js');
-    const addons = /\/node_modules\/(classic-level|node-gyp-build|@node-rs\/crc32[\w-]*)\/|log-alone/;
-    expect(files.filter((file: string) => !addons.test(file))).toEqual([join(dirname(bundle), 'log.js'), bundle]);
+    const level =
+      '(abstract-|classic-)?level|level-(supports|transcoder)|module-error|maybe-combine-errors|node-gyp-build';
+    const libraries = new RegExp(`/node_modules/(${level}|protobufjs|long|@node-rs/crc32[\\w-]*)/|log-alone`);
+    expect(files.filter((file: string) => !libraries.test(file))).toEqual([join(dirname(bundle), 'log.js'), bundle]);
     const map = JSON.parse(readFileSync(`${bundle}.map`, 'utf8'));
     const sources: string[] = map.sources.map((path: string) => join('dist/lib/exports', path));
     expect(sources).toContain('src/replication/replica/replica.ts');
