@@ -102,6 +102,9 @@ export default defineConfig({
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'package', include: tarball, exclude: campaigns, ...real, testTimeout: 240_000 } },
       { test: { name: 'campaigns', include: campaigns, ...shared, testTimeout: 240_000 } },
-    ].map(({ test }) => ({ plugins: usesBuild ? [importFromBuild] : [], test: { ...test, ...modules } })),
+    ].map(({ test }) => ({
+      plugins: usesBuild ? [importFromBuild] : [],
+      test: { ...test, ...modules, setupFiles: ['test/setup.ts'] },
+    })),
   },
 });

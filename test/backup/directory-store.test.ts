@@ -1,10 +1,10 @@
 /** The directory store on the real file system. */
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { DirectoryStore } from '../../src/cli/backup/directory-store.ts';
+import { seededBytes } from '../seed.ts';
 
 describe('the directory store', () => {
   const folder = mkdtempSync(join(tmpdir(), 'flotilla-backup-'));
@@ -32,7 +32,7 @@ describe('the directory store', () => {
 
   it('stores objects of any size whole when they are written at the same time', async () => {
     const store = new DirectoryStore(join(folder, 'large'));
-    const objects = [0, 2 ** 20, 2 ** 20 + 1, 3 * 2 ** 20].map((size) => randomBytes(size));
+    const objects = [0, 2 ** 20, 2 ** 20 + 1, 3 * 2 ** 20].map((size) => seededBytes(size));
     await Promise.all(objects.map((bytes, index) => store.put(`chunks/aa/${index}`, bytes)));
     for (const [index, bytes] of objects.entries())
       expect((await store.get(`chunks/aa/${index}`))?.equals(bytes)).toBe(true);

@@ -204,7 +204,7 @@ describe('values', () => {
           for (const each of found) expect(each.length).toBeGreaterThan(10);
         },
       ),
-      { numRuns: 300, seed: 5 },
+      { numRuns: 300 },
     );
   });
 });

@@ -2,10 +2,11 @@
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../src/platform/runtime/index.ts';
+import { nodeRandom, freePorts } from '../../src/platform/runtime/index.ts';
 import { TcpProxy } from '../../chaos/live/tcp-proxy.ts';
 import { seededRandom } from '../../raft/index.ts';
 import { until } from './deadline.ts';
+import { SEED } from '../seed.ts';
 
 const host = '127.0.0.1';
 
@@ -18,8 +19,8 @@ describe('a proxy', () => {
   let accepted: Socket[] = [];
 
   beforeEach(async () => {
-    const random = seededRandom(`proxy ${process.pid}`);
-    const [own = 0, target = 0] = await freePorts(2, host, random);
+    const random = seededRandom(`proxy ${SEED}`);
+    const [own = 0, target = 0] = await freePorts(2, host, nodeRandom());
     port = own;
     heard = '';
     accepted = [];

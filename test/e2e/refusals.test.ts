@@ -23,6 +23,7 @@ import {
   withAdmin,
   withProducer,
 } from './stock-client.ts';
+import { SEED } from '../seed.ts';
 
 const PATIENT = { timeout: 20_000 };
 
@@ -136,7 +137,7 @@ it('a producer waits for room on a full disk', async () => {
     program: 'power',
     programs: nodePrograms(),
     settings: [],
-    random: seededRandom(directory),
+    random: seededRandom(`full disk ${SEED}`),
     onUnasked: (_node, end) => troubles.push(end),
     onBroken: (error) => troubles.push(error),
   });

@@ -11,6 +11,7 @@ import type { Case, Target } from '../../fuzz/target.ts';
 import { targetNamed, TARGETS } from '../../fuzz/targets.ts';
 import { pieces } from '../../fuzz/work.ts';
 import { seededRandom } from '../../raft/index.ts';
+import { SEED } from '../seed.ts';
 
 const RUNS = 2000;
 /** Sessions: clusters are slower than decoders. */
@@ -23,7 +24,7 @@ async function run(
   const tally = new Map<string, number>();
   const failures: Failure[] = [];
   const failure = (each: Failure): void => void failures.push(each);
-  await runRange(target, 'npm test', { from: 0, to: runs }, { index: () => undefined, tally, failure });
+  await runRange(target, String(SEED), { from: 0, to: runs }, { index: () => undefined, tally, failure });
   return { failures, tally };
 }
 

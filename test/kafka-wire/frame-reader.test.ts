@@ -36,7 +36,7 @@ test('frames come out whole and in order, however the stream is cut', () => {
         expect(reader.next()).toEqual({ kind: 'more' });
       },
     ),
-    { numRuns: 200, seed: 1 },
+    { numRuns: 200 },
   );
 });
 

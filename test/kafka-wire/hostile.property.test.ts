@@ -47,14 +47,14 @@ test('random bytes: every message at every version is decoded or refused, header
     fc.property(anyTarget, fc.uint8Array({ maxLength: 300 }), ({ target, version }, bytes) => {
       refusedOrDone(() => codec.decode(target, target.fields, version, bytes, 0));
     }),
-    { numRuns: 5000, seed: 7 },
+    { numRuns: 5000 },
   );
   fc.assert(
     fc.property(fc.constantFrom(...ALL_APIS), fc.uint8Array({ maxLength: 40 }), (api, bytes) => {
       refusedOrDone(() => readRequestHeader(bytes, api));
       refusedOrDone(() => readResponseHeader(bytes, api, api.versions[1]));
     }),
-    { numRuns: 1000, seed: 7 },
+    { numRuns: 1000 },
   );
 });
 
@@ -89,7 +89,7 @@ test('golden messages with bytes changed, cut or doubled are decoded or refused'
         codec.decode(api, line.type === 'request' ? api.request : api.response, line.version, bytes, 0),
       );
     }),
-    { numRuns: 4000, seed: 8 },
+    { numRuns: 4000 },
   );
 });
 
@@ -108,6 +108,6 @@ test('the wire tool answers any line, of bytes or of JSON, without dying', () =>
         expect(() => JSON.parse(tool.encodeLine(spoiled, 1)) as unknown).not.toThrow();
       },
     ),
-    { numRuns: 1500, seed: 9 },
+    { numRuns: 1500 },
   );
 });

@@ -262,7 +262,7 @@ describe('rebuild', () => {
         expect(Buffer.from(producers.state.encode()).toString()).toBe(Buffer.from(replayed(rig)).toString());
         expect(rig.partition().lastStableOffset()).toBe(stableEnd(rig));
       }),
-      { numRuns: 60, seed: 7 },
+      { numRuns: 60 },
     );
   });
 
@@ -328,7 +328,7 @@ describe('waiting acknowledgements', () => {
           expect(seen).toEqual(expected);
         },
       ),
-      { numRuns: 100, seed: 3 },
+      { numRuns: 100 },
     );
   });
 });

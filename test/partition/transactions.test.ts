@@ -83,7 +83,7 @@ describe('last stable offset', () => {
           before = stable;
         }
       }),
-      { numRuns: 25, seed: 11 },
+      { numRuns: 25 },
     );
   });
 
@@ -182,7 +182,7 @@ describe('readers of committed transactions', () => {
           .toSorted((a: AbortedEntry, b: AbortedEntry) => a.firstOffset - b.firstOffset);
         expect(overlapping(entries, from, from + length)).toEqual(dumb);
       }),
-      { numRuns: 300, seed: 5 },
+      { numRuns: 300 },
     );
   });
 
@@ -316,7 +316,7 @@ describe('producers', () => {
         expect(Buffer.from(resumed.encode()).toString()).toBe(Buffer.from(whole.encode()).toString());
         expect(resumed.transactions.oldestOpen).toBe(whole.transactions.oldestOpen);
       }),
-      { numRuns: 200, seed: 13 },
+      { numRuns: 200 },
     );
   });
 });

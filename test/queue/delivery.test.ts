@@ -400,7 +400,7 @@ describe('message groups', () => {
       }
       expect(rig.inState(null)).toEqual([...rig.keys.keys()].filter(isPassed));
     });
-    fc.assert(property, { seed: 1, numRuns: Number(process.env.QUEUE_RUNS ?? 100) });
+    fc.assert(property, { numRuns: Number(process.env.QUEUE_RUNS ?? 100) });
   });
 });
 

@@ -85,7 +85,7 @@ describe('SQL', () => {
       const prefix = 'p'.repeat(padding);
       return matches(compileSqlFilter(`v LIKE '${prefix}${pattern}'`), { v: prefix + value }) === expected;
     });
-    expect(fc.check(property, { seed: 1, numRuns: 2000 }).counterexample).toBeNull();
+    expect(fc.check(property, { numRuns: 2000 }).counterexample).toBeNull();
   });
 
   test('a pattern that would backtrack for years ends', () => {

@@ -48,5 +48,5 @@ it('adds, removes, forgets and lists like a sorted list', () => {
       Math.min(...model.map(({ time }) => time)),
     ]);
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  fc.assert(property, { numRuns: 100 });
 });

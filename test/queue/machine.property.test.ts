@@ -252,5 +252,5 @@ it('behaves like the model, and its changes give a follower the same state', () 
       system.model.finished,
     ]);
   });
-  fc.assert(property, { seed: 1, numRuns: Number(process.env.QUEUE_RUNS ?? 100) });
+  fc.assert(property, { numRuns: Number(process.env.QUEUE_RUNS ?? 100) });
 });

@@ -105,7 +105,7 @@ describe('the log as the core sees it', () => {
           expect(lastPosition(again)).toEqual(lastPosition(log));
         }
       }),
-      { seed: 7, numRuns: 200 },
+      { numRuns: 200 },
     );
   });
 

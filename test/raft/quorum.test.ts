@@ -17,7 +17,6 @@ describe('majorities', () => {
       fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (values) => {
         expect(majorityValue(values)).toBe(slowMajority(values));
       }),
-      { seed: 1 },
     );
   });
 
@@ -33,7 +32,6 @@ describe('majorities', () => {
         const expected = granted * 2 > voters ? 'won' : best * 2 > voters ? 'open' : 'lost';
         expect(tally(voters, granted, refused)).toBe(expected);
       }),
-      { seed: 1 },
     );
   });
 });

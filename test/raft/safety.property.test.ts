@@ -2,7 +2,7 @@
  * One to seven cores under random schedules: safety after every step, liveness after everything has healed.
  *
  * A failing case prints seed, path and the shrunk schedule (fast-check). `RAFT_RUNS=5000` searches longer,
- * `RAFT_SEED=n` elsewhere.
+ * `TEST_SEED=n` elsewhere.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -10,7 +10,6 @@ import { ACTIONS, type Action } from './cluster/action.ts';
 import { World } from './cluster/world.ts';
 
 const runs = Number(process.env['RAFT_RUNS'] ?? 150);
-const seed = Number(process.env['RAFT_SEED'] ?? 20_260);
 
 const action: fc.Arbitrary<Action> = fc.record({
   kind: fc.oneof(
@@ -54,7 +53,7 @@ describe('random schedules', () => {
           );
         },
       ),
-      { numRuns: runs, seed, endOnFailure: false },
+      { numRuns: runs, endOnFailure: false },
     );
     expect(totals.elections).toBeGreaterThan(0);
   });
@@ -70,7 +69,7 @@ describe('random schedules', () => {
           explore({ policy: 'isr', seed: world, nodes, voters: 0, minInsync, topic: true }, actions);
         },
       ),
-      { numRuns: runs, seed, endOnFailure: false },
+      { numRuns: runs, endOnFailure: false },
     );
     expect(totals.truncations).toBeGreaterThan(0);
   });

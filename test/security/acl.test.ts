@@ -54,7 +54,7 @@ it('agrees with the model on random ACLs', () => {
       ),
     );
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });
 
 it.each([

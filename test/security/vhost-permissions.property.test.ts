@@ -96,7 +96,7 @@ it('accepts a pattern only if its names and prefixes match exactly what it match
       expect(samples.filter((text) => covers(text) !== matches(pattern, text))).toEqual([]);
       expect(new Set(namesOfPattern(patternOfNames(found)))).toEqual(new Set(found));
     }),
-    { seed: 1, numRuns: 1500 },
+    { numRuns: 1500 },
   );
   expect(Math.min(counts.accepted, counts.refused)).toBeGreaterThan(400);
 });
@@ -172,7 +172,7 @@ it('allows nothing that RabbitMQ refuses, and all that it allows but for the doc
         expect(faults).toEqual([]);
       },
     ),
-    { seed: 2, numRuns: 200 },
+    { numRuns: 200 },
   );
   expect(allowed).toBeGreaterThan(1000);
 });

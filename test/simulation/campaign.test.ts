@@ -1,18 +1,18 @@
 /**
  * Random campaigns: a handful of seeds here, as many as you like with `npm run chaos -- --seeds 500`; FLOTILLA_CHAOS_SEEDS and
- * FLOTILLA_CHAOS_FROM change what is run here. A failure names its seed and the command that brings it back.
+ * TEST_SEED change what is run here. A failure names its seed and the command that brings it back.
  */
 import { describe, expect, it } from 'vitest';
 import { campaign, passingCampaign } from '../../chaos/nemesis/index.ts';
 import { playSeed } from '../../chaos/seed.ts';
 import { present } from '../../raft/index.ts';
 import { quietWorkload } from '../chaos/workload/quiet-workload.ts';
+import { seedRange } from '../seed.ts';
 
 const seeds = Number(process.env['FLOTILLA_CHAOS_SEEDS'] ?? 4);
-const from = Number(process.env['FLOTILLA_CHAOS_FROM'] ?? 1);
 
 describe('a random campaign', () => {
-  it.each(Array.from({ length: seeds }, (_, index) => from + index))(
+  it.each(seedRange(seeds))(
     'with seed %i ends with everything that was acknowledged, all replicas equal',
     async (seed) => {
       const { acked, recovery } = await passingCampaign({ seed, milliseconds: 4000 });

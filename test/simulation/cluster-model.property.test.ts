@@ -3,7 +3,7 @@
  * shrinks a failure to a short list of commands.
  *
  * The model is what clients know about one partition: once a value was acknowledged or read at an offset, it stays there. The test
- * uses none of the chaos suite's checkers. `MODEL_RUNS` and `MODEL_SEED` select a longer or a different search.
+ * uses none of the chaos suite's checkers. `MODEL_RUNS` and `TEST_SEED` select a longer or a different search.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -138,6 +138,5 @@ it.each(['isr', 'quorum'])('a topic with replication=%s behaves as one append-on
   );
   await fc.assert(property, {
     numRuns: Number(process.env['MODEL_RUNS'] ?? 8),
-    seed: Number(process.env['MODEL_SEED'] ?? 1),
   });
 });

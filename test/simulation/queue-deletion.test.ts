@@ -2,10 +2,11 @@
 import { describe, expect, it, vi } from 'vitest';
 import { encodeSeal } from '../../src/queue/routing/lifecycle/deletion-check.ts';
 import { bodies, REJECT, routingStory } from './routing-rig.ts';
+import { seedRange } from '../seed.ts';
 
 const others = (node: number): number[] => [1, 2, 3].filter((each) => each !== node);
 const TO_DEAD = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' };
-const SEEDS = Array.from({ length: Number(process.env['DELETION_SEEDS'] ?? 1) }, (_, index) => index + 1);
+const SEEDS = seedRange(Number(process.env['DELETION_SEEDS'] ?? 1));
 
 const exists = (cluster, name: string): boolean => cluster.image().topicsByName.has(name);
 const sealOf = (cluster, name: string, index: number): Uint8Array | null => {

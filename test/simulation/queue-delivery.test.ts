@@ -4,6 +4,7 @@ import { optionHeaders } from '../../src/message/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
+import { seedRange } from '../seed.ts';
 
 const ACK = { kind: 'ack' };
 const NACK = { kind: 'release', delayMs: 0 };
@@ -336,7 +337,7 @@ it('takes the oldest message of all partitions if asked to, and finds those that
 
 const SEEDS = Number(process.env['QUEUE_SERVICE_SEEDS'] ?? 1);
 
-it.each(upTo(SEEDS, 1))('keeps groups in order through pauses, closes and failovers (seed %i)', (seed) =>
+it.each(seedRange(SEEDS))('keeps groups in order through pauses, closes and failovers (seed %i)', (seed) =>
   story(
     { configs: { 'queue.order': 'group', 'queue.delivery.limit': '-1' } },
     async ({ cluster, send, consume, leader, edge, third }) => {

@@ -4,6 +4,7 @@ import { seededRandom } from '../../raft/index.ts';
 import { readBatchHeader } from '../../storage/batch/index.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import { tell } from './story.ts';
+import { seedRange } from '../seed.ts';
 
 const SMALL = { segmentBytes: 4096, sizes: { memoryBudget: 4 << 20 } };
 
@@ -203,7 +204,7 @@ const FAULTS = [
     cluster.machine(node).damageStore('/data/queue-index', kind ? { kind, at: random.below(100) / 100 } : undefined);
   },
 ];
-const SEEDS = Array.from({ length: Number(process.env.QUEUE_SEEDS ?? 1) }, (_, index) => index + 1);
+const SEEDS = seedRange(Number(process.env.QUEUE_SEEDS ?? 1));
 
 it.each(SEEDS)('loses and repeats nothing under kills, power loss and index damage (seed %i)', async (seed) => {
   const configs = {

@@ -1,6 +1,7 @@
 /** The queue service from nodes that do not lead the partition, through leader changes and broken links. */
 import { expect, it } from 'vitest';
 import { tell } from './story.ts';
+import { seedRange } from '../seed.ts';
 
 const ACK = { kind: 'ack' };
 const JOBS = { topic: 'jobs' };
@@ -45,50 +46,52 @@ function story(options, plot) {
 
 const SEEDS = Number(process.env['QUEUE_SERVICE_SEEDS'] ?? 3);
 
-it.each(numbers(SEEDS, 1))('publishes once and in order, and delivers everything, through faults (seed %s)', (seed) =>
-  story({ seed }, async ({ cluster, value, send, consume, declare }) => {
-    const partitions = 1 + (Number(seed) % 2);
-    const [, edge] = await declare({ partitions });
-    const random = cluster.world.random.fork('faults');
-    const acked = new Set();
-    const doubled = [];
-    const { consumer, got } = consume(edge, 5, (delivery) => {
-      if (acked.has(text(delivery))) doubled.push(text(delivery));
-      void consumer.settle(delivery, ACK).then(({ kind }) => kind === 'ok' && acked.add(text(delivery)));
-    });
-    const sent: Promise<unknown>[] = [];
-    for (let round = 0; round < 4; round += 1) {
-      for (let step = 0; step < 8; step += 1) {
-        sent.push(send(edge, numbers(3, sent.length * 3), { partition: step % partitions }));
-        await cluster.run(random.below(3));
+it.each(seedRange(SEEDS).map(String))(
+  'publishes once and in order, and delivers everything, through faults (seed %s)',
+  (seed) =>
+    story({ seed }, async ({ cluster, value, send, consume, declare }) => {
+      const partitions = 1 + (Number(seed) % 2);
+      const [, edge] = await declare({ partitions });
+      const random = cluster.world.random.fork('faults');
+      const acked = new Set();
+      const doubled = [];
+      const { consumer, got } = consume(edge, 5, (delivery) => {
+        if (acked.has(text(delivery))) doubled.push(text(delivery));
+        void consumer.settle(delivery, ACK).then(({ kind }) => kind === 'ok' && acked.add(text(delivery)));
+      });
+      const sent: Promise<unknown>[] = [];
+      for (let round = 0; round < 4; round += 1) {
+        for (let step = 0; step < 8; step += 1) {
+          sent.push(send(edge, numbers(3, sent.length * 3), { partition: step % partitions }));
+          await cluster.run(random.below(3));
+        }
+        const leader = cluster.leader('jobs', 0);
+        const victim = leader === edge || leader === null ? (edge % 3) + 1 : leader;
+        const [here, there] = [cluster.machine(edge), cluster.machine(victim)];
+        const faults = [
+          () => cluster.kill(victim),
+          () => cluster.world.network.cut(there, here, 'reset', 0, null),
+          () => cluster.world.network.cut(here, there, 'reset', 0, null),
+          () => cluster.world.network.isolate(there),
+        ];
+        faults[(round + Number(seed)) % 4]();
+        await cluster.run(random.below(3000));
+        cluster.world.network.heal();
+        cluster.startDead();
+        await cluster.untilReady();
+        await cluster.wait(sent.at(-1));
       }
-      const leader = cluster.leader('jobs', 0);
-      const victim = leader === edge || leader === null ? (edge % 3) + 1 : leader;
-      const [here, there] = [cluster.machine(edge), cluster.machine(victim)];
-      const faults = [
-        () => cluster.kill(victim),
-        () => cluster.world.network.cut(there, here, 'reset', 0, null),
-        () => cluster.world.network.cut(here, there, 'reset', 0, null),
-        () => cluster.world.network.isolate(there),
-      ];
-      faults[(round + Number(seed)) % 4]();
-      await cluster.run(random.below(3000));
-      cluster.world.network.heal();
-      cluster.startDead();
-      await cluster.untilReady();
-      await cluster.wait(sent.at(-1));
-    }
-    const ids = (await cluster.wait(Promise.all(sent))).flat().map((result) => result.value ?? result);
-    expect(ids.filter(({ kind }) => kind === 'error')).toEqual([]);
-    expect(ids.filter(({ partition }) => partition === 0)).toEqual(
-      ids.filter(({ partition }) => partition === 0).toSorted((left, right) => left.offset - right.offset),
-    );
-    await cluster.until(() => acked.size === ids.length, 20_000, 'all acks');
-    const counts = await value(cluster.node(edge).node.operations.internal.run('counts', JOBS));
-    expect(counts.reduce((sum, { events }) => sum + events.published, 0)).toBe(ids.length);
-    expect(doubled).toEqual([]);
-    for (const delivery of got) expect(delivery).toMatchObject(ids[Number(text(delivery))]);
-  }),
+      const ids = (await cluster.wait(Promise.all(sent))).flat().map((result) => result.value ?? result);
+      expect(ids.filter(({ kind }) => kind === 'error')).toEqual([]);
+      expect(ids.filter(({ partition }) => partition === 0)).toEqual(
+        ids.filter(({ partition }) => partition === 0).toSorted((left, right) => left.offset - right.offset),
+      );
+      await cluster.until(() => acked.size === ids.length, 20_000, 'all acks');
+      const counts = await value(cluster.node(edge).node.operations.internal.run('counts', JOBS));
+      expect(counts.reduce((sum, { events }) => sum + events.published, 0)).toBe(ids.length);
+      expect(doubled).toEqual([]);
+      for (const delivery of got) expect(delivery).toMatchObject(ids[Number(text(delivery))]);
+    }),
 );
 
 it('a consumer keeps its messages across a failover, and loses them with its node', () =>

@@ -4,10 +4,11 @@ import { textHeader } from '../../src/message/index.ts';
 import { DIRECT_REPLY } from '../../src/queue/routing/index.ts';
 import { newTopic } from '../cluster/controller/scene.ts';
 import { bodies, routingStory } from './routing-rig.ts';
+import { seedRange } from '../seed.ts';
 
 const numbers = (count, from = 0) => Array.from({ length: count }, (_, index) => String(from + index));
 const others = (node) => [1, 2, 3].filter((each) => each !== node);
-const SEEDS = numbers(Number(process.env['ROUTING_SEEDS'] ?? 1), 1).map(Number);
+const SEEDS = seedRange(Number(process.env['ROUTING_SEEDS'] ?? 1));
 
 /** The node opens no new partition until the returned function is called, as if its metadata were behind. */
 function holdImages(node) {

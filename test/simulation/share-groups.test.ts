@@ -5,6 +5,7 @@ import { GroupAdmin, groupLag, QuotaAdmin, TransactionalProducer } from '../../s
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { offset as toOffset, seededRandom } from '../../raft/index.ts';
 import { ACCEPT, nameOf, REJECT, RELEASE, RENEW, ShareMember } from './share-member.ts';
+import { seedRange } from '../seed.ts';
 
 const SETTINGS = { 'offsets.topic.num.partitions': 1 };
 
@@ -261,7 +262,7 @@ describe('a share group on a topic with its own subscriptions', () => {
 
 describe('after failures', () => {
   const TOPICS = { plain: {}, queue: { 'queue.mode': 'queue', 'queue.retry.schedule': '100ms' } };
-  const seeds = range(0, Number(process.env['SHARE_SEEDS'] ?? 1));
+  const seeds = seedRange(Number(process.env['SHARE_SEEDS'] ?? 1));
 
   it.each(seeds.flatMap((seed) => Object.keys(TOPICS).map((kind) => [kind, seed])))(
     'every record of a %s topic is delivered, and none again once acknowledged (seed %i)',

@@ -116,7 +116,6 @@ it('gives the same deliveries, refusals, dead letters and counts', { timeout: 60
     });
     await fc.assert(property, {
       numRuns: Number(process.env.QUEUE_RUNS ?? 25),
-      seed: Number(process.env.QUEUE_SEED ?? 1),
     });
   }),
 );

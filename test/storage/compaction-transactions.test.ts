@@ -188,7 +188,7 @@ describe('compaction of transactions', () => {
           expect(now.stableEnd).toBe(before.stableEnd);
         }
       }),
-      { numRuns: 40, seed: 17 },
+      { numRuns: 40 },
     );
   });
 });

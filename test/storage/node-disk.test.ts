@@ -1,10 +1,10 @@
 /** The real disk keeps the contract, and what only it can show. */
-import { randomBytes } from 'node:crypto';
 import { chmod, stat } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { NodeDisk } from '../../storage/node-disk.ts';
 import { diskContract } from './disk-contract.ts';
 import { temporaryRig } from './temporary-rig.ts';
+import { seededBytes } from '../seed.ts';
 
 diskContract('files of the operating system', () => temporaryRig(new NodeDisk()));
 
@@ -42,7 +42,7 @@ test('a failing write is a rejection, never a throw', async () => {
 
 test('uncached writes store exactly their bytes, at any alignment and in many files at once', async () => {
   const rig = await temporaryRig(new NodeDisk());
-  const content = randomBytes(7 << 20);
+  const content = seededBytes(7 << 20);
   const appendAll = async (first: number) => {
     const file = await rig.port.open(`${rig.directory}/${first}`, 'create');
     // The file is written by its descriptor, whatever has its name.

@@ -14,7 +14,7 @@ test('what is left and what was written are all the bytes, at every cut', () => 
         expect(left.every((buffer) => buffer.length > 0)).toBe(true);
       }
     }),
-    { seed: 1, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 

@@ -29,6 +29,6 @@ it('all, in order, in groups that fit and could not take one more', () => {
         if (next !== undefined) expect(fits([...group, next])).toBe(false);
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });

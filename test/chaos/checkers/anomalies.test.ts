@@ -271,7 +271,7 @@ describe('the anomalies of queues', () => {
           expect(story.find(finalLog(values))).toEqual([]);
         },
       ),
-      { numRuns: 60, seed: 1 },
+      { numRuns: 60 },
     );
   });
 });

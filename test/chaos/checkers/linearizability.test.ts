@@ -114,7 +114,7 @@ describe('the search for an order', () => {
         seen[expected ? 'yes' : 'no'] += 1;
         expect(linearize(REGISTER, operations).kind).toBe(expected ? 'linearizable' : 'violation');
       }),
-      { numRuns: 400, seed: 7 },
+      { numRuns: 400 },
     );
     expect(Math.min(seen.yes, seen.no)).toBeGreaterThan(50);
   });

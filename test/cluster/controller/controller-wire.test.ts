@@ -133,7 +133,7 @@ describe('commands between nodes', () => {
             expect(['ok', 'error']).toContain(decoded(name, () => codec.decodeResponse(bytes, command)).kind);
         },
       ),
-      { seed: 5, numRuns: 200 },
+      { numRuns: 200 },
     );
   });
 

@@ -307,7 +307,7 @@ describe('random histories of the cluster', () => {
         expect(decodeImage(encodeImage(image))).toEqual({ kind: 'image', image });
         for (const record of records) expect(decodeRecord(encodeRecord(record))).toEqual({ kind: 'record', record });
       }),
-      { seed: 3, numRuns: 120 },
+      { numRuns: 120 },
     );
     for (const times of Object.values(reached)) expect(times).toBeGreaterThan(20);
   });

@@ -5,7 +5,7 @@ import { nodeId, seededRandom } from '../../../raft/index.ts';
 import { placePartitions } from '../../../src/cluster/controller/placement.ts';
 import type { PlacementNode } from '../../../src/cluster/controller/placement.ts';
 
-const RUNS = { seed: 7, numRuns: 150 };
+const RUNS = { numRuns: 150 };
 
 function node(id: number, change: Partial<PlacementNode> = {}): PlacementNode {
   return {

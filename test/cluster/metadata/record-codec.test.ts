@@ -39,7 +39,7 @@ describe('metadata records', () => {
       fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 60 })), (bytes) => {
         expect(['record', 'invalid']).toContain(decodeRecord(bytes).kind);
       }),
-      { seed: 1, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 });

@@ -140,7 +140,7 @@ test('acknowledged offsets survive everything, and the log replays to the live i
       expect(run.bench.log.bytes).toBeLessThan(8_000);
       if (run.bench.log.logStart > 0) rewritten += 1;
     }),
-    { seed: 20260101, numRuns: 60 },
+    { numRuns: 60 },
   );
   expect(rewritten).toBeGreaterThan(10);
 });

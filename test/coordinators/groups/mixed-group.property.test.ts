@@ -236,6 +236,6 @@ test('members of both protocols converge to one assignment, whatever was lost, a
       const reading = clients.flatMap((client) => client.reading).toSorted((a, b) => a - b);
       expect(reading).toEqual(Array.from({ length: PARTITIONS }, (_, partition) => partition));
     }),
-    { numRuns: 40, seed: 849 },
+    { numRuns: 40 },
   );
 });

@@ -224,7 +224,7 @@ describe('transactions of one id', () => {
         run.judge();
         for (const { status } of run.history(false)) seen.add(status);
       }),
-      { seed: 20260118, numRuns: 120 },
+      { numRuns: 120 },
     );
     expect([...seen].toSorted()).toEqual([
       'CompleteAbort',

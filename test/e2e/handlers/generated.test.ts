@@ -2,7 +2,7 @@
  * Generated handlers, options and members that join and leave, on real processes. Everything finishes, and nothing runs twice
  * unless it failed, timed out or was in a process that exited.
  *
- *   HANDLER_RUNS=20    that many larger cases of each kind, from a random seed or HANDLER_SEED
+ *   HANDLER_RUNS=20    that many larger cases of each kind, starting at TEST_SEED
  *   HANDLER_ROOT=DIR   the client of another built checkout, without threads and `postpone`
  */
 import { spawn } from 'node:child_process';
@@ -16,11 +16,11 @@ import type { RealCluster } from '../../../chaos/live/real-cluster.ts';
 import { connect } from '../../../src/client/connect.ts';
 import type { Client } from '../../../src/client/connect.ts';
 import { until } from '../deadline.ts';
+import { seedRange } from '../../seed.ts';
 
-const { HANDLER_RUNS, HANDLER_SEED, HANDLER_ROOT } = process.env;
+const { HANDLER_RUNS, HANDLER_ROOT } = process.env;
 const isLong = HANDLER_RUNS !== undefined;
 const isCurrent = HANDLER_ROOT === undefined;
-const seed = Number(HANDLER_SEED ?? (isLong ? Date.now() % 2 ** 31 : 1));
 const WAIT_MS = 100_000;
 
 type Kind = 'queue' | 'group';
@@ -196,7 +196,7 @@ async function checkCommitted(name: string, partitions: number): Promise<void> {
 }
 
 // Handlers block without using the CPU, so the cases run side by side. They take too long to shrink.
-const cases = Array.from({ length: Number(HANDLER_RUNS ?? 2) }, (_, run) => seed + run);
+const cases = seedRange(Number(HANDLER_RUNS ?? 2));
 it.concurrent.each(cases.flatMap((each) => (['queue', 'group'] as const).map((kind) => [kind, each] as const)))(
   'finishes a %s without needless repeats: seed %i',
   (kind, each) =>

@@ -31,7 +31,7 @@ describe('plain data', () => {
           expect(copyPlain([value])).toEqual([value]);
         },
       ),
-      { seed: 1, numRuns: 60 },
+      { numRuns: 60 },
     );
   });
 

@@ -1,14 +1,14 @@
 /** Large frames are read straight into their receiver's memory, over loopback sockets. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { ChunkBuffer } from '../../../src/platform/bytes/index.ts';
 import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
+import { seededBytes } from '../../seed.ts';
 
 const FRAME_BYTES = 300_000;
-const SENT = randomBytes(20 * FRAME_BYTES);
+const SENT = seededBytes(20 * FRAME_BYTES);
 
 /** Resuming restarts reading, which must not break a socket that has seen its end. */
 async function answerLater(connection) {

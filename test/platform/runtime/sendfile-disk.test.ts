@@ -1,5 +1,4 @@
 /** Zero-copy reads against the real kernel. Where they are unavailable, each test checks that none is offered. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
   closeSync,
@@ -22,8 +21,9 @@ import { loadLibc } from '../../../src/platform/runtime/libc.ts';
 import { NodeClock } from '../../../src/platform/runtime/node-clock.ts';
 import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
 import { SendfileDisk } from '../../../src/platform/runtime/sendfile-disk.ts';
+import { seededBytes } from '../../seed.ts';
 
-const DATA = randomBytes(1 << 20);
+const DATA = seededBytes(1 << 20);
 const POSIX_FADV_DONTNEED = 4;
 
 /** A segment that ends with intact DATA at `at`. */

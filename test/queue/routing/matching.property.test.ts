@@ -92,7 +92,7 @@ it('a message reaches the queues that the model names, each once', () =>
         }
       }
     }),
-    { seed: 1, numRuns: 30 },
+    { numRuns: 30 },
   ));
 
 it('a pattern that would take a backtracking matcher forever is decided', () => {

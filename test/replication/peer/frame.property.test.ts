@@ -105,7 +105,7 @@ describe('frames', () => {
           sent.map((frame) => frame.map((each) => Buffer.concat(each.attachment).toString('hex'))),
         );
       }),
-      { numRuns: 150, seed: 20 },
+      { numRuns: 150 },
     );
   });
 
@@ -117,7 +117,7 @@ describe('frames', () => {
         builder.add({ kind: 'message', group, message }, []);
         expect(builder.bytes - before).toBeLessThanOrEqual(headerBytesMax(group, message));
       }),
-      { numRuns: 200, seed: 21 },
+      { numRuns: 200 },
     );
   });
 
@@ -130,7 +130,7 @@ describe('frames', () => {
         frame[bit >> 3] = (frame[bit >> 3] ?? 0) ^ (1 << (bit & 7));
         expect(() => decodeFrame(frame)).toThrow(FrameError);
       }),
-      { numRuns: 200, seed: 22 },
+      { numRuns: 200 },
     );
   });
 
@@ -147,7 +147,7 @@ describe('frames', () => {
         };
         expect(receive).toThrow(FrameError);
       }),
-      { numRuns: 200, seed: 25 },
+      { numRuns: 200 },
     );
   });
 
@@ -170,7 +170,7 @@ describe('frames', () => {
           refusedOrDecoded(() => decodeFrame(frame));
         },
       ),
-      { numRuns: 500, seed: 23 },
+      { numRuns: 500 },
     );
   });
 
@@ -185,7 +185,7 @@ describe('frames', () => {
           }
         });
       }),
-      { numRuns: 300, seed: 24 },
+      { numRuns: 300 },
     );
   });
 });

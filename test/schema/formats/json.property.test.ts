@@ -6,6 +6,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parsed } from './parsed.ts';
+import { SEED } from '../../seed.ts';
 
 const PAIRS = Number(process.env['PAIRS'] ?? 200);
 const name = fc.constantFrom('a', 'b', 'ab');
@@ -80,12 +81,12 @@ function changed(
 }
 
 it('an accepted change keeps every valid value valid', () => {
-  const values = fc.sample(value, { numRuns: 600, seed: 1 });
+  const values = fc.sample(value, { numRuns: 600 });
   const route = fc.array(fc.nat(59), { minLength: 3, maxLength: 3 });
   const counts = { accepted: 0, refused: 0 };
   for (const [first, steps, keyword] of fc.sample(fc.tuple(schemaOf(3), route, keywordOf(schemaOf(1))), {
     numRuns: PAIRS,
-    seed: 2,
+    seed: SEED + 1,
   })) {
     const ajv = new Ajv2020({ strict: false, meta: false, validateSchema: false, code: { optimize: false } });
     ajv.opts.unevaluated = false;
@@ -128,7 +129,7 @@ it('an accepted change to a member of a oneOf makes no valid object match twice'
     ),
   );
   let accepted = 0;
-  for (const [kept, old, next] of fc.sample(fc.tuple(member, member, properties), { numRuns: PAIRS, seed: 3 })) {
+  for (const [kept, old, next] of fc.sample(fc.tuple(member, member, properties), { numRuns: PAIRS, seed: SEED + 2 })) {
     const [writer, reader] = [
       parsed('JSON', { oneOf: [kept, old] }),
       parsed('JSON', { oneOf: [kept, { ...old, properties: next }] }),

@@ -56,7 +56,7 @@ test('golden batches with bytes changed or cut, with and without a CRC that fits
         if (check.kind === 'accepted') expect(intactHeader(check.batch)).toBeTypeOf('object');
       },
     ),
-    { numRuns: 4000, seed: 11 },
+    { numRuns: 4000 },
   );
 });
 
@@ -80,14 +80,14 @@ test('damaged compressed streams give bytes within the limit, or a reason', () =
         if (typeof plain !== 'string') expect(plain.length).toBeLessThanOrEqual(limit);
       },
     ),
-    { numRuns: 4000, seed: 12 },
+    { numRuns: 4000 },
   );
   fc.assert(
     fc.property(fc.constantFrom(...codecs), fc.uint8Array({ maxLength: 100 }), (codec, bytes) => {
       const plain = decompressStream(codec, bytes, LIMIT);
       if (typeof plain !== 'string') expect(plain.length).toBeLessThanOrEqual(LIMIT);
     }),
-    { numRuns: 2000, seed: 13 },
+    { numRuns: 2000 },
   );
 });
 
@@ -124,6 +124,6 @@ test('what is built reads back', () => {
         ]);
       expect(read.kind === 'records' ? shown(read.records) : read.detail).toEqual(shown(records));
     }),
-    { numRuns: 200, seed: 14 },
+    { numRuns: 200 },
   );
 });

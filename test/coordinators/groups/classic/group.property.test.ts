@@ -250,7 +250,7 @@ class Run {
   }
 }
 
-const PROPERTY = { seed: 20260101, numRuns: 60 };
+const PROPERTY = { numRuns: 60 };
 const runArbitrary = fc.record({
   delay: fc.constantFrom(0, 500),
   ops: fc.array(opArbitrary, { maxLength: 80, size: 'max' }),

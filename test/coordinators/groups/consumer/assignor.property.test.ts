@@ -12,7 +12,7 @@ import type {
 const partitionCount = (assignment: Assignment): number => [...assignment.values()].flat().length;
 
 const TOPICS = ['a', 'b', 'c', 'd'];
-const RUNS = { numRuns: 100, seed: 8_480 };
+const RUNS = { numRuns: 100 };
 
 interface Drawn {
   readonly counts: readonly number[];

@@ -228,7 +228,7 @@ test('members converge to the target whatever happened, and no partition is ever
       expect(persistent(bench.restored((keys) => keys.toReversed()))).toEqual(persistent(bench.group));
       converge(bench, clients);
     }),
-    { numRuns: 40, seed: 848 },
+    { numRuns: 40 },
   );
 });
 

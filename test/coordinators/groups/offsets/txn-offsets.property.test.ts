@@ -120,7 +120,7 @@ describe('offsets in transactions', () => {
         await run.check();
         if (run.bench.log.logStart > 0) rewritten += 1;
       }),
-      { seed: 20260117, numRuns: 150 },
+      { numRuns: 150 },
     );
     expect(rewritten).toBeGreaterThan(10);
   });

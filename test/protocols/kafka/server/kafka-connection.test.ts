@@ -91,7 +91,7 @@ describe('requests that are refused', () => {
         for (const chunk of chunks) rig.send(Buffer.from(chunk));
         expect(rig.lines.length).toBe(rig.connection.closed === 'no' ? 0 : 1);
       }),
-      { numRuns: 200, seed: 11 },
+      { numRuns: 200 },
     );
   });
 });
