@@ -3,6 +3,7 @@
  * The strictest checks apply only to calm spans, and progress is required only while the cluster can serve.
  */
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
+import { inSyncBound } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { familyOf } from '../schedule/index.ts';
 import type { Decision } from '../schedule/index.ts';
@@ -11,6 +12,10 @@ import type { FaultHistory } from './ledger/index.ts';
 const LOOK_MS = 100;
 /** After a fault, locks may be lost for this long: the grace period of a failover, and the sessions of nodes. */
 const AFTERMATH_MS = 8000;
+/** A link counts as broken after 7 s of silence. Keep-alives and reconnects can stretch a fault of half that length so far. */
+const DEMOTING_FAULT_MS = 3500;
+/** A demotion ends 10 s after its fault (docs/operations.md), and the last report of the fault is valid for 4 s. */
+const DEMOTION_AFTERMATH_MS = 14_000;
 
 interface Span {
   readonly from: number;
@@ -31,6 +36,8 @@ export class Health implements FaultHistory {
   #image: MetadataImage | null = null;
   #leaderTerms = new Map<string, number>();
   #servingSince = 0;
+  #faultAt = 0;
+  #impairedMs = 0;
   #isStopped = false;
 
   /** @param decisions grows during the run */
@@ -59,6 +66,7 @@ export class Health implements FaultHistory {
   /** All nodes lose power now, and with it what they wrote since `syncedAt`. Null: they have synced all that they confirmed. */
   notePowerLoss(syncedAt: number | null): void {
     const now = this.#cluster.world.now();
+    this.#faultAt = now;
     this.#disturb(syncedAt ?? now);
     if (syncedAt !== null) this.#unsynced.push({ from: syncedAt, until: now + LOOK_MS });
   }
@@ -71,19 +79,23 @@ export class Health implements FaultHistory {
     if (this.#isStopped) return;
     const { world } = this.#cluster;
     const full = this.#cluster.numbers().filter((node) => this.#isFull(node)).length;
-    const canServe = this.#isFaultless() && full <= (this.#cluster.numbers().length >= 3 ? 1 : 0);
+    this.#countImpairment();
+    const isFaultless = this.#isFaultless();
+    if (!isFaultless) this.#faultAt = world.now();
+    const canServe = isFaultless && !this.#isRecovering() && full <= (this.#cluster.numbers().length >= 3 ? 1 : 0);
     this.#readDecisions();
     if (!canServe) this.#servingSince = world.now();
     if (this.#hasNewLeader() || !canServe || full > 0) this.#disturb(world.now() - LOOK_MS);
-    this.#coverDemotion();
     world.after(LOOK_MS, () => this.#lookOften());
   }
 
-  /** A demotion outlasts its fault, and the node sends clients away until it ends. One that begins in a calm span excuses nothing. */
-  #coverDemotion(): void {
-    const [last, now] = [this.#disturbed.at(-1), this.#cluster.world.now()];
-    if (last !== undefined && last.until >= now && this.#cluster.nodes().some(({ node }) => node.health.isSidelined))
-      last.until = Math.max(last.until, now + 2 * LOOK_MS);
+  /** Time under link and disk faults adds up until the next calm span. */
+  #countImpairment(): void {
+    const cluster = this.#cluster;
+    if ((this.#disturbed.at(-1)?.until ?? 0) < cluster.world.now()) this.#impairedMs = 0;
+    const isHealed =
+      cluster.world.network.isHealed && cluster.numbers().every((node) => cluster.machine(node).disk.isHealed);
+    if (!isHealed && cluster.numbers().length >= 3) this.#impairedMs += LOOK_MS;
   }
 
   #readDecisions(): void {
@@ -92,13 +104,15 @@ export class Health implements FaultHistory {
       this.clocksMoved ||= familyOf(kind) === 'clock';
       const restartsFullNode = decision.kind === 'start' && this.#isFull(decision.node);
       if (!restartsFullNode) this.#servingSince = Math.max(this.#servingSince, at);
+      this.#faultAt = Math.max(this.#faultAt, at);
       this.#disturb(at);
     }
     this.#decisionsSeen = this.#decisions.length;
   }
 
   #disturb(from: number): void {
-    const until = this.#cluster.world.now() + this.#patience * AFTERMATH_MS;
+    const mayBeDemoted = this.#impairedMs >= this.#patience * DEMOTING_FAULT_MS;
+    const until = this.#cluster.world.now() + this.#patience * (mayBeDemoted ? DEMOTION_AFTERMATH_MS : AFTERMATH_MS);
     const last = this.#disturbed.at(-1);
     if (last !== undefined && last.from <= from && last.until >= from) last.until = until;
     else this.#disturbed.push({ from, until });
@@ -121,14 +135,23 @@ export class Health implements FaultHistory {
     return this.#cluster.machine(node).disk.capacityBytes < Infinity;
   }
 
+  /** A node that is starting or stopping prolongs a fault, but not beyond the bound of L4. */
+  #isRecovering(): boolean {
+    const cluster = this.#cluster;
+    if (cluster.world.now() - this.#faultAt > inSyncBound(this.#patience)) return false;
+    return cluster.numbers().some((number) => {
+      const running = cluster.node(number);
+      return running !== null && !this.#isFull(number) && (!cluster.isReady(number) || cluster.stopping.has(running));
+    });
+  }
+
   #isFaultless(): boolean {
     const cluster = this.#cluster;
     return (
       cluster.world.network.isHealed &&
       cluster.numbers().every((number) => {
-        const running = cluster.node(number);
         const { paused, outOfHandles, disk } = cluster.machine(number);
-        const isUp = running !== null && cluster.isReady(number) && !cluster.stopping.has(running);
+        const isUp = cluster.node(number) !== null;
         return (isUp || this.#isFull(number)) && !paused && !outOfHandles && disk.isHealed;
       })
     );

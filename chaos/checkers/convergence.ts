@@ -36,6 +36,11 @@ export function leadersBound(patience: number, controller: number = patience * B
   return Math.max(patience * BOUNDS.leaders, controller + patience * APPOINTED_MS);
 }
 
+/** The bound of L4. Copying takes as long as ever, once there is a leader. */
+export function inSyncBound(patience: number): number {
+  return BOUNDS.inSync + leadersBound(patience) - leadersBound(1);
+}
+
 export interface Expectations {
   /** How many times the default timeouts the cluster's are: it may take so much longer. Default 1. */
   readonly patience?: number;
@@ -81,9 +86,7 @@ export async function recovered(cluster: SimCluster, expected: Expectations = {}
     );
     return leaderless ? `a leader of ${image?.topicsById.get(leaderless.topicId)?.name}-${leaderless.index}` : null;
   });
-  // Copying takes as long as ever, once there is a leader.
-  const copied = BOUNDS.inSync + leadersBound(patience) - leadersBound(1);
-  const inSync = await within('L4', copied, () => missingSync(cluster, dead, needsDead, groupsBusy));
+  const inSync = await within('L4', inSyncBound(patience), () => missingSync(cluster, dead, needsDead, groupsBusy));
   return { controller, leaders, inSync };
 }
 
