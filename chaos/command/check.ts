@@ -35,6 +35,12 @@ export async function check(args: readonly string[], cores: number, parts: RunPa
     readRunOptions([...more, '--from', from, '--no-canaries', '--jobs', String(values['jobs'] ?? cores)], cores);
   const options = optionsWith('--seeds', seeds);
   const pool = new Pool(parts.entry);
+  const runSeeds = async (...selection: readonly string[]): Promise<number> => {
+    const result = await runIn(pool, optionsWith(...selection), parts);
+    if (result !== EXIT.nothing && result !== EXIT.interrupted)
+      process.stderr.write(`repeat: npx flotilla chaos run ${selection.join(' ')} --from ${from} --no-canaries\n`);
+    return result;
+  };
   try {
     const regressions = await replayAll(join(packageRoot(), 'chaos', 'regressions'), pool);
     if (regressions !== EXIT.nothing) return regressions;
@@ -45,12 +51,12 @@ export async function check(args: readonly string[], cores: number, parts: RunPa
     }
     const spent = (performance.now() - started) / 1000;
     process.stdout.write(`canaries caught after ${spent.toFixed(0)} s; running ${seeds} seeds starting at ${from}\n`);
-    const brokers = await runIn(pool, options, parts);
+    const brokers = await runSeeds('--seeds', seeds);
     if (brokers !== EXIT.nothing) return brokers;
     for (const profile of [...PROFILE_NAMES.filter((name) => name !== 'default'), ...Object.keys(OWN_PROFILES)]) {
       const count = String(Math.min(profile === 'log' ? LOG_SEEDS : PROFILE_SEEDS, Number(seeds)));
       process.stdout.write(`running ${count} seeds of the ${profile} profile\n`);
-      const result = await runIn(pool, optionsWith('--profile', profile, '--seeds', count), parts);
+      const result = await runSeeds('--profile', profile, '--seeds', count);
       if (result !== EXIT.nothing) return result;
     }
     return EXIT.nothing;

@@ -50,7 +50,7 @@ const PARTS: Readonly<Record<string, string>> = {
   damage: DAMAGE_USAGE,
   explore: EXPLORE_USAGE,
   check: `flotilla chaos check             run the regression replays, the canaries, and seeds derived from this commit
-  --seeds N                      number of seeds (default 40); the log profile then runs as many, up to 8
+  --seeds N                      number of seeds (default 24); the log profile then runs as many, up to 8
   --jobs N                       processes at a time (default: all cores); 1 needs the least CPU time`,
 };
 
