@@ -170,7 +170,8 @@ const forbidden = [
     name: 'imports-resolve',
     comment: 'the imported file or package does not exist.',
     from: {},
-    to: { couldNotResolve: true },
+    // `npm run drivers:install` installs this one in interop/drivers.
+    to: { couldNotResolve: true, pathNot: '^@platformatic/kafka$' },
   },
   {
     name: 'product-needs-no-development-package',

@@ -1,16 +1,22 @@
 /**
- * The test suites, as vitest projects. `npm run check` runs all but the last four; each has its own npm script.
+ * The test suites, as vitest projects. Each has an npm script. A file that no list names is a unit test.
  *
+ * `npm test`:
  *   unit         test/<room>/**          pure or on simulated ports, without isolation (the product has no module state)
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
- *   properties   *.property.test.ts      fast-check, fixed seed
- *   simulation   test/simulation/**      whole clusters under virtual time
+ *   properties   *.property.test.ts      fast-check, with the seed of test/seed.ts
+ *   sample       listed below            a sample of the simulations
  *   tools        tidy, arrows, lint      the tree itself
  *   e2e          test/e2e/**             real processes, one file after the other
- *   drills       listed below            the slow tests on real processes: released data, recovery procedures, live faults
- *   browser      test/e2e/console/**     the console in Chromium; not part of `npm run check`, which needs no browser
+ *
+ * `npm run test:all` adds:
+ *   simulation   test/simulation/**      whole clusters under virtual time
+ *   campaigns    listed below            long simulations, the fuzzer, and the chaos suite's own tests that run whole clusters
+ *   drills       listed below            the slow tests on real processes: released data, recovery procedures, faults
  *   package      test/package/**         the tarball
- *   campaigns    listed below            long simulations, and the chaos suite's own tests that run whole clusters
+ *
+ * CI adds:
+ *   browser      test/e2e/console/**     the console in Chromium
  *
  * With `TEST_BUILD=1`, as under `npm run check`, tests import the product from dist/lib. Node then loads it directly. Through vitest,
  * each module is transformed first and each use of an import is a getter call, which together double the CPU time of a simulation.
@@ -36,15 +42,42 @@ const importFromBuild: Plugin = {
   },
 };
 
+/** Its dependencies ask for Node 22, so it is installed apart from the development dependencies. */
+const importFromDrivers: Plugin = {
+  name: 'import-from-drivers',
+  enforce: 'pre',
+  async resolveId(id) {
+    if (id !== '@platformatic/kafka') return null;
+    const found = await this.resolve(id, join(import.meta.dirname, 'interop/drivers/platformatic.mjs'));
+    return found ?? this.error(`${id} is not installed: run npm run drivers:install`);
+  },
+};
+
 const scripts = ['test/raft/*script*.test.ts', 'test/raft/scripts/**/*.test.ts'];
 const tools = ['test/tidy.test.ts', 'test/arrows.test.ts', 'test/tools/**/*.test.ts'];
 const properties = ['test/**/*.property.test.ts'];
-const simulation = ['test/simulation/**/*.test.ts'];
+const simulation = [
+  'test/simulation/**/*.test.ts',
+  // The slowest simulated clusters in other folders.
+  'test/security/{queue-operations,acl-matrix,fair-shares,tls,quotas,slow-and-many}.test.ts',
+  'test/log/{remote,failures,backup,machine/health,machine/versions,admin/membership}.test.ts',
+  'test/mirror/{live-source,operator,credentials,promotion}.test.ts',
+  'test/schema/registry/{commands,reimport,import}.test.ts',
+  'test/{backup/create,cli/queue-names,replication/rpc/streams}.test.ts',
+];
+const sample = [
+  'test/simulation/*.property.test.ts',
+  'test/simulation/{controllers,upgrade,client-queues,http-api}.test.ts',
+];
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const drills = [
   'test/e2e/compatibility/{data-directories,released-backups}.test.ts',
   'test/e2e/{mirror-procedures,restore-procedure,log-cli,live,live-end}.test.ts',
+  'test/e2e/{processes,kill,embedded-log,environment,faults,zero-copy,log-tls,access}.test.ts',
+  'test/e2e/handlers/*.test.ts',
+  // These need `npm run drivers:install`.
+  'test/e2e/{platformatic,refusals,transactions}.test.ts',
 ];
 const tarball = ['test/package/**/*.test.ts'];
 const campaigns = [
@@ -53,6 +86,8 @@ const campaigns = [
   'test/simulation/restore-salvage.test.ts',
   'test/simulation/{impaired-node,compaction,forwarding-backlogs,repair,repair-full-disk,group-migration}.test.ts',
   'test/chaos/machine/check-machine.test.ts',
+  'test/chaos/{explore,report/page,nemesis/constant-graph}.test.ts',
+  'test/fuzz/fuzz.test.ts',
   'test/package/canaries.test.ts',
   'test/chaos/workload/**/*.test.ts',
 ];
@@ -61,7 +96,7 @@ const shared = {
   pool: 'forks',
   execArgv: V8_FLAGS,
   isolate: false,
-  // A limit for hangs. Under `npm run check` these tests run at low priority, and may wait long for a core.
+  // A limit for hangs. Under `npm run check` these tests may wait long for a core.
   testTimeout: 120_000,
   experimental: { fsModuleCache: !usesBuild },
 } as const;
@@ -95,7 +130,16 @@ export default defineConfig({
           testTimeout: 120_000,
         },
       },
-      { test: { name: 'simulation', include: simulation, exclude: campaigns, ...shared, testTimeout: 240_000 } },
+      { test: { name: 'sample', include: sample, ...shared, testTimeout: 240_000 } },
+      {
+        test: {
+          name: 'simulation',
+          include: simulation,
+          exclude: [...sample, ...campaigns],
+          ...shared,
+          testTimeout: 240_000,
+        },
+      },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 180_000 } },
       { test: { name: 'e2e', include: processes, exclude: [...browser, ...drills], ...real, testTimeout: 120_000 } },
       { test: { name: 'drills', include: drills, ...real, maxConcurrency: 2, testTimeout: 120_000 } },
@@ -103,7 +147,7 @@ export default defineConfig({
       { test: { name: 'package', include: tarball, exclude: campaigns, ...real, testTimeout: 240_000 } },
       { test: { name: 'campaigns', include: campaigns, ...shared, testTimeout: 240_000 } },
     ].map(({ test }) => ({
-      plugins: usesBuild ? [importFromBuild] : [],
+      plugins: [importFromDrivers, ...(usesBuild ? [importFromBuild] : [])],
       test: { ...test, ...modules, setupFiles: ['test/setup.ts'] },
     })),
   },

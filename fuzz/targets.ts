@@ -1,4 +1,4 @@
-/** All targets of the fuzzer, by name: a new one is a line here, and is then part of every run, the short one of `npm test` too. */
+/** All targets of the fuzzer, by name: a new one is a line here, and is then part of every run, the short one of CI too. */
 import { amqp } from './amqp.ts';
 import { backups } from './backups.ts';
 import { batches } from './batches.ts';

@@ -5,7 +5,7 @@
  *   --seed N      seed of the first sequence; the others count up from it (default: random)
  *   --failures N  stop after this many different sequences (default 1)
  *   --no-shrink   print a different sequence as it was generated
- *   --record      add each different sequence, with the real server's outcomes, to the cases that `npm test` replays
+ *   --record      add each different sequence, with the real server's outcomes, to the cases that CI replays
  */
 import { randomInt } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,30 +1,28 @@
 /**
- * `npm run check`: what `npm test` runs after building. CI adds `drills`, `package`, `campaigns`, `chaos:check` and `console:test`.
+ * Runs a tier of the tests. A tier is a list of stages. A stage runs its lanes at the same time, and a lane its steps in order.
  *
- *   1  build, if it is stale          the tests import the product from it
- *   2  types, lint, format, proto,    two at a time: they share no state
- *      and tools                      arrows, tidy, and the rules on planted violations
- *   3  three lanes                    e2e, whose real processes mostly wait; and at lower priority simulation, and unit with
- *                                     scripts and properties, which fill the idle time
- *
- * Each lane of stage 3 has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
+ * Tests with real processes share one lane. They often wait, and the other lanes fill that time.
+ * Each step has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
  *
  * The first failing stage ends the run, which prints the command that repeats it alone. A skipped test is a failure,
  * so is a project without tests. The last line is `N passed, N failed`: tests, and one for each other step.
  *
- *   node scripts/check.mjs            all
- *   node scripts/check.mjs --fast     without e2e, for the inner loop
- *   node scripts/check.mjs --all      does not stop at the first failing stage
+ *   npm run check                   the fast tier, as `npm test`
+ *   npm run check -- --tier slow    what `npm run test:all` adds; `--tier all` runs both
+ *   npm run check -- --rebuild      builds even if the build is not stale
+ *   npm run check -- --fast         without e2e, for the inner loop
+ *   npm run check -- --all          does not stop at the first failing stage
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 
 const root = resolve(import.meta.dirname, '..');
-const scratch = mkdtempSync(join(tmpdir(), 'flotilla-check-'));
-const fast = process.argv.includes('--fast');
-const all = process.argv.includes('--all');
+const flag = { type: 'boolean' };
+const options = { fast: flag, all: flag, rebuild: flag, tier: { type: 'string', default: 'fast' } };
+const { fast, all, rebuild, tier } = parseArgs({ options }).values;
 const bin = (path) => join(root, 'node_modules', path);
 
 /** A step that passes or fails as a whole. */
@@ -32,53 +30,67 @@ const tool = (name, script, ...args) => ({ name, repeat: `npm run ${name}`, scri
 /** A step that runs vitest projects and counts their tests. */
 const tests = (...projects) => ({ name: projects.join(' '), projects, script: bin('vitest/vitest.mjs') });
 
-/** `nice` as in nice(1). The output of such a step is shown only if it fails. */
-const background = (nice, step) => ({ ...step, nice });
+/** A step that yields the CPU to the other lanes. A lower priority would starve it on a busy machine. */
+const background = (step) => ({ ...step, nice: 4 });
+/** A step that uses the npm registry. */
+const online = (step) => ({ ...step, isOnline: true });
 
-const simulated = background(10, tests('simulation'));
-const units = background(10, tests('unit', 'scripts', 'properties'));
-
-/** Each stage runs `lanes` of its steps at a time. */
-const stages = [
-  { lanes: 1, entries: [tool('build', 'scripts/build.mjs', '--if-stale')] },
-  {
-    lanes: 2,
-    entries: [
-      background(0, tests('tools')),
+const build = tool('build', 'scripts/build.mjs', ...(rebuild ? [] : ['--if-stale']));
+const fastStages = [
+  [
+    [build, tool('format:check', bin('oxfmt/bin/oxfmt'), '--check')],
+    [
       tool('types', bin('typescript/bin/tsc'), '--noEmit'),
-      tool('lint', 'scripts/lint.mjs', '-f', 'unix'),
       tool('types:console', bin('typescript/bin/tsc'), '-p', 'src/console'),
-      tool('format:check', bin('oxfmt/bin/oxfmt'), '--check'),
       tool('proto:check', 'scripts/proto.mjs', '--check'),
     ],
-  },
-  { lanes: 3, entries: fast ? [simulated, units] : [tests('e2e'), simulated, units] },
+  ],
+  [
+    [tests('unit')],
+    [...(fast ? [] : [tests('e2e')]), tests('sample')],
+    [tool('lint', 'scripts/lint.mjs', '-f', 'unix'), tests('tools', 'scripts', 'properties')],
+  ],
 ];
+const slowStage = [
+  [
+    online({ ...tool('drivers:install', 'run', 'drivers:install'), program: 'npm' }),
+    tests('drills'),
+    online(tests('package')),
+  ],
+  [background(tests('simulation', 'campaigns'))],
+  [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'))],
+];
+const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
+if (!Object.hasOwn(tiers, tier)) {
+  console.error(`invalid --tier ${tier}; use fast, slow or all`);
+  process.exit(64);
+}
 
+const scratch = mkdtempSync(join(tmpdir(), 'flotilla-check-'));
 const totals = { passed: 0, failed: 0 };
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
-/** With NODE_EXTRA_CA_CERTS, every Node process parses certificates as it starts. No step needs them. */
+/** With NODE_EXTRA_CA_CERTS, every Node process parses certificates as it starts. Only online steps need them. */
 const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
-/** Runs a step's process; output is kept and shown only on failure, unless `alone`. */
-function run(step, alone) {
+/** Runs a step's process; output is kept and shown only on failure. */
+function run(step) {
   const summary = join(scratch, `${step.name.replaceAll(' ', '-')}.json`);
   const reporters = ['--reporter=dot', '--reporter=./scripts/test-summary.mjs'];
   const args = step.projects
     ? ['run', '--maxWorkers=1', ...reporters, ...step.projects.flatMap((name) => ['--project', name])]
     : step.args;
   return new Promise((done) => {
-    const child = spawn(process.execPath, [step.script, ...args], {
+    const child = spawn(step.program ?? process.execPath, [step.script, ...args], {
       cwd: root,
       // tsc and the linter's type checker are Go programs. Collecting garbage less often saves them CPU time.
-      env: { GOGC: '400', ...environment, TEST_BUILD: '1', TEST_SUMMARY: summary },
-      stdio: alone ? 'inherit' : ['ignore', 'pipe', 'pipe'],
+      env: { GOGC: '400', ...(step.isOnline ? process.env : environment), TEST_BUILD: '1', TEST_SUMMARY: summary },
+      stdio: ['ignore', 'pipe', 'pipe'],
     });
     if (step.nice > 0) setPriority(child.pid, Math.min(19, getPriority() + step.nice));
     const output = [];
-    child.stdout?.on('data', (chunk) => output.push(chunk));
-    child.stderr?.on('data', (chunk) => output.push(chunk));
+    child.stdout.on('data', (chunk) => output.push(chunk));
+    child.stderr.on('data', (chunk) => output.push(chunk));
     child.on('close', (code) => done({ ok: code === 0, output: Buffer.concat(output).toString(), summary }));
   });
 }
@@ -131,24 +143,24 @@ function reportTool(step, { ok, output }, since) {
   return ok;
 }
 
-/** Runs the entries of a stage. Returns whether all of them are good. */
-async function runStage({ lanes, entries }) {
-  const queue = [...entries];
+/** Returns whether all steps of the stage are good. */
+async function runStage(lanes) {
   let good = true;
-  const lane = async () => {
-    for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
+  const runLane = async (steps) => {
+    for (const step of steps) {
       const since = performance.now();
-      const result = await run(step, step.projects !== undefined && step.nice === undefined);
+      console.log(`… ${step.name}`);
+      const result = await run(step);
       good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
     }
   };
-  await Promise.all(Array.from({ length: lanes }, lane));
+  await Promise.all(lanes.map(runLane));
   return good;
 }
 
 const started = performance.now();
 let good = true;
-for (const stage of stages) {
+for (const stage of tiers[tier]) {
   good = (await runStage(stage)) && good;
   if (!good && !all) break;
 }

@@ -24,7 +24,7 @@ async function cruiseTree(baseDir: string, folders: readonly string[]): Promise<
 
 function sourcesBelow(folder: string): readonly string[] {
   return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts'))
+    .filter((name) => name.endsWith('.ts') && !name.includes('node_modules'))
     .map((name) => join(folder, name));
 }
 

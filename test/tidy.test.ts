@@ -37,7 +37,7 @@ const edges =
 function readSources(): readonly Source[] {
   return rooms.flatMap((room) =>
     readdirSync(join(root, room), { recursive: true, encoding: 'utf8' })
-      .filter((name) => /\.(ts|mjs|js)$/.test(name) && !/(^|\/)(generated|fixtures)\//.test(name))
+      .filter((name) => /\.(ts|mjs|js)$/.test(name) && !/(^|\/)(generated|fixtures|node_modules)\//.test(name))
       .map((name) => ({ path: `${room}/${name}`, lines: readFileSync(join(root, room, name), 'utf8').split('\n') })),
   );
 }

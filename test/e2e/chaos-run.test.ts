@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { EXIT, run } from '../../chaos/command/run.ts';
 import { readRunOptions } from '../../chaos/command/options.ts';
+import { SEED } from '../seed.ts';
+import { runCommand } from './command.ts';
 
 /** Seed 1 fails and kills its process while it is made shorter, seed 2 never ends. */
 const PROGRAM = `
@@ -54,4 +56,11 @@ describe('a campaign that is interrupted', () => {
       for (const listener of process.listeners(signal))
         if (before[at]?.includes(listener) !== true) process.off(signal, listener);
   });
+});
+
+test('the built command runs a seed on a real worker', async () => {
+  const words = `chaos run --seed ${SEED} --nodes 3 --ms 1000 --no-canaries -o json`.split(' ');
+  const { code, stdout, stderr } = await runCommand([...words, '--out', folder], { milliseconds: 100_000 });
+  expect(code, stdout + stderr).toBe(0);
+  expect(JSON.parse(stdout.trim().split('\n').at(-1) ?? '')).toMatchObject({ seeds: 1, violations: [] });
 });

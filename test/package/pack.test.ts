@@ -1,7 +1,7 @@
 /**
  * The tarball installs without running any install script, and what is installed runs: the bin, the manual and the entry points.
  *
- * Needs a build; `npm run package` and `npm run check` make one before.
+ * Needs a build; `npm run package` and `npm run test:all` make one before.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';

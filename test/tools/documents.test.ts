@@ -31,7 +31,7 @@ function documents(): readonly string[] {
           )
         : [entry.name],
     )
-    .filter((path) => path.endsWith('.md'));
+    .filter((path) => path.endsWith('.md') && !path.includes('node_modules'));
 }
 
 /** Anchors of the headings, as GitHub names them. */
