@@ -7,7 +7,9 @@ import { FileWindow } from '../segment/file-window.ts';
 import { searchHole } from '../segment/next-boundary.ts';
 import { rebuildIndex } from '../segment/segment-index.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
+import { BuriedBatches } from './buried-batches.ts';
 import { donate, Donations } from './donations.ts';
+import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
@@ -117,12 +119,17 @@ export class DiskIntegrity implements LogIntegrity {
     const isOneAtATime = this.#target.log.set.hasGaps && donors.length > 0;
     for (const { base } of this.#damagedSegments())
       for (const some of isOneAtATime ? donors.map((donor) => [donor]) : [donors]) {
-        const segment = this.#damagedSegments().find((each) => each.base === base);
-        if (segment === undefined) break;
-        await unlessAbandoned(
-          new RewritingFill(this.#target, segment, new Donations(this.#target, some), effort).run(),
-        );
+        // A partial rewrite may drop the bytes in which a batch is buried.
+        if (effort !== 'whole')
+          await this.#rewrite(base, effort, (segment) => new BuriedBatches(this.#target, segment));
+        await this.#rewrite(base, effort, () => new Donations(this.#target, some));
       }
+  }
+
+  async #rewrite(base: number, effort: Effort, sourceOf: (segment: Segment) => PieceSource): Promise<void> {
+    const segment = this.#damagedSegments().find((each) => each.base === base);
+    if (segment !== undefined)
+      await unlessAbandoned(new RewritingFill(this.#target, segment, sourceOf(segment), effort).run());
   }
 
   /** A read error may have passed, or an operator may have restored the file. */

@@ -25,6 +25,15 @@ export interface Piece extends OffsetRange {
   readonly bytes: Buffer | null;
 }
 
+export interface PieceSource {
+  /** Records up to here may have replaced some of those that were read. */
+  readonly compactedEnd: Offset;
+  /** Its batches are of this log, and so are compacted like the rest. */
+  readonly isOwn?: boolean;
+  /** The part of `range` above the log start, ascending. */
+  read(range: OffsetRange): AsyncGenerator<Piece>;
+}
+
 /** The first part of `range` that has one term. */
 export function firstTermOf(facts: LogFacts, { base, end }: OffsetRange): CopyRequest {
   const next = facts.terms.find(({ start }) => start > base)?.start ?? facts.logEnd;
@@ -62,8 +71,7 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
 }
 
 /** Reads ranges from donors, and checks what they send. */
-export class Donations {
-  /** Records up to here may have replaced some of those that were received. */
+export class Donations implements PieceSource {
   compactedEnd: Offset = offset(0);
   readonly #log: RepairedLog['log'];
   readonly #donors: readonly Donor[];
@@ -74,7 +82,7 @@ export class Donations {
     this.#donors = donors;
   }
 
-  /** The part of `range` above the log start, ascending. Each piece is from the first donor that has it. */
+  /** Each piece is from the first donor that has it. */
   async *read(range: OffsetRange): AsyncGenerator<Piece> {
     for (let at = offset(Math.max(range.base, this.#log.facts.logStart)); at < range.end;) {
       const request = firstTermOf(this.#log.facts, { base: at, end: range.end });

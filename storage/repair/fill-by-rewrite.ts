@@ -16,7 +16,7 @@ import type { OffsetRange } from '../log-integrity.ts';
 import type { Compactable } from '../log/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
-import type { Donations, Piece } from './donations.ts';
+import type { Piece, PieceSource } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -34,7 +34,7 @@ export type Effort = 'whole' | 'partial' | 'last-resort';
 export class RewritingFill {
   readonly #target: RepairedLog;
   readonly #segment: Segment;
-  readonly #donations: Donations;
+  readonly #donations: PieceSource;
   readonly #effort: Effort;
   /** Good batches that end by here, or begin from here, are adjusted. */
   #dropsUntil = -Infinity;
@@ -44,7 +44,7 @@ export class RewritingFill {
   #hasGapBatches = false;
 
   /** In a log with gaps, `donations` must come from one donor. */
-  constructor(target: RepairedLog, segment: Segment, donations: Donations, effort: Effort) {
+  constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort) {
     this.#target = target;
     this.#segment = segment;
     this.#donations = donations;
@@ -59,7 +59,7 @@ export class RewritingFill {
       await surveyWhole(this.#target, segment);
       this.#holes = segment.holes;
       if (this.#holes.length === 0) return;
-      if (log.set.hasGaps) await this.#compareSizes();
+      if (log.set.hasGaps && this.#donations.isOwn !== true) await this.#compareSizes();
       const before = log.set.segments.filter(({ base, end }) => base < segment.base && end <= this.#dropsUntil);
       const after = log.set.segments.filter(({ base }) => base > segment.base && base >= this.#addsFrom);
       for (const other of [...before, ...after.toReversed()])

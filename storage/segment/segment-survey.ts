@@ -128,7 +128,9 @@ class Walk {
     const { bytes, end } = this.#known;
     let at = start;
     let isWanted = true;
-    while (at.position < bytes && (isWanted || this.#open !== null || this.#isInKnownHole(at.position))) {
+    // Only the next batch can show that one after a gap has a wrong offset.
+    let needsNext = false;
+    while (at.position < bytes && (isWanted || needsNext || this.#open !== null || this.#isInKnownHole(at.position))) {
       const read = this.#window.batchAt(at.position, bytes);
       const header = read instanceof Promise ? await read : read;
       const fault = typeof header === 'string' ? header : this.#faultOf(header, at);
@@ -137,6 +139,7 @@ class Walk {
         const hole = this.#close(at.position, header.base);
         const to = at.position + header.bytes;
         if (header.base > at.offset && this.#afterGaps.push({ ...at, to }) > GAPS_REMEMBERED) this.#afterGaps.shift();
+        needsNext = isWanted && header.base > at.offset;
         isWanted &&= this.#options.visit?.(header, at.position, hole) ?? true;
         at = { position: to, offset: offset(header.end) };
       }
@@ -175,6 +178,11 @@ class Walk {
       return intact !== null && earlier.to === at.position && earlier.offset < intact.base && intact.base < at.offset;
     });
     if (suspect !== undefined) this.#reopenAt(suspect, reason);
+    if (suspect !== undefined && intact !== null && intact.base > suspect.offset) {
+      const to = at.position + intact.bytes;
+      const nextBase = to === anchor.position ? anchor.offset : (await headerAt(this.#window, to))?.base;
+      if (nextBase === intact.end) return { position: at.position, offset: offset(intact.base) };
+    }
     const lowest = suspect?.offset ?? at.offset;
     const next = await nextBoundary(this.#window, { ...at, offset: lowest }, anchor, hasGaps);
     return { position: next.position, offset: offset(Math.max(next.offset, this.#open.base)) };

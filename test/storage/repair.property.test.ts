@@ -62,8 +62,10 @@ it('a plain log gets all its bytes back', async () => {
       makeBatch(index * 3, 1 + Math.floor(index / 25), { records: 3, bytes: 70 + ((index * seed) % 300) }),
     );
     const copies = await Copy.many(3, batches, { segmentBytesMax: 4000, indexIntervalBytes: 700 }, seed);
+    const places = batches.map((batch) => present(copies[0].find(batch), 'its place').at);
     for (const [index, copy] of copies.entries()) await rot(copy, present(plans[index], 'a plan'));
-    fc.pre(batches.every((batch) => copies.some((copy) => copy.find(batch))));
+    // A batch inside a misplaced block is part of the damage.
+    fc.pre(batches.every((batch, index) => copies.some((copy) => copy.find(batch)?.at === places[index])));
     for (const [index, copy] of copies.entries()) await interruptRepair(copy, copies, present(plans[index], 'a plan'));
     await healAll(copies);
     for (const copy of copies) {

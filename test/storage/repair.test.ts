@@ -134,6 +134,16 @@ describe('a repair', () => {
     expect(await copy.contents(30)).toEqual(hex(BATCHES.slice(15)));
   });
 
+  it.each([false, true])('uses a last copy that lies between two destroyed headers (compact: %s)', async (compact) => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { compact, indexIntervalBytes: 1e6 });
+    const { path } = place(copy, 0);
+    for (const index of [4, 6]) overwriteAtRest(copy.disk, path, index * 200, Buffer.alloc(100));
+    for (const index of [4, 5]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect([copy.holes, donor.holes]).toEqual([[[8, 10]], [[8, 10]]]);
+    expect(await donor.contents(10)).toEqual(hex(BATCHES.slice(5)));
+  });
+
   it('brings back nothing below the log start', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, SMALL);
     await copy.persist(copy.log, { logStart: 9 });
@@ -162,6 +172,13 @@ describe('a repair of a compacted log', () => {
   const compact = async (copy: Copy) => {
     for (const now of [1e4, 2e4]) await copy.run(copy.log.compact(now, copy.log.logEnd, []));
   };
+
+  it('blames only the batch whose offset has risen, also if a verification pauses there', async () => {
+    const [copy] = await Copy.many(1, BATCHES, { compact: true });
+    copy.flip(BATCHES[2], 7);
+    await copy.verify(600);
+    expect(copy.holes).toEqual([[4, 6]]);
+  });
 
   it('drops the value whose tombstone the donor no longer has', async () => {
     const [copy, donor] = await Copy.many(2, batches, { compact: true, segmentBytesMax: 150 });

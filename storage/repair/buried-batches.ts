@@ -1,0 +1,92 @@
+/**
+ * Intact batches inside a segment's holes: between two destroyed headers, or in the remains of a hole mark.
+ *
+ * No boundary vouches for them, so they are used only where the other replicas have nothing better.
+ */
+import { offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import { isHoleMark } from '../batch/index.ts';
+import type { OffsetRange } from '../log-integrity.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
+import { misnamed } from '../segment/batch-place.ts';
+import type { FoundBatch } from '../segment/batch-scan.ts';
+import { DamageError } from '../segment/damage.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { Piece, PieceSource } from './donations.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+export class BuriedBatches implements PieceSource {
+  readonly compactedEnd: Offset = offset(0);
+  readonly isOwn = true;
+  readonly #log: RepairedLog['log'];
+  readonly #segment: Segment;
+  #found: readonly FoundBatch[] | null = null;
+
+  constructor({ log }: RepairedLog, segment: Segment) {
+    this.#log = log;
+    this.#segment = segment;
+  }
+
+  async *read(range: OffsetRange): AsyncGenerator<Piece> {
+    const { set, facts } = this.#log;
+    const window = await FileWindow.open(set.ports, this.#segment.path);
+    try {
+      this.#found ??= await this.#search(window);
+      let [at, previousTo] = [range.base, -1];
+      for (const { header, position } of this.#found) {
+        if (header.base < at || header.end > range.end || header.end <= facts.logStart) continue;
+        const [base, end] = [offset(header.base), offset(header.end)];
+        const isGap = set.hasGaps && position === previousTo;
+        if (!isGap) yield* this.#missing(at, base);
+        const again = await window.batchAt(position, window.size);
+        if (typeof again === 'string') throw new DamageError(this.#segment.path, position, again);
+        yield { base, end, bytes: Buffer.from(window.view(position, header.bytes)) };
+        [at, previousTo] = [end, position + header.bytes];
+      }
+      yield* this.#missing(at, range.end);
+    } finally {
+      await window.close();
+    }
+  }
+
+  #missing(from: Offset, end: Offset): readonly Piece[] {
+    const base = offset(Math.max(from, this.#log.facts.logStart));
+    return base < end ? [{ base, end, bytes: null }] : [];
+  }
+
+  async #search(window: FileWindow): Promise<readonly FoundBatch[]> {
+    const found: FoundBatch[] = [];
+    for (const hole of this.#segment.isDoubted ? [] : this.#segment.holes)
+      for await (const batch of this.#searchHole(window, hole)) found.push(batch);
+    return found.sort((left, right) => left.header.base - right.header.base);
+  }
+
+  async *#searchHole(window: FileWindow, hole: SegmentHole): AsyncGenerator<FoundBatch> {
+    const { set, facts } = this.#log;
+    let previous = { to: hole.from, end: hole.base as number };
+    for await (const position of headerLookalikes(window, hole.from, hole.to)) {
+      // What lies inside a batch is payload.
+      const header = position < previous.to ? null : await headerAt(window, position);
+      if (header === null) continue;
+      if (isHoleMark(window.view(position, BATCH_HEADER_BYTES))) {
+        previous = { to: position + BATCH_HEADER_BYTES, end: header.base };
+        continue;
+      }
+      const to = position + header.bytes;
+      const isIntact = typeof (await window.batchAt(position, hole.to)) !== 'string';
+      const nextBase = to === hole.to ? hole.end : (await headerAt(window, to))?.base;
+      if (!isIntact && nextBase !== header.end) continue;
+      // The base offset lies outside the CRC: a neighbour must confirm it, or none may contradict it.
+      const distances = [
+        ...(position === previous.to ? [header.base - previous.end] : []),
+        ...(nextBase === undefined ? [] : [nextBase - header.end]),
+      ];
+      const isPlaced = distances.includes(0) || distances.every((distance) => set.hasGaps && distance > 0);
+      previous = { to, end: header.end };
+      // The survey has rejected the first one.
+      if (isIntact && isPlaced && position > hole.from && misnamed(header, facts) === null) yield { header, position };
+    }
+  }
+}
