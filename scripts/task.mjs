@@ -41,6 +41,7 @@ const TASKS = {
   'jobs:dedupe': ['bin', 'bench/dedupe.ts', 'send 10 million deduplication ids'],
   'jobs:rate-limit': ['bin', 'bench/rate-limit.ts', 'measure a rate limit across workers and a failover'],
   'log:open': ['all', 'bench/log-open.ts', 'time and size of opening flotilla/log from the tarball'],
+  'fault:fixture': ['none', 'test/e2e/compatibility/write-fault-fixture.ts', 'archive the state that faults leave'],
   'log:fixture': ['none', 'test/e2e/compatibility/write-log-fixture.ts', 'archive the directories of embedded logs'],
   'log:upgrade': ['none', 'test/e2e/compatibility/log-upgrade.ts', 'upgrade a released embedded log under load'],
   'log:slow-snapshot': ['none', 'test/e2e/operations/log-slow-snapshot.ts', 'keep a leader through slow snapshots'],

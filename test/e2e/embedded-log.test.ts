@@ -9,6 +9,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { openLog, recoverLog, restoreLog } from '../../src/log/index.ts';
 import { bytes, contents, rejection } from '../log/harness.ts';
 import { CURRENT_BUILD, programOf } from './compatibility/builds.ts';
+import { FAULT_FIXTURES, verifyFaultSample } from './compatibility/fault-sample.ts';
 import { LOG_FIXTURES, openSample, verifyLogSample } from './compatibility/log-sample.ts';
 import { freeBasePort } from './free-ports.ts';
 
@@ -123,6 +124,12 @@ it.each(readdirSync(LOG_FIXTURES))('opens the directories in %s with all their d
   const nodes = await openSample(root);
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.close()))));
   await expect(verifyLogSample(nodes)).resolves.toBeUndefined();
+});
+
+it.each(readdirSync(FAULT_FIXTURES))('reads the backup, the restored group and the metadata in %s', async (archive) => {
+  const root = scratch();
+  execFileSync('tar', ['-xzf', join(FAULT_FIXTURES, archive), '-C', root]);
+  await expect(verifyFaultSample(root)).resolves.toBeUndefined();
 });
 
 it('serves a client that has no native addons and starts first, and lets it exit after close', async () => {

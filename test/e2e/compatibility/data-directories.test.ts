@@ -6,6 +6,7 @@ import { expect, it } from 'vitest';
 import { CURRENT_BUILD } from './builds.ts';
 import { verifyLevel2Sample } from './level-2-sample.ts';
 import { verifyLevel3Sample, verifyStoppedMachine } from './level-3-sample.ts';
+import { verifyLevel4Sample } from './level-4-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -19,6 +20,7 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     cluster.servesAllProtocols = hasQueues;
     const featureLevel = Number(archive.split('-')[1]);
     cluster.servesManagement = featureLevel >= 3;
+    cluster.servesLevel4 = featureLevel >= 4;
     // Two clusters and their commands share the cores. A node that is fenced for that would close the clients' connections.
     for (const id of NODES) cluster.start(id, CURRENT_BUILD, { 'broker.session.timeout.ms': 6000 });
     if (featureLevel >= 3) await verifyStoppedMachine(cluster, CURRENT_BUILD);
@@ -33,6 +35,7 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     if (archive.includes('-clean')) await cluster.succeeding(CURRENT_BUILD)('cluster upgrade');
     await verifyQueueSample(cluster, CURRENT_BUILD);
     if (featureLevel >= 3) await verifyLevel3Sample(cluster, CURRENT_BUILD);
+    if (featureLevel >= 4) await verifyLevel4Sample(cluster, CURRENT_BUILD);
     // A large queue delivers nothing for minutes while its index is rebuilt.
     if (archive.includes('-clean'))
       for (const id of NODES) expect(cluster.nodes.node(id).log).not.toContain('rebuilding the queue index');

@@ -34,6 +34,8 @@ export class MixedCluster {
   servesAllProtocols = false;
   /** Like `servesAllProtocols`. Releases before feature level 3 do not know this port. */
   servesManagement = false;
+  /** Also opens the ports of OpenWire and the schema registry. */
+  servesLevel4 = false;
 
   constructor(nodes: ManualCluster) {
     this.nodes = nodes;
@@ -50,6 +52,7 @@ export class MixedCluster {
   start(id: number, build: string, more = {}): RealNodeProcess {
     const settings = { ...SETTINGS, ...(this.servesAllProtocols && LEVEL_2_SETTINGS), ...more };
     if (this.servesManagement) settings.protocols = 'all,rabbitmq-management';
+    if (this.servesLevel4) settings.protocols += ',openwire,schema-registry';
     return this.nodes.start(id, {
       program: programOf(build),
       settings: { ...settings, voters: this.nodes.voters(NODES) },

@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { CURRENT_BUILD } from './builds.ts';
+import { CURRENT_BUILD, RELEASES } from './builds.ts';
 import { verifyLevel2Sample } from './level-2-sample.ts';
 import { verifyRestoredLevel3Sample } from './level-3-sample.ts';
+import { verifyLevel4Sample } from './level-4-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -20,6 +21,7 @@ it.each(readdirSync(folder).filter((name) => name.endsWith('.tar.gz')))(
       execFileSync('tar', ['-xzf', join(folder, archive), '-C', cluster.nodes.dataDir]);
       cluster.servesAllProtocols = true;
       cluster.servesManagement = true;
+      cluster.servesLevel4 = true;
       await cluster.startAll(CURRENT_BUILD);
       const command = `backup restore --from ${join(cluster.nodes.dataDir, 'repository')} --config replication=isr -o json`;
       const { warnings } = JSON.parse(await cluster.succeeding(CURRENT_BUILD)(command));
@@ -28,5 +30,7 @@ it.each(readdirSync(folder).filter((name) => name.endsWith('.tar.gz')))(
       await verifyLevel2Sample(cluster.brokers);
       await verifyQueueSample(cluster, CURRENT_BUILD);
       await verifyRestoredLevel3Sample(cluster, CURRENT_BUILD);
+      const featureLevel = RELEASES.findIndex((commit) => archive.includes(commit)) + 1;
+      if (featureLevel >= 4) await verifyLevel4Sample(cluster, CURRENT_BUILD);
     }),
 );

@@ -1,5 +1,5 @@
 /**
- * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 3
+ * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 4
  * or later writes.
  */
 import assert from 'node:assert/strict';
@@ -8,6 +8,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { CURRENT_BUILD, resolveBuild } from './builds.ts';
 import { writeLevel2Sample } from './level-2-sample.ts';
 import { sealQueue, writeLevel3Sample } from './level-3-sample.ts';
+import { writeLevel4Sample } from './level-4-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -23,6 +24,7 @@ for (const [ending, signal] of [
   await withMixedCluster(async (cluster) => {
     cluster.servesAllProtocols = true;
     cluster.servesManagement = true;
+    cluster.servesLevel4 = true;
     await cluster.startAll(build);
     await writeSample(cluster.brokers);
     await cluster.healthy();
@@ -30,6 +32,7 @@ for (const [ending, signal] of [
     await writeLevel2Sample(cluster.brokers);
     await writeQueueSample(cluster, build);
     await writeLevel3Sample(cluster, build);
+    await writeLevel4Sample(cluster, build);
     if (ending === 'killed') await sealQueue(cluster, build);
     for (const code of await cluster.nodes.stopNodes(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
     const files = readdirSync(cluster.nodes.dataDir, { recursive: true, encoding: 'utf8' });

@@ -1,0 +1,87 @@
+/**
+ * State of feature level 4 that a healthy cluster or group does not leave: demotions, unchecked logs, a mirror's first copy, and an
+ * embedded log that was upgraded, backed up and restored. Committed fixtures hold it, so its values must not change.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  applyRecords,
+  decodeImage,
+  decodeRecord,
+  emptyImage,
+  encodeImage,
+  encodeRecord,
+} from '../../../src/cluster/metadata/index.ts';
+import { openLog, restoreLog } from '../../../src/log/index.ts';
+import { freeBasePort } from '../free-ports.ts';
+
+export const FAULT_FIXTURES = 'test/fixtures/after-faults';
+
+const life = { node: 1, incarnation: 'first' };
+const address = { host: 'node', port: 1 };
+const settings = {
+  bootstrap: ['source:9092'],
+  sourceClusterId: 'source',
+  topicPattern: 't',
+  excludePattern: null,
+  groupPattern: 'g',
+  ignoreConfigs: [],
+  replicationFactor: null,
+  sasl: null,
+  tls: null,
+  secret: 'old',
+};
+const entry = { topicId: null, sourceTopicId: 's', starts: [7], safeUntil: 9, problem: null, failure: null };
+const RECORDS = [
+  { kind: 'cluster-created', clusterId: 'sample' },
+  { kind: 'feature-level-set', level: 4 },
+  { kind: 'broker-registered', ...life, directory: 'd', kafka: address, peer: address, admin: address, rack: null },
+  { kind: 'broker-unfenced', ...life, hasUncheckedLogs: true },
+  { kind: 'broker-demoted', ...life, demotion: { reason: 'disk-slow', peers: [] } },
+  { kind: 'broker-demoted', ...life, demotion: { reason: 'link-broken', peers: [2] } },
+  { kind: 'mirror-set', name: 'm', header: { version: 1, phase: 'running', settings } },
+  { kind: 'mirror-topic-set', name: 'm', topic: 't', entry: { ...entry, isFirstCopy: true, skipped: [3] } },
+];
+const IMAGE = { ...applyRecords(emptyImage(), RECORDS, 0, 1), uncomparedElections: 2 };
+
+const machine = {
+  minVersion: 1,
+  version: 2,
+  initial: () => [],
+  migrate: (state) => [...state, 'migrated'],
+  apply: (state, command, { version }) => state.push(`${command}${version}`),
+};
+
+async function memberIn(root: string, name: string) {
+  return { id: 1, directory: join(root, name), voters: [`1@127.0.0.1:${await freeBasePort(1)}`] };
+}
+
+export async function writeFaultSample(root: string): Promise<void> {
+  for (const [at, record] of RECORDS.entries()) writeFileSync(join(root, `record-${at}`), encodeRecord(record));
+  writeFileSync(join(root, 'image'), encodeImage(IMAGE));
+  const log = await openLog({ ...(await memberIn(root, 'upgraded')), machine });
+  await log.submit('a');
+  await log.upgrade();
+  await log.submit('b');
+  await log.backup(join(root, 'backup'));
+  await log.close();
+  const member = await memberIn(root, 'restored');
+  await restoreLog({ ...member, from: join(root, 'backup') });
+  const restored = await openLog({ ...member, machine });
+  await restored.query(() => null);
+  await restored.close();
+}
+
+export async function verifyFaultSample(root: string): Promise<void> {
+  for (const [at, record] of RECORDS.entries())
+    assert.deepEqual(decodeRecord(readFileSync(join(root, `record-${at}`))).record, record);
+  const { image } = decodeImage(readFileSync(join(root, 'image')));
+  for (const key of ['brokers', 'mirrors', 'uncomparedElections']) assert.deepEqual(image[key], IMAGE[key]);
+  for (const name of ['upgraded', 'restored', 'new']) {
+    const member = await memberIn(root, name);
+    if (name === 'new') await restoreLog({ ...member, from: join(root, 'backup') });
+    const log = await openLog({ ...member, machine, relocated: true });
+    assert.deepEqual(await log.query((state) => state).finally(() => log.close()), ['a1', 'migrated', 'b2']);
+  }
+}
