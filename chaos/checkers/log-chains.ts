@@ -16,6 +16,7 @@
 import { byteCount, offset as toOffset, termBefore } from '../../raft/index.ts';
 import type { CoreState } from '../../raft/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
+import { isGapBatch, isHoleMark } from '../../storage/batch/index.ts';
 import type { BatchRun } from '../../storage/index.ts';
 import { violated } from '../workload/history.ts';
 import type { FindReplica } from './find-replica.ts';
@@ -133,7 +134,10 @@ export class LogChains {
         this.#restart(replica.group, chain, core, core.log.end);
         return;
       }
-      for (const batch of crcsOf(run)) this.#link(name, replica, chain, batch, leading);
+      for (const batch of crcsOf(run)) {
+        if (batch.isStandIn) chain.links.push({ ...batch, sum: null });
+        else this.#link(name, replica, chain, batch, leading);
+      }
       const isEmpty = run.positions.length === 0;
       run.release();
       if (isEmpty) return;
@@ -244,14 +248,16 @@ function isOther({ start, startTerm }: Chain, core: CoreState): boolean {
   return start > core.log.end || (start >= core.log.start && start > 0 && termOf(core, start) !== startTerm);
 }
 
-function crcsOf(run: BatchRun): readonly Pick<Batch, 'base' | 'end' | 'term' | 'crc'>[] {
+/** A hole mark or an accepted gap stands in for the batches that were written there. */
+function crcsOf(run: BatchRun): readonly (Pick<Batch, 'base' | 'end' | 'term' | 'crc'> & { isStandIn: boolean })[] {
   const bytes = run.buffers.length === 1 ? run.buffers[0] : Buffer.concat(run.buffers);
   if (bytes === undefined) return [];
   let at = 0;
   return run.positions.map(({ base, end, term, bytes: size }) => {
     const from = at + CRC_AT;
     const crc = ((bytes[from] ?? 0) << 24) | ((bytes[from + 1] ?? 0) << 16) | ((bytes[from + 2] ?? 0) << 8);
-    const batch = { base, end, term, crc: (crc | (bytes[from + 3] ?? 0)) >>> 0 };
+    const isStandIn = isHoleMark(bytes, at) || isGapBatch(bytes.subarray(at));
+    const batch = { base, end, term, isStandIn, crc: (crc | (bytes[from + 3] ?? 0)) >>> 0 };
     at += size;
     return batch;
   });

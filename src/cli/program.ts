@@ -245,11 +245,11 @@ function partitionActions(partition: Command, on: (command: Command, work: Work)
   const recover = common(
     partition
       .command('recover')
-      .description('bring a partition with a damaged log back online, accepting data loss')
+      .description('repair a damaged partition, and give up the records that no replica has intact')
       .argument('<topic>')
       .argument('<index>', 'partition number', index),
   )
-    .option('--accept-loss', 'truncate the log at the damage; damaged files are kept as *.damaged')
+    .option('--accept-loss', 'leave gaps for those records; without it, only list them')
     .option(
       '--node <id>',
       'node whose replica to recover, if several have failed',

@@ -13,16 +13,18 @@ import {
   groupConfigNumber,
   shareConfig,
 } from '../cluster/metadata/index.ts';
-import type { MetadataImage } from '../cluster/metadata/index.ts';
+import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 import type { InternalTopicSettings, NodeConfig } from '../config/index.ts';
 import type { RpcClient } from '../replication/rpc/index.ts';
-import type { Partition } from '../partition/index.ts';
+import type { Hosting, Partition } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { Router, TransactionPort } from '../queue/service/index.ts';
 import { DEFAULT_COORDINATOR_SETTINGS, GroupCoordinator, OFFSETS_TOPIC } from './groups/index.ts';
 import { coordinatorLog } from './log/index.ts';
+import type { LedPartition } from './log/index.ts';
 import {
   DEFAULT_TRANSACTION_SETTINGS,
+  ForgottenTransactions,
   LostMarkers,
   MarkerSender,
   RemoteVerifier,
@@ -50,6 +52,7 @@ export class Coordinators {
   readonly lag: ConsumerLag;
   readonly transactions: TransactionCoordinator;
   readonly verifier: RemoteVerifier;
+  #forgotten: ForgottenTransactions | null = null;
   #lostMarkers: LostMarkers | null = null;
 
   constructor(options: CoordinatorsOptions) {
@@ -102,6 +105,7 @@ export class Coordinators {
   /** Call it once. The queue service commits its transactions through the result. */
   serveQueues(router: Router, incarnation: string): TransactionPort {
     const { transactions: coordinator, verifier } = this;
+    this.#forgotten = new ForgottenTransactions(router, coordinator);
     this.#lostMarkers = new LostMarkers(router, coordinator);
     return new TransactionPool({ self: router.context.self, incarnation, router, coordinator, verifier });
   }
@@ -109,11 +113,24 @@ export class Coordinators {
   /** This node leads the partition in a new term, or leads it no more. */
   onLeadership(partition: Partition): void {
     const { leading, id } = partition;
+    this.#forgotten?.check(partition);
     const coordinator = id.topic === OFFSETS_TOPIC ? this.groups : this.transactions;
     if (id.topic !== OFFSETS_TOPIC && id.topic !== TRANSACTIONS_TOPIC)
       return this.#lostMarkers?.onLeadership(partition);
     if (leading === null) coordinator.resign(id.index, partition.replica.term);
     else coordinator.lead(coordinatorLog(partition, leading.term, leading.termStart));
+  }
+
+  /** Records of the partition are about to be given up. A coordinator that has read them writes its state again. */
+  beforeGap({ id: { topic, index } }: Partition): void {
+    const isLoaded = (led: LedPartition): boolean => led.options.log.partition === index && led.unavailable() === 0;
+    if (topic === OFFSETS_TOPIC) this.groups.partitions().find(isLoaded)?.writer.rewrite.require();
+    if (topic === TRANSACTIONS_TOPIC) this.transactions.partitions().find(isLoaded)?.rewriteLog();
+  }
+
+  onTopics(changes: readonly TopicChange[], hosting: Pick<Hosting, 'all'>): void {
+    if (changes.some(({ before, after }) => after?.name === TRANSACTIONS_TOPIC && after.gaps !== before?.gaps))
+      for (const partition of hosting.all()) this.#forgotten?.check(partition);
   }
 
   /** Ends all; every waiting request is answered with 16. */

@@ -34,7 +34,7 @@ export function httpPorts(
   const view = new NodeView(node, isReady);
   const inspection = new Inspection(node, view, openFileLimit);
   const status = serveRoutes(
-    adminRoutes(view, { inspection, acceptLoss: (topic, index) => node.losses.accept(topic, index) }, machineMetrics),
+    adminRoutes(view, { inspection, acceptLoss: (...call) => node.losses.accept(...call) }, machineMetrics),
     node,
   );
   const options: Api.ApiOptions = {

@@ -40,6 +40,8 @@ import {
   ControllerRequests,
   FailedReplicas,
   FoundLogs,
+  GapRecovery,
+  GapWriter,
   Hosting,
   isLowOnSpace,
   LogMaintenance,
@@ -60,7 +62,7 @@ import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
 import type { KafkaServer } from '../protocols/kafka/server/index.ts';
 import { NodeQueueEngine } from '../queue/engine/index.ts';
-import { Forwarding } from '../queue/forwarding/index.ts';
+import { Forwarding, salvageEntries } from '../queue/forwarding/index.ts';
 import { NodeOperations } from '../queue/operations/index.ts';
 import type { OperationContext } from '../queue/operations/index.ts';
 import { NodeHalfMessages } from '../queue/rocketmq/half/index.ts';
@@ -108,6 +110,7 @@ export class ClusterNode implements NodeServices {
   readonly repairs: LogRepairs;
   readonly losses: LossAcceptance;
   readonly scrub: Scrubber;
+  readonly #gaps: GapWriter;
   readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
   readonly shares: SharePartitions;
@@ -180,7 +183,9 @@ export class ClusterNode implements NodeServices {
     const around = { self: life, client: this.#client, clock, sink, hosting: this.hosting, image };
     this.#throttle = new SendThrottle(clock, replicationLimits(config.node, image), () => this.#turns.onRoom());
     this.failed = new FailedReplicas({ ...around, fatal: (reason) => ports.host.exit(74, reason) });
-    this.losses = new LossAcceptance({ ...around, store, waiters: this.#waiters });
+    this.#gaps = new GapWriter({ ...around, beforeWrite: (partition) => this.coordinators.beforeGap(partition) });
+    const recovery = new GapRecovery({ ...around, store, rpc: this.rpc, repairs: this.repairs, gaps: this.#gaps });
+    this.losses = new LossAcceptance({ ...around, store, recovery, waiters: this.#waiters });
     this.#voters = new VoterReconciler({ ...around, metadata: () => this.#metadata?.replica ?? null });
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
@@ -298,6 +303,7 @@ export class ClusterNode implements NodeServices {
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
       freeBytes: () => store.status().freeBytes,
+      salvage: salvageEntries,
     });
   }
 
@@ -569,6 +575,7 @@ export class ClusterNode implements NodeServices {
     this.mirrors.close();
     this.routing.close();
     this.queues.close();
+    this.#gaps.stop();
     this.backups.stop();
     this.repairs.stop();
     await this.maintenance.stop();
@@ -673,6 +680,8 @@ export class ClusterNode implements NodeServices {
     this.queueEngine.onImage(image);
     this.queues.onImage(image);
     this.coordinators.transactions.onImage(image);
+    this.coordinators.onTopics(changes, this.hosting);
+    this.#gaps.onTopics(changes);
     this.routing.onImage(image);
     this.mirrors.reconcile();
     this.failed.onImage();

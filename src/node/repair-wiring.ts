@@ -36,9 +36,11 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
   });
   store.onHoles((group) => repairs.onHoles(group));
   store.onHoles((group) => ports.clock.defer(() => node.hosting.partition(...partitionOf(group))?.producers.onHoles()));
+  store.onHoles((group) => node.hosting.partition(...partitionOf(group))?.queueHooks?.onHoles());
   store.onRewritten((group) => {
     const partition = node.hosting.partition(...partitionOf(group));
     if (partition?.failed === null) partition.producers.rebuild();
+    partition?.queueHooks?.onRewritten();
   });
   return repairs;
 }

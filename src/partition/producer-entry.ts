@@ -12,6 +12,7 @@
  */
 import {
   batchEndOffset,
+  isGapMark,
   markerCoordinatorEpoch,
   readBatchHeader,
   readControlBatch,
@@ -39,6 +40,7 @@ export function sequencedOf(header: BatchHeader): SequencedBatch | null {
 /** Null: the batch says nothing of producers. `batch` is of a log: it has offsets. */
 export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
   const header = readBatchHeader(batch);
+  if (isGapMark(header)) return { kind: 'gap', marker: header.control ? markerOf(batch, header) : null };
   if (header.producerId < 0) return null;
   const marker = header.control ? markerOf(batch, header) : null;
   if (marker !== null) return marker;

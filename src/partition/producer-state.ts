@@ -152,7 +152,14 @@ export class ProducerState {
     if (entry.kind === 'data') this.#applyData(entry.batch, now);
     else if (entry.kind === 'forward') this.forwards.apply(entry.mark);
     else if (entry.kind === 'window') this.#applyWindow(entry, now);
+    else if (entry.kind === 'gap') this.#applyGap(entry.marker, now);
     else this.#applyMarker(entry, now);
+  }
+
+  #applyGap(marker: MarkerEntry | null, now: number): void {
+    if (marker !== null) this.#applyMarker(marker, now);
+    for (const [producerId, known] of this.#producers)
+      if (known.isSequenceUnknown !== true) this.#producers.set(producerId, { ...known, isSequenceUnknown: true });
   }
 
   /** Of the idempotent producers that were seen since `since` (monotonic) and have a batch below `offset`; the newest last. */
@@ -332,12 +339,19 @@ export class ProducerState {
   }
 }
 
+function mayFollowLostBatches({ producerEpoch, firstSequence }: SequencedBatch, known: Producer): boolean {
+  const last = known.batches.at(-1);
+  if (last === undefined) return producerEpoch === known.producerEpoch;
+  const skipped = sequenceAfter(firstSequence, SEQUENCE_LIMIT - last.lastSequence - 1);
+  return producerEpoch > known.producerEpoch || skipped < SEQUENCE_LIMIT / 2;
+}
+
 function checkSequence(batch: SequencedBatch, known: Producer): SequenceCheck {
   if (batch.producerEpoch < known.producerEpoch) return { kind: 'fenced', producerEpoch: known.producerEpoch };
   if (batch.firstSequence < 0) return NEXT;
+  if (known.isSequenceUnknown === true && mayFollowLostBatches(batch, known)) return NEXT;
   if (batch.producerEpoch > known.producerEpoch)
     return batch.firstSequence === 0 ? NEXT : { kind: 'out-of-order', expected: 0 };
-  if (known.isSequenceUnknown === true) return NEXT;
   const original = known.batches.find(
     ({ firstSequence, lastSequence }) => firstSequence === batch.firstSequence && lastSequence === batch.lastSequence,
   );

@@ -55,6 +55,8 @@ export interface ProducerWindow {
 export type ProducerEntry =
   | { readonly kind: 'data'; readonly batch: ProducerBatch }
   | { readonly kind: 'forward'; readonly mark: ForwardMark }
+  /** Any producer may have lost batches here. */
+  | { readonly kind: 'gap'; readonly marker: MarkerEntry | null }
   | ProducerWindow
   | MarkerEntry;
 
@@ -69,6 +71,6 @@ export interface Producer {
   readonly coordinatorTerm: number | null;
   /** First offset of its open transaction; null: none is open. */
   readonly openFrom: Offset | null;
-  /** Only markers of this epoch were seen. Its batches may have been removed, so its next one can have any sequence. */
+  /** Only markers of this epoch were seen, or a gap follows. Its last batches may be gone, so its next one can skip sequences. */
   readonly isSequenceUnknown?: boolean;
 }

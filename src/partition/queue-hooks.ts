@@ -12,6 +12,12 @@ export interface QueueHooks {
   onProgress(): void;
   /** The log was truncated or reset. */
   onTruncated(): void;
+  /** The log's holes have changed. */
+  onHoles(): void;
+  /** The log has a gap here, which may be newer than the index. */
+  onGap(range: { readonly base: number; readonly end: number }): void;
+  /** Records were replaced by others. */
+  onRewritten(): void;
   onLeadership(): void;
   /** The partition was closed or has failed. This is the last call. */
   onClosed(): void;

@@ -40,7 +40,7 @@ export interface NewControlBatch extends ControlRecord {
   /** Milliseconds since 1970. */
   readonly timestamp: number;
   /** Of the transaction that a marker ends; makes the batch transactional. */
-  readonly producer?: { readonly id: number; readonly epoch: number };
+  readonly producer?: { readonly id: number; readonly epoch: number; readonly baseSequence?: number };
 }
 
 /** Builds a control batch of one record; offset and term are stamped by the leader. */
@@ -51,7 +51,7 @@ export function buildControlBatch(control: NewControlBatch): Uint8Array {
   return buildBatch({
     records: [{ key, value: control.body, timestamp: control.timestamp }],
     control: true,
-    ...(producer === undefined ? {} : { transactional: true, producer: { ...producer, baseSequence: -1 } }),
+    ...(producer === undefined ? {} : { transactional: true, producer: { baseSequence: -1, ...producer } }),
   });
 }
 

@@ -6,6 +6,7 @@
  */
 import { asBuffer } from '../int64.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader, writeBatchHeader } from './batch-header.ts';
+import type { BatchHeader } from './batch-header.ts';
 
 interface Offsets {
   readonly base: number;
@@ -35,7 +36,10 @@ export function isHoleMark(bytes: Uint8Array, at = 0): boolean {
 
 /** Whether the batch stands for records whose loss was accepted. */
 export function isGapBatch(batch: Uint8Array): boolean {
-  const { baseSequence, control, recordCount } = readBatchHeader(batch);
+  return isGapMark(readBatchHeader(batch));
+}
+
+export function isGapMark({ baseSequence, control, recordCount }: BatchHeader): boolean {
   return baseSequence === GAP_SEQUENCE && (control || recordCount === 0);
 }
 

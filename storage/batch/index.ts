@@ -45,6 +45,7 @@ export {
   holeMark,
   isEmptyBatch,
   isGapBatch,
+  isGapMark,
   isHoleMark,
 } from './empty-batch.ts';
 export { ERASURE_MARK, isErasureMark } from './erasure-mark.ts';

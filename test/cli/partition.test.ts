@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { describePartition } from '../../src/cli/commands/cluster.ts';
 import { electLeader, recoverPartition } from '../../src/cli/commands/partition.ts';
 import type { CliContext } from '../../src/cli/context.ts';
+import { CliError } from '../../src/cli/exit-code.ts';
 import type { Format } from '../../src/cli/output.ts';
 import { ClientError } from '../../src/client/index.ts';
 import type { ErrorName } from '../../src/kafka-wire/index.ts';
@@ -61,7 +62,12 @@ function rig(
       return Promise.resolve(ACCEPTED);
     },
   };
-  const context = { access, format, write: (text: string) => written.push(text) } as unknown as CliContext;
+  const context = {
+    access,
+    format,
+    note: () => undefined,
+    write: (text: string) => written.push(text),
+  } as unknown as CliContext;
   return { context, output: () => written.join(''), posts };
 }
 
@@ -149,6 +155,32 @@ describe('partition recover', () => {
     expect(await result).toBe(outcome);
   });
 
+  it.each([true, false])(
+    'with a leader, lists the gaps and first names who was not asked (accepted: %s)',
+    async (acceptLoss) => {
+      const { context, output } = rig({ leader: 2, format: 'table' });
+      const gaps = [24, 39].map((firstOffset) => ({ firstOffset, endOffset: firstOffset + 1 }));
+      const events: string[] = [];
+      context.note = (text) => void events.push(text);
+      context.access.post = async (_, path) => {
+        events.push(path.replace('/v1/partitions/orders/0/', ''));
+        return { ...ACCEPTED, gaps, withheld: [], unasked: [3] };
+      };
+      const exitCode = await recoverPartition(context, 'orders', 0, { acceptLoss }).catch((error) => error.exitCode);
+      expect(exitCode).toBe(acceptLoss ? undefined : 64);
+      const accepting = acceptLoss ? ['accept-loss?verify=false&unasked=3'] : [];
+      expect(events).toEqual(['assess-loss', expect.stringContaining('node 3 could not be asked'), ...accepting]);
+      expect(output()).toMatch(/24 to 25 .*\n +39 to 40 .*\nnot asked +node 3/);
+    },
+  );
+
+  it('is refused while a leader has lost nothing', async () => {
+    const { context } = rig({ leader: 3, failed: [2] });
+    context.access.post = () => Promise.reject(new CliError(65, 'there is no loss to accept'));
+    const refusal = { exitCode: 65, message: 'node 3 leads orders-0: no recovery is needed' };
+    await expect(recoverPartition(context, 'orders', 0, yes)).rejects.toMatchObject(refusal);
+  });
+
   it('does nothing without the word', async () => {
     const { context, posts } = rig({ failed: [2] });
     await expect(recoverPartition(context, 'orders', 0, {})).rejects.toMatchObject({
@@ -159,7 +191,6 @@ describe('partition recover', () => {
   });
 
   it.each([
-    { title: 'while somebody leads', options: { leader: 3, failed: [2] }, given: yes, exitCode: 65 },
     { title: 'when no replica has failed', options: {}, given: yes, exitCode: 65 },
     {
       title: 'when those that have failed do not answer',

@@ -277,12 +277,10 @@ describe('a partition with one replica whose segment is damaged', () => {
   const cli = (cluster: RealCluster, args: readonly string[]) =>
     runCommand([...args, '--bootstrap', cluster.bootstrap.join()]);
 
-  it('is refused with file and byte, and is there again after a restart with the file as it was', async () => {
+  it('is reported with file and byte, and is there again after a restart with the file as it was', async () => {
     await damaged(async (cluster, path, was) => {
-      const { stdout } = await cli(cluster, ['partition', 'describe', 'alone', '0', '-o', 'json']);
-      const view = JSON.parse(stdout) as { readonly leader: unknown; readonly local: { readonly failure: string } };
-      expect(view.leader).toBe(null);
-      expect(view.local.failure).toMatch(new RegExp(`${path} at byte [0-9]+: `));
+      const { stdout } = await cli(cluster, ['partition', 'recover', 'alone', '0', '-o', 'json']);
+      expect(JSON.parse(stdout).damage).toMatch(new RegExp(`${path} at byte [0-9]+: `));
       expect((await cli(cluster, ['cluster', 'status'])).code).toBe(10);
       await cluster.stopNode(1);
       await writeFile(path, was);
@@ -295,7 +293,6 @@ describe('a partition with one replica whose segment is damaged', () => {
   it('goes on with what is left when an operator accepts the loss', async () => {
     await damaged(async (cluster, path) => {
       const recover = ['partition', 'recover', 'alone', '0', '-o', 'json'];
-      expect((await cli(cluster, ['partition', 'elect', 'alone', '0', '--unclean'])).code).toBe(75);
       const asked = await cli(cluster, recover);
       expect([asked.code, asked.stderr]).toMatchObject([64, expect.stringContaining('--accept-loss')]);
       const { code, stdout, stderr } = await cli(cluster, [...recover, '--accept-loss']);
@@ -305,14 +302,16 @@ describe('a partition with one replica whose segment is damaged', () => {
         partition: 0,
         node: 1,
         leader: 1,
-        logEnd: 200,
+        logEnd: 300,
         lost: { from: 200, to: 300 },
-        aside: [`${path}.damaged`],
+        gaps: [{ firstOffset: 200, endOffset: 300 }],
+        damage: expect.stringContaining(path),
+        aside: [expect.stringContaining('@quarantine')],
       });
-      expect(await readAll(cluster.bootstrap, 'alone')).toHaveLength(200);
       await produceSome(cluster, 'alone', 10);
+      expect(await readAll(cluster.bootstrap, 'alone')).toHaveLength(210);
       const status = await cli(cluster, ['cluster', 'status', '-o', 'json']);
-      expect(JSON.parse(status.stdout)).toMatchObject({ uncleanElections: 1, leaderless: { count: 0 } });
+      expect(JSON.parse(status.stdout)).toMatchObject({ uncleanElections: 0, leaderless: { count: 0 } });
       const again = await cli(cluster, [...recover, '--accept-loss']);
       expect([again.code, again.stderr]).toMatchObject([65, expect.stringContaining('no recovery is needed')]);
     });

@@ -34,6 +34,7 @@ const REQUIRED = {
   '/v1/history/partitions/:topic/:index': 'describe topic',
   '/v1/history/rebalances': 'describe group',
   '/v1/partitions/:topic/:index/accept-loss': 'alter cluster',
+  '/v1/partitions/:topic/:index/assess-loss': 'alter cluster',
 };
 
 async function start(settings, host = 'node1') {

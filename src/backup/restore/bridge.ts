@@ -5,14 +5,10 @@
  */
 import { Buffer } from 'node:buffer';
 import { offset, term } from '../../../raft/index.ts';
-import {
-  buildBatch,
-  buildControlBatch,
-  isTransactionMarker,
-  markerBody,
-  stampBatch,
-} from '../../../storage/batch/index.ts';
+import { buildBatch, buildControlBatch, markerBody, stampBatch } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
+import { endsSpan, extendSpan } from '../../partition/index.ts';
+import type { TransactionSpan } from '../../partition/index.ts';
 import { batchesIn } from '../batch-runs.ts';
 import type { PlacedBatch } from '../batch-runs.ts';
 import type { Chunk, PartitionBackup } from '../manifest.ts';
@@ -21,12 +17,6 @@ import type { Chunk, PartitionBackup } from '../manifest.ts';
 export interface OffsetRange {
   readonly first: number;
   readonly last: number;
-}
-
-/** The records of one transaction in one partition. Those of other producers may lie between them. */
-export interface TransactionSpan extends OffsetRange {
-  readonly producerId: number;
-  readonly records: number;
 }
 
 const FILLER_OFFSETS_MAX = 2 ** 31 - 1;
@@ -69,22 +59,14 @@ export class Bridge {
       .map((batch) => this.#pass(batch));
   }
 
-  #pass({ header, bytes, end }: PlacedBatch): Buffer {
+  #pass({ header, bytes }: PlacedBatch): Buffer {
     const { producerId, baseOffset, recordCount } = header;
     if (!header.transactional) return bytes;
     const known = this.#open.get(producerId)?.span;
-    const isMarker = header.control && (recordCount === 0 || isTransactionMarker(bytes, header));
+    const isMarker = endsSpan(bytes, header);
     if (isMarker && known !== undefined && this.doomed.has(producerId)) return this.#abort(known, header, baseOffset);
     if (isMarker) this.#open.delete(producerId);
-    else if (recordCount > 0) {
-      const span = {
-        producerId,
-        first: known?.first ?? baseOffset,
-        last: end - 1,
-        records: (known?.records ?? 0) + (header.control ? 0 : recordCount),
-      };
-      this.#open.set(producerId, { span, header });
-    }
+    else if (recordCount > 0) this.#open.set(producerId, { span: extendSpan(known, header), header });
     return bytes;
   }
 

@@ -2,7 +2,8 @@
 import { queueMode, topicConfigList } from '../../cluster/metadata/index.ts';
 import { OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
 import type { Manifest } from '../manifest.ts';
-import type { OffsetRange, TransactionSpan } from './bridge.ts';
+import type { TransactionSpan } from '../../partition/index.ts';
+import type { OffsetRange } from './bridge.ts';
 import type { CoordinatorState } from './coordinator-logs.ts';
 import type { Gap, LogSource } from './log-source.ts';
 import { isCoordinatorTopic, someOf } from './plan.ts';

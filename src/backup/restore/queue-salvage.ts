@@ -1,17 +1,10 @@
 /** Replays a queue's log across its gaps, to find what may be delivered again and to replace lost state that would strand messages. */
 import type { LogRecord } from '../../../storage/batch/index.ts';
-import { queueMode, subscriptionsOf } from '../../cluster/metadata/index.ts';
+import { queueMode } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import {
-  buildQueueControl,
-  generationOf,
-  Location,
-  PartitionState,
-  QUEUE_GROUP,
-  SEAL_NOTE,
-} from '../../queue/engine/index.ts';
-import type { ControlEntry, StoredSubscription } from '../../queue/engine/index.ts';
-import { reroutingNotes } from '../../queue/forwarding/index.ts';
+import { buildQueueControl, Location, PartitionState, QUEUE_GROUP } from '../../queue/engine/index.ts';
+import type { StoredSubscription } from '../../queue/engine/index.ts';
+import { salvageEntries } from '../../queue/forwarding/index.ts';
 import { batchesIn } from '../batch-runs.ts';
 import type { PartitionBackup } from '../manifest.ts';
 import { placed } from './bridge.ts';
@@ -71,12 +64,9 @@ export async function salvageQueue(
   log: PartitionBackup,
   timeMs: number,
 ): Promise<SalvagedQueue> {
-  const [state, isQueue] = [await replayed(source, topic, log), queueMode(topic) === 'queue'];
+  const state = await replayed(source, topic, log);
   const intact = new Set(state.subscriptions.keys());
-  const entries = [
-    ...[...state.subscriptions.values()].flatMap(noteRepairs),
-    ...(isQueue ? [] : subscriptionRepairs(state, topic, log)),
-  ];
+  const entries = salvageEntries(state, topic, log);
   const repair = entries.length === 0 ? null : placed(buildQueueControl(entries, timeMs), log.end);
   if (repair !== null) state.apply(repair, null);
   await replay(state, source, log);
@@ -100,29 +90,6 @@ async function replay(state: PartitionState, source: LogSource, log: PartitionBa
     if (subscription.cursor !== null) await pass(subscription.cursor, subscription);
     subscription.cursor = null;
   }
-}
-
-/** A gap may have held the end of a seal, or the note that says where parked messages go. */
-function noteRepairs({ id, notes, state }: StoredSubscription): readonly ControlEntry[] {
-  const unsealing = notes.has(SEAL_NOTE) ? [{ key: SEAL_NOTE, value: null }] : [];
-  return [...unsealing, ...reroutingNotes(state)].map((note) => ({ kind: 'note', id, ...note }));
-}
-
-/** The leader would start a lost subscription at the end of the log, and so skip its messages. */
-function subscriptionRepairs(
-  { subscriptions }: PartitionState,
-  topic: Topic,
-  log: PartitionBackup,
-): readonly ControlEntry[] {
-  const entries: ControlEntry[] = [];
-  let id = Math.max(log.end, ...subscriptions.keys());
-  for (const [group, { generation }] of subscriptionsOf(topic).byGroup) {
-    const found = [...subscriptions.values()].filter((each) => each.group === group);
-    const current = found.findLast((each) => (generationOf(each) ?? generation) === generation);
-    for (const each of found) if (each !== current) entries.push({ kind: 'unsubscribe', id: each.id });
-    if (current === undefined) entries.push({ kind: 'subscribe', id: (id += 1), group, start: log.start });
-  }
-  return entries;
 }
 
 function unfinished({ group, state }: StoredSubscription, end: number): readonly Redelivery[] {

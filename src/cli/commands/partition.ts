@@ -55,23 +55,38 @@ interface Found {
   readonly view: PartitionView | null;
 }
 
-function acceptedTable({ topic, partition, node, leader, logEnd, lost, damage, aside }: LossAccepted): string {
-  const offsets =
-    lost === null
-      ? 'already truncated'
-      : `${lost.from} to ${lost.to} (${counted(lost.to - lost.from, 'record')} at most)`;
+/** A node of an older release sends only `lost`. */
+type Loss = Omit<LossAccepted, 'gaps' | 'withheld' | 'unasked'> & Partial<LossAccepted>;
+
+const rows = (label: string, cells: readonly string[]): (readonly [string, Cell])[] =>
+  cells.map((cell, at) => [at === 0 ? label : '', cell]);
+
+function lossTable(loss: Loss): string {
+  const { topic, partition, node, leader, logEnd, lost, damage, aside, gaps = [], withheld = [], unasked = [] } = loss;
+  const range = (from: number, to: number): string => `${from} to ${to} (${counted(to - from, 'record')} at most)`;
+  const offsets = gaps.map(({ firstOffset, endOffset }) => range(firstOffset, endOffset));
+  if (gaps.length === 0) offsets.push(lost === null ? 'already truncated' : range(lost.from, lost.to));
+  const aborted = withheld.map(
+    (each) =>
+      `${each.firstOffset} to ${each.endOffset} (${counted(each.records, 'record')} of producer ${each.producerId})`,
+  );
   const pairs: (readonly [string, Cell])[] = [
     ['partition', `${topic}-${partition}`],
     ['leader', leader],
     ['log end', logEnd],
-    ['lost offsets', offsets],
+    ...rows('lost offsets', offsets),
+    ...rows('aborted', aborted),
+    ...rows(
+      'not asked',
+      unasked.map((each) => `node ${each}`),
+    ),
     ['damage', damage],
-    ...aside.map((path, at) => [at === 0 ? `kept on node ${node}` : '', path] as const),
+    ...rows(`kept on node ${node}`, aside),
   ];
   return facts(pairs);
 }
 
-/** Goes on with what is left of a partition that nobody leads because its replica's log has failed. */
+/** Gives up the records of which no replica has a good copy. */
 export async function recoverPartition(
   context: CliContext,
   topic: string,
@@ -81,16 +96,65 @@ export async function recoverPartition(
   const { access } = context;
   await waitForChecks(context, topic, await requirePartition(context, topic, index));
   const known = await requirePartition(context, topic, index);
-  const { admin } = await failedReplica(context, known, topic, options.node);
-  if (options.acceptLoss !== true)
+  const { node, acceptLoss = false } = options;
+  if (node !== undefined && !known.replicas.includes(node))
+    throw new CliError(
+      EXIT.data,
+      `node ${node} has no replica of ${topic}-${index}`,
+      `its replicas are on nodes ${known.replicas.join(', ')}`,
+    );
+  const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}`;
+  const { admin, unasked, loss } =
+    known.leader === null
+      ? await failedReplica(context, known, topic, node)
+      : await assess(context, known, topic, node);
+  for (const each of unasked)
+    context.note(`warning: the replica on node ${each} could not be asked, and may have a good copy`);
+  if (!acceptLoss) {
+    if (loss !== null) await show(context, { value: loss, table: () => lossTable(loss) });
     throw new CliError(
       EXIT.usage,
-      'recovery discards all records from the damaged offset onwards',
+      'recovery discards the records of which no reachable replica has a good copy',
       'restore the file from a backup and restart the node, or add --accept-loss to continue',
     );
-  const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}/accept-loss`;
-  const accepted = (await access.post(admin, path, 'accept-loss')) as LossAccepted;
-  await show(context, { value: accepted, table: () => acceptedTable(accepted) });
+  }
+  const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}`;
+  const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch(withHint)) as Loss;
+  await show(context, { value: accepted, table: () => lossTable(accepted) });
+}
+
+interface Assessed {
+  readonly admin: string;
+  readonly unasked: readonly number[];
+  /** Null: it is not known in advance. */
+  readonly loss: LossAccepted | null;
+}
+
+/** Has the leader verify and repair all replicas. */
+async function assess(
+  { access }: CliContext,
+  { index, leader }: KnownPartition,
+  topic: string,
+  wanted: number | undefined,
+): Promise<Assessed> {
+  const { brokers } = await access.status();
+  const admin = brokers.find(({ node }) => node === (wanted ?? leader))?.admin;
+  if (admin === undefined)
+    throw new CliError(EXIT.temporary, `node ${wanted ?? leader} is not registered`, 'retry later');
+  try {
+    const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}/assess-loss`;
+    const loss = (await access.post(admin, path, 'assess-loss')) as LossAccepted;
+    return { admin, unasked: loss.unasked, loss };
+  } catch (error) {
+    // An older node responds with 404. There, a replica with known damage does not lead.
+    if (!(error instanceof CliError) || error.exitCode !== EXIT.data) return withHint(error);
+    throw new CliError(EXIT.data, `node ${leader} leads ${topic}-${index}: no recovery is needed`);
+  }
+}
+
+function withHint(error: unknown): never {
+  if (!(error instanceof CliError) || !error.message.includes('timed out')) throw error;
+  throw new CliError(error.exitCode, error.message, 'recovery reads the whole partition: raise --timeout');
 }
 
 /** Right after a start, a damaged replica may still lead. */
@@ -109,18 +173,11 @@ async function waitForChecks({ access }: CliContext, topic: string, { replicas }
 /** The replica to go on with: the one that was named, the only one, or the only one that has failed. */
 async function failedReplica(
   { access }: CliContext,
-  { index, leader, replicas }: KnownPartition,
+  { index, replicas }: KnownPartition,
   topic: string,
   wanted: number | undefined,
-): Promise<Found> {
-  if (leader !== null) throw new CliError(EXIT.data, `node ${leader} leads ${topic}-${index}: no recovery is needed`);
+): Promise<Assessed> {
   const { brokers } = await access.status();
-  if (wanted !== undefined && !replicas.includes(wanted))
-    throw new CliError(
-      EXIT.data,
-      `node ${wanted} has no replica of ${topic}-${index}`,
-      `its replicas are on nodes ${replicas.join(', ')}`,
-    );
   const asked = brokers
     .filter(({ node }) => replicas.includes(node) && (wanted === undefined || node === wanted))
     .map(async ({ node, admin }): Promise<Found> => {
@@ -135,7 +192,8 @@ async function failedReplica(
       `no reachable replica of ${topic}-${index} has failed`,
       `start the nodes that host its replicas (${replicas.join(', ')}), or run \`flotilla partition elect ${topic} ${index} --unclean\``,
     );
-  if (second === undefined) return first;
+  const unasked = replicas.filter((node) => brokers.find((broker) => broker.node === node)?.fenced !== false);
+  if (second === undefined) return { admin: first.admin, unasked, loss: null };
   const ends = found.map(({ node, view }) => `node ${node}: log end ${view?.local?.logEnd ?? '?'}`);
   throw new CliError(EXIT.usage, `several replicas have failed (${ends.join(', ')})`, 'choose one with --node');
 }

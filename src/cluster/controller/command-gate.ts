@@ -8,6 +8,7 @@ import type {
   AcceptLoss,
   AdminCommand,
   AllocateProducerIds,
+  ChangeGaps,
   ConfigResource,
   ReportFailedReplicas,
   ReportQuorumLeader,
@@ -40,6 +41,7 @@ export type JsonCommand =
   | ReportQuorumVoters
   | ReportFailedReplicas
   | AcceptLoss
+  | ChangeGaps
   | AllocateProducerIds;
 
 type Shape = (value: unknown, path: string) => string | null;
@@ -103,6 +105,15 @@ const logReport = object({ lastTerm: natural, end: natural, lossy: flag, failed:
 const reportedVoters = object({
   voters: list(object({ node: natural, directory: name })),
   position: object({ end: natural, term: natural }),
+});
+const gapMarker = object({ producerId: natural, producerEpoch: whole, committed: flag });
+const gap = object({
+  partition: natural,
+  base: natural,
+  end: natural,
+  term: natural,
+  marker: nullable(gapMarker),
+  voters: optional(list(object({ node: natural, directory: name }))),
 });
 const assignments = nullable(list(list(natural)));
 const importOwner = object({ kind: oneOf(...IMPORT_KINDS), name: text });
@@ -353,6 +364,13 @@ const COMMAND = union<JsonCommand>({
     version: natural,
     lastTerm: natural,
     end: natural,
+  }),
+  'change-gaps': object({
+    topicId: text,
+    partition: natural,
+    leaderTerm: natural,
+    logStart: natural,
+    added: list(gap),
   }),
   'allocate-producer-ids': object(life),
 });

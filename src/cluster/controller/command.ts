@@ -13,7 +13,7 @@
 import type { DirectoryId, Incarnation, Member, NodeId, Offset, Term } from '../../../raft/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
-import type { Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
+import type { Gap, Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
 import type { Demotion } from '../metadata/index.ts';
 import type { DemotionChange, Link } from './impairments.ts';
 import type { ItemResult } from './refusal.ts';
@@ -142,6 +142,18 @@ export interface AcceptLoss extends BrokerLife {
   readonly end: Offset;
 }
 
+/** From the partition's leader. Feature level 5. */
+export interface ChangeGaps {
+  readonly kind: 'change-gaps';
+  readonly topicId: string;
+  readonly partition: number;
+  readonly leaderTerm: number;
+  /** Gaps below it are forgotten. */
+  readonly logStart: number;
+  /** Ascending. */
+  readonly added: readonly Gap[];
+}
+
 export interface AllocateProducerIds extends BrokerLife {
   readonly kind: 'allocate-producer-ids';
 }
@@ -166,6 +178,7 @@ export type BrokerCommand =
   | ReportQuorumLeader
   | ReportFailedReplicas
   | AcceptLoss
+  | ChangeGaps
   | AllocateProducerIds;
 
 export interface NewTopic {
@@ -351,6 +364,7 @@ export interface Answers {
   readonly 'report-failed-replicas': readonly ItemResult[];
   /** Done: somebody leads, and the loss is counted. */
   readonly 'accept-loss': ItemResult;
+  readonly 'change-gaps': ItemResult;
   readonly 'allocate-producer-ids': ItemResult<{ readonly first: number; readonly count: number }>;
   readonly 'create-topics': readonly ItemResult<CreatedTopic>[];
   /** Per topic: its id and name. */

@@ -24,6 +24,7 @@ import {
   decideReportQuorumLeader,
 } from './decide-partition.ts';
 import { decideAcceptLoss, decideReportFailedReplicas } from './decide-failed-replica.ts';
+import { decideGaps } from './decide-gaps.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics, randomId } from './decide-topic.ts';
 import { decideChangeVoter, decideReportQuorumVoters } from './decide-voters.ts';
 import type { Decision, DecisionContext } from './decision.ts';
@@ -93,6 +94,7 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'change-routing': decideRouting,
   'change-schemas': decideSchemas,
   'change-subscription': decideSubscription,
+  'change-gaps': decideGaps,
   'change-backup': decideBackup,
   'change-mirror': decideMirror,
   'advance-reassignments': (image, _command, context) => decideAdvanceReassignments(image, context),

@@ -16,6 +16,7 @@ import { isTermJump } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
+import { withGaps } from './gaps.ts';
 import { withOverridden } from './overrides.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
@@ -185,6 +186,7 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'backups-set':
       draft.backups = record.backups;
       return;
+    case 'gaps-set':
     case 'overrides-set':
     case 'subscription-set':
       return updateTopic(draft, record);
@@ -200,13 +202,12 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
 
 function updateTopic(
   draft: Draft,
-  record: Extract<MetadataRecord, { kind: 'overrides-set' | 'subscription-set' }>,
+  record: Extract<MetadataRecord, { kind: 'gaps-set' | 'overrides-set' | 'subscription-set' }>,
 ): void {
   const touched = topicOf(draft, record.topicId);
-  touched.topic =
-    record.kind === 'overrides-set'
-      ? withOverridden(touched.topic, record.overridden)
-      : withSubscription(touched.topic, record);
+  if (record.kind === 'gaps-set') touched.topic = withGaps(touched.topic, record);
+  else if (record.kind === 'overrides-set') touched.topic = withOverridden(touched.topic, record.overridden);
+  else touched.topic = withSubscription(touched.topic, record);
 }
 
 function setFeatureLevel(draft: Draft, level: number): void {

@@ -19,6 +19,7 @@ import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
 import type { Demotion } from './demotion.ts';
+import type { Gap } from './gaps.ts';
 import { emptySchemas } from './schemas/state.ts';
 import type { SchemaState } from './schemas/state.ts';
 import { emptySecurity } from './security-image.ts';
@@ -139,6 +140,8 @@ export interface Topic {
   readonly internal: boolean;
   /** Absent if empty. */
   readonly overridden?: Overridden;
+  /** Absent if empty. */
+  readonly gaps?: readonly Gap[];
   /** Absent until the first subscription is registered. */
   readonly subscriptions?: TopicSubscriptions;
   /** Present while the topic is read-only for everyone but this mirror or restore. */

@@ -156,3 +156,5 @@ export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
 export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';
 export type { LayeredConfigs } from './config-layers.ts';
 export { deadLetterSources, deadLetterTopicsOf, HeldNames } from './held-names.ts';
+export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, gapsOf, PARTITION_GAPS_MAX } from './gaps.ts';
+export type { Gap } from './gaps.ts';

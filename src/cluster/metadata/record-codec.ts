@@ -7,6 +7,7 @@
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { readMirrorRecord, writeMirrorRecord } from './mirrors.ts';
+import { readGaps, writeGaps } from './gaps.ts';
 import { readOverridden, writeOverridden } from './overrides.ts';
 import type { ChangeCause, ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { RepairingReader, WellFormedWriter } from './record-strings.ts';
@@ -123,6 +124,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { routing: writeRoutingChange(record.change) };
     case 'backups-set':
       return { backupsSet: writeBackups(record.backups) };
+    case 'gaps-set':
+      return { gapsSet: { ...record, gaps: writeGaps(record.gaps) } };
     case 'overrides-set':
       return { overridesSet: { topicId: record.topicId, overridden: writeOverridden(record.overridden) } };
     case 'subscription-set': {
@@ -227,6 +230,10 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     const { topicId, group, subscription: set } = message.subscriptionSet;
     const subscription = set ? readSubscription(set) : null;
     return { kind: 'subscription-set', topicId: topicId ?? '', group: group ?? '', subscription };
+  }
+  if (message.gapsSet) {
+    const { topicId, partition, gaps } = message.gapsSet;
+    return { kind: 'gaps-set', topicId: topicId ?? '', partition: partition ?? 0, gaps: [], ...readGaps(gaps) };
   }
   if (message.overridesSet) {
     const { topicId, overridden } = message.overridesSet;

@@ -19,6 +19,7 @@ import type { MirrorRecord } from './mirrors.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SchemaRecord } from './schemas/state.ts';
 import type { SecurityRecord } from './security-image.ts';
+import type { GapsSet } from './gaps.ts';
 import type { OverridesSet } from './overrides.ts';
 import type { SubscriptionSet } from './subscriptions.ts';
 import type { ImportOwner } from './topic-import.ts';
@@ -155,6 +156,7 @@ export type MetadataRecord =
     }
   | SecurityRecord
   | SubscriptionSet
+  | GapsSet
   | OverridesSet
   | SchemaRecord
   | MirrorRecord

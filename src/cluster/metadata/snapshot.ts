@@ -11,6 +11,7 @@ import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/fea
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { readMirrors, writeMirrors } from './mirrors.ts';
+import { readGaps, writeGaps } from './gaps.ts';
 import { readOverridden, withOverridden, writeOverridden } from './overrides.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { readReportedVoters, readVoters, writeReportedVoters } from './voter-codec.ts';
@@ -66,6 +67,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       partitions: topic.partitions.map(writePartition),
       configs: writeConfigs(topic.configs),
       overridden: writeOverridden(topic.overridden),
+      gaps: writeGaps(topic.gaps),
       subscriptions: writeSubscriptions(topic),
       importing: topic.importing ?? null,
     })),
@@ -120,6 +122,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
       configs: readConfigs(each.configs),
       internal: each.internal ?? false,
       ...readSubscriptions(each.subscriptions),
+      ...readGaps(each.gaps),
       ...readImportOwner(each.importing),
     };
     return withOverridden(topic, readOverridden(each.overridden));

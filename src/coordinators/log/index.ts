@@ -21,3 +21,4 @@ export { encode, int16 } from './record-codec.ts';
 export { DEFAULT_COORDINATOR_LOG_SETTINGS } from './settings.ts';
 export type { CoordinatorLogSettings } from './settings.ts';
 export { coordinatorLog } from './coordinator-log.ts';
+export type { LedPartition } from './led-partitions.ts';

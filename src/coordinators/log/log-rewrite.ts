@@ -44,6 +44,7 @@ interface Rewriting<Name> {
 export class LogRewrite<Name> {
   readonly #options: LogRewriteOptions<Name>;
   #logBytes = 0;
+  #isRequired = false;
   #rewriting: Rewriting<Name> | null = null;
 
   constructor(options: LogRewriteOptions<Name>) {
@@ -65,11 +66,21 @@ export class LogRewrite<Name> {
     for (const record of records) this.#logBytes += recordBytes(record);
   }
 
+  /** The log has lost records that the image still has. */
+  require(): void {
+    this.#isRequired = true;
+    this.maybeStart();
+  }
+
   /** Begins a rewrite when the log is worth it and none is under way. */
   maybeStart(): void {
     const { log, image, settings } = this.#options;
     if (this.#rewriting !== null) return;
-    if (this.#logBytes <= Math.max(settings.compactionBytesMin, settings.compactionFactor * image.liveBytes)) return;
+    if (
+      !this.#isRequired &&
+      this.#logBytes <= Math.max(settings.compactionBytesMin, settings.compactionFactor * image.liveBytes)
+    )
+      return;
     if (image.undecided) return;
     this.#rewriting = { from: log.logEnd(), bytesBefore: this.#logBytes, names: image.names(), next: 0 };
     this.#writeBatch(this.#rewriting);
@@ -111,6 +122,7 @@ export class LogRewrite<Name> {
       if (settlement === 'lost') return;
       this.#options.log.advanceLogStart(rewriting.from);
       this.#logBytes -= rewriting.bytesBefore;
+      this.#isRequired = false;
     });
   }
 }

@@ -104,6 +104,10 @@ export class TransactionPartition {
     return this.options.log.partition;
   }
 
+  rewriteLog(): void {
+    this.#writer.rewrite.require();
+  }
+
   /** Begins to read the log; until it is done every request is refused with 14. */
   start(): void {
     this.#term.start();

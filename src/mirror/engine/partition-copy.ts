@@ -110,12 +110,17 @@ export class PartitionCopy {
     [this.#next, this.#verifiedEpoch, this.#lastBatch] = [logEnd, null, null];
     if (logEnd <= Math.max(logStart, this.#start)) return;
     try {
-      const run = await replica.log.read(offset(logEnd - 1), { end: logEnd, bytesMax: byteCount(1), atLeastOne: true });
+      const run = await replica.log.read(offset(logEnd - 1), {
+        end: logEnd,
+        bytesMax: byteCount(1),
+        atLeastOne: true,
+        failsAtHole: true,
+      });
       if (run.bytes > 0) this.#lastBatch = Buffer.concat(run.buffers);
       run.release();
     } catch (error) {
-      // By name: the engine's bundle does not share the class with the node's.
-      if (!(error instanceof Error && error.name === 'LogFailed') && this.isLeading) throw error;
+      // By shape: the engine's bundle does not share the class with the node's.
+      if (!(error instanceof Error && 'failure' in error) && this.isLeading) throw error;
       this.retry(`the log here cannot be read: ${String(error)}`);
     }
   }

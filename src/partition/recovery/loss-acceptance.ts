@@ -1,5 +1,6 @@
 /**
  * An operator goes on with what is left of a partition whose replica on this node has failed.
+ * A partition that has a leader goes to gap-recovery.ts instead.
  *
  * ```
  *  nobody leads, our log has failed ─▶ the log is cut before the damage, the rest put aside ─▶ opened again
@@ -18,13 +19,16 @@ import { REQUEST_TIMEOUT } from '../controller-requests.ts';
 import { partitionGroup } from '../hosting.ts';
 import type { Hosting } from '../hosting.ts';
 import type { Partition } from '../partition.ts';
-import type { LossAccepted, LossOutcome } from './loss-outcome.ts';
+import type { GapRecovery } from './gap-recovery.ts';
+import { refused } from './loss-outcome.ts';
+import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
 
 export interface LossAcceptancePorts {
   readonly self: BrokerLife;
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly sink: LogSink;
   readonly hosting: Pick<Hosting, 'partition' | 'salvage' | 'settled'>;
+  readonly recovery: Pick<GapRecovery, 'run' | 'accepted'>;
   readonly image: () => MetadataImage;
   readonly waiters: Pick<ImageWaiters, 'until'>;
   readonly store: Pick<Store, 'checkpoint'>;
@@ -37,10 +41,6 @@ const TRIES_MAX = 5;
 /** Right after a start, a damaged log may not have failed yet. */
 const CHECKS_WAIT_MS = 20_000;
 
-function refused(status: 404 | 409 | 500 | 503, error: string): Answer {
-  return { kind: 'refused', status, error };
-}
-
 export class LossAcceptance {
   readonly #ports: LossAcceptancePorts;
   #salvaged = 0;
@@ -49,12 +49,16 @@ export class LossAcceptance {
     this.#ports = ports;
   }
 
-  /** Logs that were cut because an operator accepted the loss, since the start of the node. */
+  /** Losses that an operator has accepted since the start of the node. */
   get salvaged(): number {
-    return this.#salvaged;
+    return this.#salvaged + this.#ports.recovery.accepted;
   }
 
-  async accept(topicName: string, index: number): Promise<Answer> {
+  assess(topicName: string, index: number): Promise<Answer> {
+    return this.accept(topicName, index, { isDryRun: true });
+  }
+
+  async accept(topicName: string, index: number, options: LossOptions = {}): Promise<Answer> {
     const { image, hosting, self, waiters } = this.#ports;
     if (checkingNodes(image()).length > 0)
       await waiters.until((applied) => checkingNodes(applied).length === 0, CHECKS_WAIT_MS);
@@ -66,11 +70,21 @@ export class LossAcceptance {
     const record = recordNow();
     if (topic === undefined || record === undefined)
       return refused(404, `partition ${topicName}-${index} does not exist`);
+    if (record.leader !== null && record.replicas.includes(self.node))
+      return this.#ports.recovery.run(record.leader, { ...options, topicId: topic.id, index });
+    if (record.leader === null && Object.keys(options).length > 0)
+      return refused(503, 'the partition has no leader: nothing was given up, retry');
+    return this.#acceptFailed(record);
+  }
+
+  async #acceptFailed(record: PartitionRecord): Promise<Answer> {
+    const { hosting, self } = this.#ports;
+    const { topicId, index } = record;
     const why = this.#invalid(record);
     if (why !== null) return refused(409, why);
-    const partition = hosting.partition(topic.id, index);
+    const partition = hosting.partition(topicId, index);
     if (partition === null) return refused(503, 'the replica is still being opened');
-    const group = partitionGroup(topic.id, index);
+    const group = partitionGroup(topicId, index);
     let salvaged: Salvaged | null = null;
     if (partition.failed !== null) {
       const cut = await this.#cut(group, partition);
@@ -82,7 +96,7 @@ export class LossAcceptance {
         `the replica of node ${self.node} has not failed: \`flotilla partition elect\` elects a leader`,
       );
     }
-    const reopened = hosting.partition(topic.id, index);
+    const reopened = hosting.partition(topicId, index);
     if (reopened === null || reopened.failed !== null)
       return refused(500, `the log cannot be opened: ${reopened?.failed ?? 'the partition was removed'}`);
     const result = await this.#lead(reopened);
@@ -162,6 +176,12 @@ export class LossAcceptance {
       lost: salvaged === null ? null : { from: salvaged.end, to: salvaged.lostTo },
       damage: salvaged === null || salvaged.damage === null ? null : describeFailure(salvaged.damage),
       aside: salvaged?.aside ?? [],
+      gaps:
+        salvaged === null || salvaged.end === salvaged.lostTo
+          ? []
+          : [{ firstOffset: salvaged.end, endOffset: salvaged.lostTo }],
+      withheld: [],
+      unasked: record?.replicas.filter((node) => this.#ports.image().brokers.get(node)?.fenced !== false) ?? [],
     };
   }
 }

@@ -1,21 +1,45 @@
-/** The result of an operator's request to accept data loss on a failed replica. */
+/** An operator's request to accept data loss, and its result. */
+
+/** For a partition that has a leader. */
+export interface LossOptions {
+  /** Repairs what it can, and reports what would be lost. */
+  readonly isDryRun?: boolean;
+  /** Deals only with the damage that is known already. */
+  readonly skipsVerify?: boolean;
+  /** Refuses if any other replica cannot be asked. */
+  readonly unasked?: readonly number[];
+}
+
+export interface LostRange {
+  readonly firstOffset: number;
+  readonly endOffset: number;
+}
 
 /** What an operator who accepted loss is told. */
 export interface LossAccepted {
   readonly topic: string;
   readonly partition: number;
-  /** The node that answers: its log was cut. */
+  /** The node whose log was examined. */
   readonly node: number;
   readonly leader: number | null;
   readonly logEnd: number;
-  /** Offsets that are lost; null: they were cut off by an earlier command. */
+  /** From the first lost offset to the end of the last gap; null: they were cut off by an earlier command. */
   readonly lost: { readonly from: number; readonly to: number } | null;
   /** File and byte; null: what is lost never reached the files. */
   readonly damage: string | null;
   /** Paths on that node of the files that were put aside. */
   readonly aside: readonly string[];
+  readonly gaps: readonly LostRange[];
+  /** Intact records of transactions that count as aborted, because a gap may have held their marker. */
+  readonly withheld: readonly (LostRange & { readonly producerId: number; readonly records: number })[];
+  /** Replicas that could not be asked for their copy. */
+  readonly unasked: readonly number[];
 }
 
 export type LossOutcome =
   | { readonly kind: 'accepted'; readonly accepted: LossAccepted }
   | { readonly kind: 'refused'; readonly status: 404 | 409 | 500 | 503; readonly error: string };
+
+export function refused(status: 404 | 409 | 500 | 503, error: string): LossOutcome {
+  return { kind: 'refused', status, error };
+}

@@ -1,8 +1,9 @@
-/** The health, metrics and status routes, and the one that accepts data loss. */
+/** The health, metrics and status routes, and those that accept data loss. */
 import type { HttpAnswer } from '../../platform/ports/index.ts';
 import type { AdminActions, AdminView } from './admin-view.ts';
 import { PROMETHEUS_TYPE, prometheusText } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
+import { lossRoutes } from './loss-routes.ts';
 import { failure, get, json, onCluster, onTopic } from './route.ts';
 import type { Route, RouteCall } from './route.ts';
 
@@ -35,17 +36,7 @@ export function adminRoutes(
       return found === null ? failure(404, 'no such partition') : json(found);
     }),
     ...(actions.inspection?.routes() ?? []),
-    {
-      method: 'POST',
-      path: '/v1/partitions/:topic/:index/accept-loss',
-      // As for an unclean election.
-      requires: onCluster('alter'),
-      confirm: 'accept-loss',
-      respond: async (call) => {
-        const outcome = await actions.acceptLoss(call.param('topic'), Number(call.param('index')));
-        return outcome.kind === 'accepted' ? json(outcome.accepted) : failure(outcome.status, outcome.error);
-      },
-    },
+    ...lossRoutes(actions),
   ];
 }
 

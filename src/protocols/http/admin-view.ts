@@ -12,7 +12,7 @@
  */
 import type { QuarantineEntry } from '../../../storage/index.ts';
 import type { WaitingMove } from '../../cluster/controller/index.ts';
-import type { LossOutcome, NamedRange } from '../../partition/index.ts';
+import type { LossOptions, LossOutcome, NamedRange } from '../../partition/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { Route } from './route.ts';
@@ -274,7 +274,7 @@ export interface AdminActions {
   /** History queries and self-checks. */
   readonly inspection?: { routes(): readonly Route[] };
   /** Goes on with what is left of the answering node's failed replica. */
-  acceptLoss(topic: string, index: number): Promise<LossOutcome>;
+  acceptLoss(topic: string, index: number, options: LossOptions): Promise<LossOutcome>;
 }
 
 /** What the node implements and the admin server shows. Synchronous, from memory. */

@@ -10,6 +10,7 @@ import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { partitionKey } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { PeekedMessage, Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import type { Owed } from './backlogs.ts';
@@ -35,6 +36,7 @@ const HELD_MAX = 100_000;
 const EXCHANGE_TARGETS_MAX = 20_000;
 /** An older leader that took over would send no further copies. */
 const EXCHANGE_TARGETS_BELOW_LEVEL_4 = 1000;
+const DAMAGE_RETRY_MS = 250;
 /** Stands for all temporary queues among the targets of a message. */
 const TEMPORARY: PartitionRef = { topicId: 'temporary', partition: 0 };
 
@@ -220,8 +222,17 @@ export class Forwarder implements LaneOwner {
     return Math.max(...laneKeys.map((key) => this.#lanes.get(key)?.room ?? PAGE_MESSAGES));
   }
 
-  /** Passes a prefix of the unread messages to `use`, without those that are gone. False if they cannot be read. */
-  #readPage(use: (messages: readonly PeekedMessage[]) => void): Promise<boolean> {
+  /** Passes a prefix of the unread messages to `use`, without those that are gone. False if the subscription has closed. */
+  async #readPage(use: (messages: readonly PeekedMessage[]) => void): Promise<boolean> {
+    while (!(await this.#tryPage(use))) {
+      if (this.subscription.closed) return false;
+      // A batch is damaged. The wait for its repair must not hold the node's memory for copies.
+      await sleep(this.context.clock, DAMAGE_RETRY_MS);
+    }
+    return true;
+  }
+
+  #tryPage(use: (messages: readonly PeekedMessage[]) => void): Promise<boolean> {
     const page: number[] = [];
     let bytes = 0;
     for (const offset of this.#unread) {

@@ -5,12 +5,13 @@ import { Forwarder } from './forwarder.ts';
 import { PinRelease } from './pin-release.ts';
 import { ForwardTarget } from './target.ts';
 
-export { hasBacklog, reroutingNotes } from './backlogs.ts';
+export { hasBacklog } from './backlogs.ts';
 export type { ForwardingContext } from './context.ts';
 export type { ExchangeRouter } from './forward-plan.ts';
 export { PER_HOP } from './forward-plan.ts';
 export { isOrphanedHalf, unwrapHalf, wrapHalf } from './half-record.ts';
 export { eraseOrphans, ORPHAN_CHECK_MS, pauseAfterSweep } from './orphans.ts';
+export { salvageEntries } from './salvage.ts';
 
 export class Forwarding {
   readonly #pins: PinRelease;

@@ -124,6 +124,8 @@ describe('accepting loss', () => {
 
   it.each([
     { changes: { confirm: null }, status: 400 },
+    { changes: { target: `${path}?verify=no` }, status: 400 },
+    { changes: { target: `${path}?unasked=1,` }, status: 400 },
     { changes: { confirm: 'yes' }, status: 400 },
     { changes: { method: 'GET' }, status: 405 },
     { changes: { target: path.replace('0', '-1') }, status: 405 },

@@ -13,6 +13,8 @@ export interface MachineEnvironment extends MachineClock {
   readonly reportsSends?: boolean;
   /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */
   headers?(location: number, offset: number): readonly RecordHeader[] | null;
+  /** Messages in damaged batches are passed over. The host calls `configure` when the holes change. */
+  readonly damage?: { readonly hasHoles: boolean; isDamaged(location: number): boolean };
 }
 
 export type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
@@ -122,7 +124,8 @@ export class Selection {
   /** The next messages for `consumer`, ignoring filters and expiry. Changes no message. */
   peek(consumer: MachineConsumer): Run | null {
     let run = this.ready(consumer.searchFrom[0], consumer.searchFrom[1]);
-    if (this.#groups === null && !consumer.status.skipsSuspects) return run;
+    if (this.#groups === null && !consumer.status.skipsSuspects && this.#environment.damage?.hasHoles !== true)
+      return run;
     for (; run !== null && !this.#isFor(run, consumer); run = this.ready(run.priority, run.last + 1)) {
       if (this.steps <= 0) return null;
       this.steps -= 1;
@@ -162,6 +165,7 @@ export class Selection {
   }
 
   #isFor(run: Run, consumer: MachineConsumer): boolean {
+    if (this.#environment.damage?.isDamaged(run.location) === true) return false;
     if (consumer.status.skipsSuspects && this.isSuspect(run, consumer)) return false;
     return (this.#groups?.ownerOf(run.key) ?? consumer.owner) === consumer.owner;
   }

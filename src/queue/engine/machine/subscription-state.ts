@@ -78,6 +78,8 @@ function countAttempt(run: Run, { state, cause, uncounted }: Change): void {
   else if (uncounted === 'requeued' && run.requeues < UNCOUNTED_MAX) run.requeues += 1;
   else if (uncounted === 'interrupted' && run.interruptions < UNCOUNTED_MAX) run.interruptions += 1;
   else if (cause === 'returned' || uncounted !== undefined) run.attempts -= 1;
+  // The acquisition may have been lost in a gap.
+  run.attempts = Math.max(run.attempts, run.requeues + run.interruptions);
 }
 
 function problemOf({ first, last, key, state, owner, mark, attempts, requeues, interruptions }: Run): string | null {

@@ -33,7 +33,7 @@ export class DeliveryPipeline {
   #bytes = 0;
   /** Payload bytes per stored byte in the last delivery; at least 1. */
   #expansion = 1;
-  /** Acquisitions below this token were sized by an expansion that was too low. */
+  /** Acquisitions below this token are returned: they were sized by too low an expansion, or follow a damaged message. */
   #oversizedBelow = 0;
 
   constructor(host: DeliveryHost) {
@@ -86,7 +86,13 @@ export class DeliveryPipeline {
       hasWaited ||= original !== read || original === null;
       for (let offset = first; offset <= last; offset += 1) {
         const location = original ?? (await host.locate(offset));
-        if (location === null || !host.holds(offset, token)) continue;
+        if (!host.holds(offset, token)) continue;
+        if (location === null) {
+          // Its batch is damaged. Later messages of its group must not overtake it.
+          this.#oversizedBelow = this.#lastToken + 1;
+          host.giveBack(receiptsOf({ ...grant, first: offset }));
+          break;
+        }
         const {
           record,
           batch: { bytes: batch },

@@ -498,6 +498,7 @@ export class LedSubscription implements Subscription {
       reportsSends: true,
       incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),
+      damage: this.#host.reader,
     });
   }
 

@@ -1,6 +1,6 @@
 /** Reads messages from a leader's log by location, through a cache whose size is shared by all partitions of the node. */
 import { byteCount, offset as toOffset, present } from '../../../../raft/index.ts';
-import { readBatchHeader } from '../../../../storage/batch/index.ts';
+import { isGapMark, readBatchHeader } from '../../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import { batchesOf, failureOf } from '../../../../storage/index.ts';
 import type { BatchRun, ReplicaLog } from '../../../../storage/index.ts';
@@ -129,14 +129,19 @@ export class MessageReader {
   readonly #log: ReplicaLog;
   readonly #cache: MessageCache;
   readonly #spendsIds: boolean;
+  readonly #onGap: () => void;
   readonly #cached = new Map<number, Cached>();
   readonly #reading = new Map<number, Promise<Location | null>>();
   #readEnd = 0;
   #readBytes = READ_BYTES_MIN;
   #closed = false;
 
-  /** With `spendsIds`, records come without their deduplication headers, so that no copy of them is suppressed. */
-  constructor(log: ReplicaLog, cache: MessageCache, spendsIds: boolean) {
+  /**
+   * With `spendsIds`, records come without their deduplication headers, so that no copy of them is suppressed.
+   * `onGap`: a batch that the index names has been given up.
+   */
+  constructor(log: ReplicaLog, cache: MessageCache, spendsIds: boolean, onGap: () => void) {
+    this.#onGap = onGap;
     this.#spendsIds = spendsIds;
     this.#log = log;
     this.#cache = cache;
@@ -146,17 +151,26 @@ export class MessageReader {
     return this.#cached.get(base)?.location ?? null;
   }
 
-  /** The batch with this base offset. Null: it is below the log start, the log has failed, or the reader is closed. */
+  get hasHoles(): boolean {
+    return this.#log.integrity.holes.length > 0;
+  }
+
+  /** Whether the batch lies in a hole of the log. */
+  isDamaged(base: number): boolean {
+    return this.#log.integrity.holes.some((hole) => hole.base <= base && base < hole.end);
+  }
+
+  /** The batch with this base offset. Null: it is damaged or below the log start, the log has failed, or the reader is closed. */
   read(base: number): Location | Promise<Location | null> | null {
     const cached = this.#cached.get(base);
     if (cached !== undefined) return cached.location;
-    if (this.#closed || base < this.#log.logStart) return null;
+    if (this.#closed || base < this.#log.logStart || this.isDamaged(base)) return null;
     const running = this.#reading.get(base);
     if (running !== undefined) return running;
     const gap = base - this.#readEnd;
     const sequential = gap >= 0 && gap <= SEQUENTIAL_GAP;
     this.#readBytes = sequential ? Math.min(2 * this.#readBytes, READ_BYTES_MAX) : READ_BYTES_MIN;
-    const limit = { end: this.#log.logEnd, bytesMax: byteCount(this.#readBytes), atLeastOne: true };
+    const limit = { end: this.#log.logEnd, bytesMax: byteCount(this.#readBytes), atLeastOne: true, failsAtHole: true };
     const read = this.#log.read(toOffset(base), limit);
     if (!(read instanceof Promise)) return this.#keep(base, read, false);
     const reading = read.then(
@@ -185,7 +199,12 @@ export class MessageReader {
     const batches = batchesOf(pooled ? { ...run, buffers: [Buffer.concat(run.buffers)] } : run);
     let found: Location | null = null;
     for (const [index, { base, end }] of run.positions.entries()) {
-      const entry = this.#cached.get(base) ?? this.#add(base, present(batches[index], 'a batch'));
+      const batch = present(batches[index], 'a batch');
+      if (isGapMark(readBatchHeader(batch))) {
+        if (base <= wanted) this.#onGap();
+        continue;
+      }
+      const entry = this.#cached.get(base) ?? this.#add(base, batch);
       if (base === wanted) found = entry.location;
       this.#readEnd = end;
     }

@@ -3,15 +3,17 @@ import { millis } from '../../../../raft/index.ts';
 import type { DiskError, KeyValueError, Timer } from '../../../../storage/index.ts';
 import { QUEUE_INDEX_DIRECTORY, WorkBudget } from '../../../../storage/index.ts';
 import { topicChanges } from '../../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../../config/index.ts';
 import type { NodeConfig } from '../../../config/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Ports } from '../../../platform/ports/index.ts';
 import { IndexStore } from '../index-store/index.ts';
 import type { QueueEngine, QueueLeader, QueueObserver, ReplicaQueueState, Subscription } from './api.ts';
+import type { ControlEntry } from './control-record.ts';
 import { ForwardCheck } from './forward-check.ts';
 import { MessageCache } from './message-reader.ts';
+import type { PartitionState } from './partition-state.ts';
 import { subscriptionPolicy } from './policy.ts';
 import { QueuePartition } from './queue-partition.ts';
 import { NodeSubscriptionRegistry } from './subscription-registry.ts';
@@ -33,6 +35,12 @@ export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | '
   readonly image: () => MetadataImage;
   /** Free bytes on the data disk; null if unknown. */
   readonly freeBytes: () => number | null;
+  /** The entries that replace what a gap may have held. */
+  readonly salvage: (
+    state: PartitionState,
+    topic: Topic,
+    log: { start: number; end: number },
+  ) => readonly ControlEntry[];
 }
 
 export class NodeQueueEngine implements QueueEngine {
@@ -122,6 +130,11 @@ export class NodeQueueEngine implements QueueEngine {
         return subscriptionPolicy(image(), topic, group);
       },
       spareBytes: () => (freeBytes() ?? Infinity) - config.limits.freeBytesMin,
+      salvage: (state) => {
+        const current = image().topicsById.get(partition.id.topicId);
+        const log = { start: partition.logStart, end: partition.logEnd };
+        return current === undefined ? [] : this.#options.salvage(state, current, log);
+      },
       onLeader: (leader) => {
         this.registry.reconcile(leader);
         for (const listener of this.#leaderListeners) listener(leader);

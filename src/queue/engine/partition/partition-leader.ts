@@ -11,8 +11,7 @@ import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
-import { unlessDamaged } from '../index-store/index.ts';
-import type { IndexDamaged } from '../index-store/index.ts';
+import { IndexDamaged, unlessDamaged } from '../index-store/index.ts';
 import type { CommitProducer, GroupSettlements, Outcome, SettleRun, SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import type { QueueLeader, Subscription } from './api.ts';
@@ -101,7 +100,9 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.term = options.term;
     this.schedule = options.schedule;
     this.onDamage = options.onDamage;
-    this.reader = new MessageReader(options.partition.replica.log, options.cache, options.state.deduplicates);
+    this.reader = new MessageReader(options.partition.replica.log, options.cache, options.state.deduplicates, () =>
+      this.clock.defer(() => this.onDamage(new IndexDamaged('it names a record that was given up'))),
+    );
     this.#seal = options.state.subscriptions.get(QUEUE_ID)?.notes.get(SEAL_NOTE) ?? null;
   }
 

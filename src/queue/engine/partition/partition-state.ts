@@ -4,7 +4,7 @@
  * Replaying the log from its start gives the whole state. Entries about messages below the log start are ignored, and
  * the leader repeats whatever is still needed before it moves the log start (reclaimer.ts).
  */
-import { isTransactionMarker, readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
+import { isGapMark, isTransactionMarker, readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
 import { applyToMessages, DedupeState } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
 import { isReplayBatch, replayedOffset } from '../../../message/index.ts';
@@ -18,6 +18,8 @@ import type { ControlEntry } from './control-record.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
 import { decideConditional, decidePrepared } from './prepared-settlements.ts';
+import { addGap } from './queue-gaps.ts';
+import type { GapRange } from './queue-gaps.ts';
 import { ReportIndex } from './report-index.ts';
 import { noteRun } from './schedule-notes.ts';
 
@@ -84,6 +86,8 @@ export class PartitionState {
   readonly subscriptions = new Map<number, StoredSubscription>();
   /** Those of the partition itself, such as its schedules. */
   notes = new Map<string, Uint8Array>();
+  /** The gaps that it has replayed, ascending. */
+  gaps: GapRange[] = [];
   applied: number;
   /** As in {@link StoredSubscription}, for the entries that create and delete subscriptions. */
   writtenEnd = 0;
@@ -129,6 +133,7 @@ export class PartitionState {
     }));
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
     if (added !== null) loaded.notes = readNotes(added);
+    if (!decoder.done) loaded.gaps = decoder.list(() => ({ base: decoder.number(), end: decoder.number() }));
     return loaded;
   }
 
@@ -153,6 +158,10 @@ export class PartitionState {
       writeNotes(encoder, notes);
     }
     writeNotes(encoder, this.notes);
+    // Releases that know no gaps stop reading here.
+    this.gaps = this.gaps.filter(({ end }) => end > this.#options.logStart());
+    if (this.gaps.length > 0) encoder.number(this.gaps.length);
+    for (const { base, end } of this.gaps) for (const value of [base, end]) encoder.number(value);
     return { bytes: encoder.finish(), position, writes };
   }
 
@@ -220,6 +229,7 @@ export class PartitionState {
         if (!reports.isEmpty) reports.expire(header.maxTimestamp, this.#options.logStart());
     }
     const end = baseOffset + header.lastOffsetDelta + 1;
+    if (lagging === null && isGapMark(header)) addGap(this.gaps, { base: baseOffset, end });
     if (lagging !== null) lagging.cursor = end;
     else this.applied = end;
     if (lagging === null && end >= this.writtenEnd) this.term = header.term;

@@ -19,7 +19,8 @@ import type { IndexFile, IndexStore } from '../index-store/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import type { QueueObserver, Subscription } from './api.ts';
-import { readQueueControl } from './control-record.ts';
+import { buildQueueControl, readQueueControl } from './control-record.ts';
+import type { ControlEntry } from './control-record.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { LedSubscription } from './led-subscription.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -30,6 +31,8 @@ import { PartitionState } from './partition-state.ts';
 import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './partition-state.ts';
 import { batchFit, delayedCount, refuseMessages, valueSizes } from './publish-check.ts';
 import { PublishGate } from './publish-gate.ts';
+import { coversRange, needsSalvage, salvagedNote } from './queue-gaps.ts';
+import type { GapRange } from './queue-gaps.ts';
 import { Reclaimer } from './reclaimer.ts';
 import { endsUnsealed } from './seal.ts';
 
@@ -64,6 +67,7 @@ export interface QueuePartitionOptions {
   readonly policyOf: (group: string) => SubscriptionPolicy;
   /** Free bytes above the reserve at which the node stops writing. */
   readonly spareBytes: () => number;
+  readonly salvage: (state: PartitionState) => readonly ControlEntry[];
   readonly onSubscription: (subscription: Subscription) => void;
   /** Called before the leader's first turn. */
   readonly onLeader?: (leader: PartitionLeader) => void;
@@ -89,6 +93,8 @@ export class QueuePartition implements QueueHooks {
   readonly #gate: PublishGate;
   /** The producers of the queue transactions that this node has admitted under a length limit. */
   readonly #committers = new Set<number>();
+  /** The ends of the log's gaps, by base. A checkpoint that has not replayed one is outdated. */
+  readonly #gaps = new Map<number, number>();
   #store: IndexStore | null = null;
   #loaded: Loaded | null = null;
   #leader: PartitionLeader | null = null;
@@ -97,6 +103,8 @@ export class QueuePartition implements QueueHooks {
   #timer: { readonly timer: Timer; readonly due: number } | null = null;
   /** What the end of the log says, while this node leads without an index. */
   #tail: { isUnsealed: boolean } | null = null;
+  /** Why the next load must not use the checkpoint. */
+  #damage: string | null = null;
   #deferred = false;
   #immediate = false;
   #loads = 0;
@@ -189,6 +197,22 @@ export class QueuePartition implements QueueHooks {
   onTruncated(): void {
     this.#truncations += 1;
     if (this.#loaded !== null && !this.#matchesLog(this.#loaded.state)) this.#reload(null);
+  }
+
+  onHoles(): void {
+    this.#guard(() => {
+      for (const each of this.#leader?.subscriptions() ?? []) each.configure(each.policy);
+    });
+    this.#schedule();
+  }
+
+  onGap({ base, end }: GapRange): void {
+    this.#gaps.set(base, end);
+    if (this.#loaded !== null && !this.#hasReplayed(this.#loaded.state, base, end)) this.onRewritten();
+  }
+
+  onRewritten(): void {
+    this.#reload('records of the log were given up');
   }
 
   onLeadership(): void {
@@ -318,6 +342,10 @@ export class QueuePartition implements QueueHooks {
     return term === null ? applied === logStart : termBefore(replica.core, toOffset(end)) === term;
   }
 
+  #hasReplayed({ gaps, applied }: PartitionState, base: number, end: number): boolean {
+    return coversRange(gaps, Math.max(base, this.#partition.logStart), Math.min(end, applied));
+  }
+
   /** Drops the state and loads the last checkpoint. With `damage`, the index is rebuilt from the log instead. */
   #reload(damage: string | null): void {
     this.#leader?.close();
@@ -328,11 +356,12 @@ export class QueuePartition implements QueueHooks {
     this.#reclaimer = null;
     this.#timer = null;
     this.#loaded = null;
+    this.#damage ??= damage;
     this.#loads += 1;
     const load = this.#loads;
     const store = this.#store;
     void store?.settled().then(() => {
-      if (load === this.#loads) this.#guard(() => this.#load(store, damage));
+      if (load === this.#loads) this.#guard(() => this.#load(store, this.#damage));
     });
   }
 
@@ -346,6 +375,7 @@ export class QueuePartition implements QueueHooks {
       shapeOf: (group) => this.#shapeOf(group),
       logStart: () => this.#partition.logStart,
     });
+    this.#damage = null;
     const found = damage === null ? store.load(replica.group) : null;
     const saved = found === null ? null : PartitionState.load(optionsFor(found.file), found.checkpoint);
     const usable = found !== null && saved !== null && this.#matchesLog(saved);
@@ -357,6 +387,8 @@ export class QueuePartition implements QueueHooks {
       sink.log(damage === null ? 'info' : 'warn', 'rebuilding the queue index', fields);
     }
     this.#loaded = { state, store, file, ledTerm: null, reading: false, changedAt: null, checkpoint: null };
+    if (!usable) this.#gaps.clear();
+    for (const [base, end] of this.#gaps) this.onGap({ base, end });
     this.configure();
   }
 
@@ -409,6 +441,7 @@ export class QueuePartition implements QueueHooks {
     const { partition, clock, cache, policyOf, onSubscription, retentionCheckMs } = this.#options;
     if (ledTerm === null || state.applied < partition.logEnd) return;
     if (partition.settings.queue === 'queue' && state.lagging() !== null) return;
+    if (needsSalvage(state.gaps, state.notes, partition.logStart)) return this.#salvage(state);
     const leader: PartitionLeader = new PartitionLeader({
       partition,
       state,
@@ -425,6 +458,15 @@ export class QueuePartition implements QueueHooks {
     this.#tail = null;
     this.#reclaimer = new Reclaimer(leader, retentionCheckMs);
     this.#options.onLeader?.(leader);
+  }
+
+  /** The leader starts once it has applied this record. */
+  #salvage(state: PartitionState): void {
+    if (state.lagging() !== null) return;
+    const { salvage, clock } = this.#options;
+    const bytes = buildQueueControl([...salvage(state), salvagedNote(state.gaps)], clock.wallNow());
+    const { kind } = this.#partition.replica.propose([{ bytes, offsets: 1 }]);
+    this.#wakeAfter(kind === 'appended' ? 0 : SLEEP_MS_MAX);
   }
 
   /** Applies the log as far as that is possible without waiting. */

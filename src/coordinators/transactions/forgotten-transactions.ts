@@ -1,0 +1,83 @@
+/** Aborts the open transactions whose record a coordinator has lost in a gap. No timeout would end them. */
+import { isImportedProducer } from '../../partition/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
+import { ok } from '../../queue/service/index.ts';
+import type { LeaderCall, Router } from '../../queue/service/index.ts';
+import type { TransactionCoordinator } from './transaction-coordinator.ts';
+import { includes, isIdle } from './transaction.ts';
+
+const RETRY_MS = 250;
+const TIMEOUT_MS = 5000;
+
+interface Question {
+  readonly producerId: number;
+  readonly topic: string;
+  readonly index: number;
+  /** A coordinator of an earlier term may not have seen the transaction begin. */
+  readonly coordinatorTerm: number;
+}
+
+export class ForgottenTransactions {
+  readonly #router: Router;
+  readonly #coordinator: TransactionCoordinator;
+  /** Null: the coordinator cannot tell now. */
+  readonly #isTracked: LeaderCall<Question, boolean | null>;
+
+  constructor(router: Router, coordinator: TransactionCoordinator) {
+    this.#router = router;
+    this.#coordinator = coordinator;
+    this.#isTracked = router.define('transaction-tracked', ({ id }, asked) =>
+      Promise.resolve(ok(this.#answer(id.index, asked))),
+    );
+  }
+
+  /** Call it for a new leader, and for every leader when the coordinators' topic gets a gap. */
+  check(partition: Partition): void {
+    const topic = this.#router.context.image().topicsByName.get(this.#coordinator.topic.name);
+    if (topic?.gaps === undefined || partition.leading === null) return;
+    const { producers } = partition;
+    producers.whenReady(() => {
+      for (const producerId of producers.state.transactions.openProducers)
+        if (!isImportedProducer(producerId)) void this.#watch(partition, producerId);
+    });
+  }
+
+  #answer(own: number, { producerId, topic, index, coordinatorTerm }: Question): boolean | null {
+    const led = this.#coordinator.partitions().find(({ partition }) => partition === own);
+    if (led?.unavailable() !== 0 || led.options.log.term < coordinatorTerm) return null;
+    const found = led.image.transactions().find(({ transaction }) => transaction.producerId === producerId);
+    if (found === undefined) return false;
+    return found.pending ? null : !isIdle(found.transaction) && includes(found.transaction.partitions, topic, index);
+  }
+
+  async #watch(partition: Partition, producerId: number): Promise<void> {
+    const { clock, image } = this.#router.context;
+    const { leading, producers, id } = partition;
+    const openFrom = producers.state.get(producerId)?.openFrom;
+    const isOpen = (): boolean =>
+      !this.#router.closed &&
+      leading !== null &&
+      partition.leading === leading &&
+      producers.state.get(producerId)?.openFrom === openFrom;
+    for (; isOpen(); await sleep(clock, RETRY_MS)) {
+      // The log does not have the transactional id, so any coordinator may be the one.
+      const coordinators = image().topicsByName.get(this.#coordinator.topic.name)?.partitions ?? [];
+      const asked = coordinators.map(async ({ topicId, index, leaderTerm: coordinatorTerm }) => {
+        const question = { producerId, topic: id.topic, index: id.index, coordinatorTerm };
+        const result = await this.#isTracked({ topicId, partition: index }, question, TIMEOUT_MS);
+        return result.kind === 'ok' ? result.value : null;
+      });
+      const answers = await Promise.all(asked);
+      if (answers.includes(true)) return;
+      const known = producers.state.get(producerId);
+      if (answers.includes(null) || known === null || !producers.ready || !isOpen()) continue;
+      const marker = { producerId, producerEpoch: known.producerEpoch, coordinatorTerm: known.coordinatorTerm ?? 0 };
+      partition.writeMarker({ ...marker, committed: false, transactionVersion: 1 }, ({ kind }) => {
+        const fields = { topic: id.topic, partition: id.index, producerId };
+        if (kind === 'written')
+          this.#coordinator.options.sink.log('warn', 'aborted a transaction that its coordinator has lost', fields);
+      });
+    }
+  }
+}

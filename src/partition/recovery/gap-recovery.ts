@@ -1,0 +1,241 @@
+/**
+ * `partition recover` for a partition that has a leader. It runs on that leader. See docs/internals/gaps.md.
+ *
+ * ```
+ *  verify and repair all replicas ─▶ narrow their holes ─▶ repair again ─▶ plan ─▶ metadata ─▶ every replica writes the gaps
+ * ```
+ * Nothing is given up before the metadata has the plan, and from then on each replica's `GapWriter` finishes by itself.
+ */
+import type { NodeId } from '../../../raft/index.ts';
+import { describeFailure, failureOf, isName, isWhole } from '../../../storage/index.ts';
+import type { Hole, Store } from '../../../storage/index.ts';
+import type { ControllerClient } from '../../cluster/controller/index.ts';
+import { gapsOf } from '../../cluster/metadata/index.ts';
+import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { LogSink } from '../../platform/ports/index.ts';
+import { Verification } from '../../replication/repair/index.ts';
+import type { LogRepairs } from '../../replication/repair/index.ts';
+import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
+import type { Rpc } from '../../replication/rpc/index.ts';
+import { REQUEST_TIMEOUT } from '../controller-requests.ts';
+import type { Hosting } from '../hosting.ts';
+import type { Partition } from '../partition.ts';
+import { gapRuns } from './gap-batches.ts';
+import type { GapPlan } from './gap-planner.ts';
+import type { GapWriter } from './gap-writer.ts';
+import { refused } from './loss-outcome.ts';
+import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
+import { areWithin, planGaps } from './plan-gaps.ts';
+
+const STEP_BYTES = 8 << 20;
+
+interface Place {
+  readonly topicId: string;
+  readonly index: number;
+}
+
+type Request = Place & LossOptions;
+
+const place = { topicId: isName, index: isWhole };
+const isGap = hasFields({ base: isWhole, end: isWhole, term: isWhole });
+const RECOVER = defineMethod<Request, LossOutcome>('loss.recover', {
+  timeoutMs: 86_400_000,
+  isRequest: hasFields(place),
+});
+/** False: the replica is offline. */
+const NARROW = defineMethod<Place, boolean>('loss.narrow', { timeoutMs: 600_000, isRequest: hasFields(place) });
+/** Responds with an error, or null. */
+const WRITE = defineMethod<Place & { readonly gaps: readonly Gap[] }, string | null>('loss.write', {
+  timeoutMs: 600_000,
+  isRequest: hasFields({ ...place, gaps: (gaps) => Array.isArray(gaps) && gaps.every(isGap) }),
+});
+
+export interface GapRecoveryPorts {
+  readonly self: { readonly node: NodeId };
+  readonly client: Pick<ControllerClient, 'ask'>;
+  readonly sink: LogSink;
+  readonly rpc: Pick<Rpc, 'call' | 'serve'>;
+  readonly hosting: Pick<Hosting, 'use'>;
+  readonly repairs: Pick<LogRepairs, 'repairNow'>;
+  readonly gaps: Pick<GapWriter, 'write'>;
+  readonly image: () => MetadataImage;
+  readonly store: Pick<Store, 'status'>;
+}
+
+interface Damage {
+  readonly holes: readonly Hole[];
+  readonly unasked: readonly NodeId[];
+}
+
+const changed = (): LossOutcome =>
+  refused(503, 'the partition changed during the recovery: nothing was given up, retry');
+
+export class GapRecovery {
+  /** Since the node started. */
+  accepted = 0;
+  readonly #ports: GapRecoveryPorts;
+  readonly #running = new Set<Partition>();
+
+  constructor(ports: GapRecoveryPorts) {
+    this.#ports = ports;
+    const { rpc, gaps } = ports;
+    rpc.serve(RECOVER, (request) => this.#serve(request));
+    rpc.serve(NARROW, async (request) => {
+      const partition = this.#online(request);
+      await partition?.replica.log.integrity.narrow();
+      return partition !== null;
+    });
+    rpc.serve(WRITE, (request) => {
+      const partition = this.#online(request);
+      return partition === null ? 'the replica is offline' : gaps.write(partition, request.gaps);
+    });
+  }
+
+  async run(leader: NodeId, request: Request): Promise<LossOutcome> {
+    const result = await this.#ports.rpc.call(leader, RECOVER, request);
+    if (result.kind === 'ok') return result.value;
+    // In an older release, a replica with known damage does not lead.
+    return result.code === 'unsupported' ? noLoss(leader) : refused(503, `leader ${leader}: ${result.message}`);
+  }
+
+  #online({ topicId, index }: Place): Partition | null {
+    const partition = this.#ports.hosting.use(topicId, index);
+    return partition?.failed === null ? partition : null;
+  }
+
+  async #serve(request: Request): Promise<LossOutcome> {
+    const partition = this.#online(request);
+    if (partition?.leading == null) return changed();
+    if (this.#running.has(partition)) return refused(503, 'a recovery of this partition is running: retry later');
+    this.#running.add(partition);
+    try {
+      return await this.#recover(partition, partition.leading.term, request);
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure === null) throw error;
+      return refused(503, `${describeFailure(failure)}: nothing was given up, retry`);
+    } finally {
+      this.#running.delete(partition);
+    }
+  }
+
+  async #recover(partition: Partition, term: number, request: Request): Promise<LossOutcome> {
+    const { image, gaps, self } = this.#ports;
+    const topic = image().topicsById.get(request.topicId);
+    const replicas = topic?.partitions[request.index]?.replicas ?? [];
+    const unwritten = await gaps.write(partition, gapsOf(topic, request.index));
+    if (unwritten !== null) return refused(500, `an accepted gap cannot be written: ${unwritten}`);
+    const damage = await this.#findDamage(partition, replicas, request);
+    if ('kind' in damage) return damage;
+    if (partition.leading?.term !== term) return changed();
+    if (damage.holes.length === 0) return noLoss(self.node);
+    const unexpected = damage.unasked.filter((node) => request.unasked?.includes(node) === false);
+    if (unexpected.length > 0)
+      return refused(503, `the replicas on nodes ${unexpected.join(', ')} could not be asked: nothing was given up`);
+    const plan = await planGaps(partition, damage.holes);
+    if (plan === null) return changed();
+    const loss = describeLoss(self.node, partition, damage, plan);
+    if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
+    const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
+    return this.#giveUp(partition, term, followers, plan.gaps, loss);
+  }
+
+  /** What is left of the leader's holes once every reachable replica has helped. */
+  async #findDamage(
+    partition: Partition,
+    replicas: readonly NodeId[],
+    request: Request,
+  ): Promise<Damage | LossOutcome> {
+    const { rpc, repairs, self } = this.#ports;
+    const { group, log } = partition.replica;
+    const verification = new Verification(rpc, group, replicas);
+    await verification.open();
+    if (request.skipsVerify !== true) while ((await verification.step(STEP_BYTES)) !== null);
+    await verification.finish(true);
+    const unasked = new Set<NodeId>();
+    for (const { node, failure } of verification.replicas) {
+      if (failure !== null && node === self.node) return refused(503, failure.reason);
+      if (failure !== null) unasked.add(node);
+    }
+    if (log.integrity.holes.length === 0) return { holes: [], unasked: [] };
+    for (const node of replicas)
+      if (!unasked.has(node) && (await rpc.call(node, NARROW, request)).value !== true) unasked.add(node);
+    const tried = log.integrity.holes;
+    const repair = await repairs.repairNow(group);
+    if (repair.error !== null) return refused(503, `the repair failed, so nothing was given up: ${repair.error}`);
+    // Nobody may have been asked for damage that was found during the repair.
+    if (unasked.has(self.node) || !areWithin(repair.holes, tried)) return changed();
+    return {
+      holes: repair.holes,
+      unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
+    };
+  }
+
+  async #giveUp(
+    partition: Partition,
+    leaderTerm: number,
+    followers: readonly NodeId[],
+    gaps: readonly Gap[],
+    loss: LossAccepted,
+  ): Promise<LossOutcome> {
+    const { image, client, rpc, sink, store } = this.#ports;
+    const { topicId, topic, index } = partition.id;
+    if (loss.unasked.length > 0)
+      sink.log('warn', 'accepting a loss without asking all replicas', {
+        topic,
+        partition: index,
+        nodes: loss.unasked.join(),
+      });
+    const quarantined = (): readonly string[] => store.status().quarantine.map(({ path }) => path);
+    const before = new Set(quarantined());
+    if (image().featureLevel >= FeatureLevel.V5) {
+      const command = { kind: 'change-gaps', topicId, partition: index, leaderTerm, logStart: 0, added: gaps } as const;
+      const outcome = await client.ask(command, REQUEST_TIMEOUT, 'repeatable');
+      if (outcome.kind !== 'answer')
+        return refused(503, 'the controller did not respond, so the loss may or may not be accepted: retry');
+      const { answer } = outcome;
+      if (answer.kind === 'refused')
+        return refused(answer.refusal.reason === 'invalid-request' ? 409 : 503, answer.refusal.message);
+    }
+    this.accepted += 1;
+    const offsets = loss.gaps.map(({ firstOffset, endOffset }) => `${firstOffset}-${endOffset - 1}`).join();
+    sink.log('error', 'data loss accepted by an operator', { topic, partition: index, ...loss.lost, offsets });
+    const error = await this.#ports.gaps.write(partition, gaps);
+    if (error !== null)
+      return refused(500, `offsets ${offsets} are given up, but their gap cannot be written: ${error}`);
+    // A follower that fails here gets the gaps from the metadata, or by repairing its holes.
+    await Promise.all(followers.map((node) => rpc.call(node, WRITE, { topicId, index, gaps })));
+    return { kind: 'accepted', accepted: { ...loss, aside: quarantined().filter((path) => !before.has(path)) } };
+  }
+}
+
+function noLoss(leader: NodeId): LossOutcome {
+  return refused(409, `node ${leader} leads it: there is no loss to accept`);
+}
+
+function describeLoss(
+  node: NodeId,
+  { id, logEnd }: Partition,
+  { holes: [hole], unasked }: Damage,
+  plan: GapPlan,
+): LossAccepted {
+  return {
+    topic: id.topic,
+    partition: id.index,
+    node,
+    leader: node,
+    logEnd,
+    lost: { from: plan.gaps[0]?.base ?? 0, to: plan.gaps.at(-1)?.end ?? 0 },
+    damage: hole === undefined ? null : describeFailure({ kind: 'damaged', ...hole }),
+    aside: [],
+    gaps: gapRuns(plan.gaps).map(({ base, end }) => ({ firstOffset: base, endOffset: end })),
+    withheld: plan.withheld.map(({ producerId, first, last, records }) => ({
+      producerId,
+      firstOffset: first,
+      endOffset: last + 1,
+      records,
+    })),
+    unasked,
+  };
+}

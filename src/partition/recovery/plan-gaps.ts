@@ -1,0 +1,49 @@
+/** Reads a leader's log around its holes, for the {@link GapPlanner}. */
+import { byteCount, offset, present } from '../../../raft/index.ts';
+import { batchesOf } from '../../../storage/index.ts';
+import type { Hole } from '../../../storage/index.ts';
+import { GAP_OFFSETS_MAX } from '../../cluster/metadata/index.ts';
+import type { Partition } from '../partition.ts';
+import { GapPlanner } from './gap-planner.ts';
+import type { GapPlan } from './gap-planner.ts';
+
+const READ_BYTES = byteCount(1 << 20);
+
+export function areWithin(holes: readonly Hole[], outer: readonly Hole[]): boolean {
+  return holes.every((hole) => outer.some(({ base, end }) => base <= hole.base && hole.end <= end));
+}
+
+/** Null if the leadership, the holes or the log start changed meanwhile. Rejects with `LogFailed`, also at new damage. */
+export async function planGaps(partition: Partition, holes: readonly Hole[]): Promise<GapPlan | null> {
+  const { leading, producers, replica } = partition;
+  const { log } = replica;
+  const planner = new GapPlanner(partition.id.index);
+  const ahead = holes.toReversed();
+  for (let at: number = log.logStart; at < log.logEnd && (ahead.length > 0 || planner.needsMore);) {
+    const hole = ahead.at(-1);
+    if (hole !== undefined && hole.end <= at) ahead.pop();
+    else if (hole !== undefined && hole.base <= at) at = addLost(planner, partition, at, hole.end);
+    else {
+      const end = hole?.base ?? log.logEnd;
+      const run = await log.read(offset(at), { end, bytesMax: READ_BYTES, atLeastOne: true, failsAtHole: true });
+      for (const batch of batchesOf(run)) planner.addBatch(batch);
+      run.release();
+      if (partition.leading !== leading || at < log.logStart) return null;
+      at = run.positions.at(-1)?.end ?? end;
+    }
+  }
+  return areWithin(holes, log.integrity.holes) ? planner.finish(producers.covers ? producers.state : null) : null;
+}
+
+/** Adds as much of the range as one batch can replace, and returns where that ends. */
+function addLost(planner: GapPlanner, partition: Partition, base: number, limit: number): number {
+  const term = present(partition.termAt(base), 'the term of a hole');
+  const change = partition.replica.core.log.voters.find((entry) => entry.base >= base);
+  if (change?.base === base) {
+    planner.addVoters(base, term, change.voters);
+    return base + 1;
+  }
+  const end = Math.min(limit, base + GAP_OFFSETS_MAX, partition.endOfTerm(term)?.end ?? limit, change?.base ?? limit);
+  planner.addHole(base, end, term);
+  return end;
+}

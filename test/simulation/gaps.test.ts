@@ -1,0 +1,180 @@
+/** `partition recover` on topics: only what has no good copy is lost, and all replicas end with the same batches. */
+import { describe, expect, it } from 'vitest';
+import type { Stage } from '../../chaos/workload/index.ts';
+import { GroupAdmin, Producer, TransactionalProducer } from '../../src/client/index.ts';
+import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
+import { accept, flip, inRanges, leaderOf, ONE, spoil, startAgain, storedBatches, UNCACHED } from './gap-rig.ts';
+import { clientOf, committedRecords, offsetsOf } from './restore-rig.ts';
+import { tell } from './story.ts';
+
+const record = (value: string) => ({ topic: 't', partition: 0, key: Buffer.from(value), value: Buffer.from(value) });
+const values = async (stage: Stage) => (await committedRecords(stage, 't')).map((each) => each.split(':')[1]).join('');
+const listed = ({ cluster }: Stage) => cluster.image().topicsByName.get('t').gaps;
+
+/** One batch for each letter. Resolves to their offsets. */
+async function write(stage: Stage, letters: string, producer = new Producer(clientOf(stage), { idempotent: true })) {
+  const offsets: Record<string, number> = {};
+  for (const letter of letters) offsets[letter] = (await stage.wait(producer.send(record(letter)))).offset;
+  return offsets;
+}
+
+async function expectSameBatches(stage: Stage): Promise<void> {
+  await stage.cluster.run(5000);
+  const [first, ...others] = [1, 2, 3].map((node) =>
+    storedBatches(stage, node, 't').map(({ baseOffset, crc }) => [baseOffset, crc]),
+  );
+  expect(others).toEqual([first, first]);
+  expect(await stage.wait(leaderOf(stage, 't').losses.assess('t', 0))).toMatchObject({ status: 409 });
+}
+
+describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
+  const create = (stage: Stage) => stage.topic('t', { configs: { replication } });
+  const follower = ({ cluster }: Stage) => (cluster.leader('t', 0) % 3) + 1;
+
+  it.each([4, 5])('repairs what it can and gives up the rest, at level %i', (level) =>
+    tell({ settings: [...UNCACHED.settings, `feature.level.initial=${level}`] }, async (stage) => {
+      await create(stage);
+      const producer = new Producer(clientOf(stage), { idempotent: true });
+      const at = await write(stage, 'abcdef', producer);
+      await spoil(stage, 't', [at.b, at.c, at.f]);
+      flip(stage, follower(stage), 't', at.c);
+      const gaps = [at.b, at.f].map((firstOffset) => ({ firstOffset, endOffset: firstOffset + 1 }));
+      const assessed = await stage.wait(stage.cluster.node(follower(stage)).node.losses.assess('t', 0));
+      expect([assessed.accepted?.gaps, listed(stage)]).toEqual([gaps, undefined]);
+      expect(await accept(stage, 't')).toMatchObject({ gaps, unasked: [], logEnd: at.f + 1 });
+      expect(await write(stage, 'g', producer)).toEqual({ g: at.f + 1 });
+      const { producers } = stage.cluster.replica(follower(stage), 't', 0);
+      expect(producers.state.describe()).toMatchObject([{ producerEpoch: 0, lastSequence: expect.any(Number) }]);
+      expect(await values(stage)).toBe('acdeg');
+      await expectSameBatches(stage);
+    }),
+  );
+
+  it.each([
+    ['has the records', 'abcd', ''],
+    ['ends inside the gap', 'ab', 'cd'],
+    ['ends before it', 'a', 'bcd'],
+  ])('names a replica that is away and %s, which gets the gap later', (_, before, after) =>
+    tell(UNCACHED, async (stage) => {
+      const { cluster } = stage;
+      await create(stage);
+      const { a } = await write(stage, before);
+      const away = follower(stage);
+      await cluster.run(500);
+      await cluster.wait(cluster.stop(away));
+      await write(stage, after);
+      await spoil(stage, 't', [a + 1, a + 2]);
+      const careful = await stage.wait(leaderOf(stage, 't').losses.accept('t', 0, { unasked: [] }));
+      expect(careful).toMatchObject({ status: 503, error: expect.stringContaining(`nodes ${away}`) });
+      expect(await accept(stage, 't')).toMatchObject({ unasked: [away], lost: { from: a + 1, to: a + 3 } });
+      await startAgain(stage, 't');
+      await expectSameBatches(stage);
+      expect(await values(stage)).toBe('ad');
+      cluster.replica(cluster.leader('t', 0), 't', 0).advanceLogStart(a + 3);
+      await cluster.until(() => listed(stage) === undefined, 5000, 'the gap is forgotten');
+    }),
+  );
+
+  it.each([0, 2, 5, 12])('finishes by itself after a power loss %i ms after the decision', (delay) =>
+    tell({ ...UNCACHED, seed: delay }, async (stage) => {
+      const { cluster } = stage;
+      await create(stage);
+      const at = await write(stage, 'abcde');
+      await spoil(stage, 't', [at.b, at.d]);
+      void leaderOf(stage, 't').losses.accept('t', 0);
+      await cluster.until(() => listed(stage) !== undefined, 5000, 'the decision');
+      await cluster.run(delay);
+      for (const node of cluster.numbers()) cluster.powerLoss(node);
+      await startAgain(stage, 't');
+      await expectSameBatches(stage);
+      expect(await values(stage)).toBe('ace');
+    }),
+  );
+});
+
+it('writes a lost change of voters again, and a gap that is damaged in turn', () =>
+  tell(UNCACHED, async (stage) => {
+    await stage.topic('t', { configs: { replication: 'quorum' } });
+    const { a } = await write(stage, 'ab');
+    const [{ base, voters }] = stage.cluster.replica(1, 't', 0).replica.core.log.voters;
+    await spoil(stage, 't', [base, a]);
+    await accept(stage, 't');
+    await spoil(stage, 't', [a], true);
+    await expectSameBatches(stage);
+    expect(listed(stage)[0]).toMatchObject({ base, voters });
+    expect(decodeImage(encodeImage(stage.cluster.image())).image.topicsByName.get('t').gaps).toEqual(listed(stage));
+    expect(await values(stage)).toBe('b');
+  }));
+
+describe.each([
+  ['before', false],
+  ['after', true],
+])('%s a restart', (_, restart) => {
+  // Each step takes one offset: a record, a commit (+) or an abort (-).
+  const STEPS = 'a a- a a+ b a b+ a b b- a+ b b+'.split(' ');
+
+  it.each([...STEPS.keys()])('shows no aborted record and leaves no transaction open when offset %i is lost', (lost) =>
+    tell(ONE, async (stage) => {
+      await stage.topic('t');
+      const [a, b] = [...'ab'].map(
+        (transactionalId) => new TransactionalProducer(clientOf(stage), { transactionalId }),
+      );
+      await stage.wait(Promise.all([a.init(), b.init()]));
+      const [open, committed] = [{ a: [], b: [] }, []];
+      const play = async ([id, action]: string, offset: number): Promise<void> => {
+        const producer = { a, b }[id];
+        if (action === undefined && open[id].push(offset) === 1) producer.begin();
+        await stage.wait(action === '+' ? producer.commit() : action ? producer.abort() : producer.send(record(id)));
+        if (action !== undefined) committed.push(...open[id].splice(0).filter(() => action === '+'));
+        await stage.cluster.run(100);
+      };
+      for (const [offset, step] of STEPS.entries()) await play(step, offset);
+      await spoil(stage, 't', [lost], restart);
+      const { gaps, withheld } = await accept(stage, 't');
+      if (!restart) expect([gaps, withheld]).toEqual([[{ firstOffset: lost, endOffset: lost + 1 }], []]);
+      for (const [at, step] of ['a', 'a-', 'b', 'b+'].entries()) await play(step, STEPS.length + at);
+      const found = (await committedRecords(stage, 't')).map((each) => Number.parseInt(each));
+      expect(committed).toEqual(expect.arrayContaining(found));
+      expect(found).toEqual(
+        expect.arrayContaining(committed.filter((each) => !inRanges([...gaps, ...withheld], each))),
+      );
+    }),
+  );
+
+  it('loses a commit of offsets only if its coordinator has not read it', () =>
+    tell(ONE, async (stage) => {
+      const topic = '__consumer_offsets';
+      await stage.topic('t');
+      const admin = new GroupAdmin(clientOf(stage));
+      for (const [offset, group] of [...'ggh'].entries())
+        await stage.wait(admin.commit(group, [{ topic: 't', partition: 0, offset }]));
+      await spoil(stage, topic, [1], restart);
+      await accept(stage, topic);
+      expect(await offsetsOf(stage, 'h')).toEqual(['t-0@2']);
+      await spoil(stage, topic, [], true);
+      expect(await offsetsOf(stage, 'g')).toEqual([restart ? 't-0@0' : 't-0@1']);
+    }));
+
+  it('ends a transaction whose record in the coordinator is lost', () =>
+    tell(ONE, async (stage) => {
+      const topic = '__transaction_state';
+      await stage.topic('t');
+      const [a, b] = [...'ab'].map(
+        (transactionalId) => new TransactionalProducer(clientOf(stage), { transactionalId }),
+      );
+      for (const [producer, value] of new Map([
+        [a, 'a'],
+        [b, 'b'],
+      ])) {
+        await stage.wait(producer.init());
+        producer.begin();
+        await stage.wait(producer.send(record(value)));
+      }
+      await spoil(stage, topic, [1], restart);
+      await accept(stage, topic);
+      await stage.cluster.run(1000);
+      for (const producer of restart ? [b] : [a, b]) await stage.wait(producer.commit());
+      await stage.cluster.run(100);
+      expect(await values(stage)).toBe(restart ? 'b' : 'ab');
+    }));
+});
