@@ -160,6 +160,38 @@ describe('the scrub', () => {
       });
     }),
   );
+
+  it.each([
+    ['a short file', (disk, path) => disk.truncateAtRest(path, 100)],
+    ['a bad last batch', (disk, path) => disk.flipBit(path, 8 * disk.cachedBytes(path).length - 20)],
+    ['a bad first header', (disk, path) => disk.flipBit(path, 8 * 9)],
+    [
+      'bad headers throughout',
+      (disk, path) => {
+        const bytes = Buffer.from(disk.cachedBytes(path));
+        for (let at = 0; at + 12 + bytes.readInt32BE(at + 8) < bytes.length; at += 12 + bytes.readInt32BE(at + 8))
+          disk.flipBit(path, 8 * (at + 16));
+      },
+    ],
+  ])('lets a single node crash and start after %s in a trimmed metadata log', (_, damage) =>
+    alone([...OFTEN.settings, 'metadata.snapshot.bytes=4096'], 1, async (stage) => {
+      const { cluster } = stage;
+      const { store } = cluster.node(1);
+      let value = 1e9;
+      const change = () =>
+        cluster.wait(
+          stage.admin.alterConfigs({ kind: 'topic', name: 't' }, [{ key: 'retention.ms', value: `${(value += 1)}` }]),
+        );
+      while (store.metadataSnapshots.newest() === null) await change().then(() => cluster.run(50));
+      await change();
+      await cluster.wait(store.checkpoint());
+      damage(cluster.machine(1).disk, pathOf(stage, /@metadata\/.*\.log$/));
+      await cluster.run(2000);
+      cluster.kill(1);
+      await cluster.startAll();
+      expect(cluster.image().topicsByName.get('t').configs.get('retention.ms')).toBe(`${value}`);
+    }),
+  );
 });
 
 describe('partition verify', () => {
