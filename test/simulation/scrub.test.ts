@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { clusterStatus, describePartition } from '../../src/cli/commands/cluster.ts';
 import { verifyPartitions } from '../../src/cli/commands/partition-verify.ts';
 import { readHistoryFile, writeHistoryFile } from '../../storage/index.ts';
-import { electUncleanly } from './damage.ts';
+import { electUncleanly, SMALL } from './damage.ts';
 import { commandLine, flip, isIntact, logBytes, makeOlder, write } from './scrub-rig.ts';
 import { tell } from './story.ts';
 
 const DAY = 86_400_000;
-const OFTEN = { settings: ['log.scrub.interval.ms=1000'] };
+const OFTEN = { settings: [...SMALL.settings, 'log.scrub.interval.ms=1000'] };
 const ON_ALL = { assignments: [[1, 2, 3]] };
 
 const scrub = ({ cluster }, node = 1) => cluster.node(node).node.scrub.status();
@@ -79,7 +79,7 @@ describe('the scrub', () => {
   );
 
   it('knows a hole again right after a crash, even if it is off', () =>
-    alone(['log.scrub.interval.ms=0'], 20, async (stage) => {
+    alone([...SMALL.settings, 'log.scrub.interval.ms=0'], 20, async (stage) => {
       flip(stage, 1, 5);
       await commandLine(stage).run(verifyPartitions, 't', 0, {});
       await stage.cluster.run(100);
@@ -216,7 +216,7 @@ describe('partition verify', () => {
   );
 
   it('exits with 10 for damage without a good copy, which then shows everywhere', () =>
-    tell({}, async (stage) => {
+    tell(SMALL, async (stage) => {
       const { run, text, request } = commandLine(stage);
       await stage.topic('t', ON_ALL);
       await write(stage, 4);
