@@ -20,6 +20,7 @@ import { campaign, FAULT_NAMES, shrinkRun, smallerShapes } from './nemesis/index
 import type { CampaignShape, FixedShape, RunResult, ShapeOptions, Shrinkable, ShrinkOptions } from './nemesis/index.ts';
 import { Recorder } from './report/index.ts';
 import type { NodeRecorder } from './report/index.ts';
+import { drawRotShape, ROT_FAULT_NAMES, ROT_MARKERS, rotCampaign, smallerRotShapes } from './rot/index.ts';
 import type { Decision } from './schedule/index.ts';
 
 /** A profile with its own shape and run. `--faults`, `--nodes` and `--ms` fix the shape's `faults`, `nodes` and `milliseconds`. */
@@ -65,6 +66,13 @@ export const OWN_PROFILES = {
     smallerShapes: smallerMirrorShapes,
     faults: MIRROR_FAULT_NAMES,
     markers: MIRROR_MARKERS,
+  },
+  rot: {
+    run: rotCampaign,
+    draw: drawRotShape,
+    smallerShapes: smallerRotShapes,
+    faults: ROT_FAULT_NAMES,
+    markers: ROT_MARKERS,
   },
 };
 

@@ -10,7 +10,7 @@
 import { seededRandom } from '../../raft/index.ts';
 import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
 import type { Ledger } from '../adapters/index.ts';
-import { BOUNDS, describeCluster, lookAtEnd, QueueStates } from '../checkers/index.ts';
+import { BOUNDS, describeCluster, LastCopies, lookAtEnd, QueueStates } from '../checkers/index.ts';
 import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision, Misfit } from '../schedule/index.ts';
@@ -93,6 +93,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   for (const number of cluster.numbers()) cluster.machine(number).clock.creep = shape.creepMs ?? 0;
   const schedule = new Schedule(cluster);
   const beyond = isBeyond(shape.profile);
+  if (beyond || shape.profile === 'disk') new LastCopies(cluster).watch();
   const budget = new Budget(cluster, { ...shape, fragile: history.fragile, beyond });
   const nemesis = new Nemesis({ cluster, shape, faults: FAULTS, random: draw.fork('faults'), budget, schedule });
   let recovery: Recovery | null = null;
@@ -160,7 +161,7 @@ export async function passingCampaign(options: CampaignOptions): Promise<Campaig
   return result;
 }
 
-function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
+export function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
   const { nodes, voters, sizes, adapters, workload } = shape;
   const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters ? adapterSettings(adapters) : [])];
   if (typeof shape.upgradeAt === 'number')

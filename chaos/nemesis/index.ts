@@ -1,6 +1,7 @@
 /** The face of the nemesis: faults, and campaigns of them. */
 export { Budget } from './budget.ts';
-export { campaign, CampaignFailure, passingCampaign } from './campaign.ts';
+export type { BudgetOptions } from './budget.ts';
+export { campaign, CampaignFailure, passingCampaign, stageOf } from './campaign.ts';
 export type { CampaignOptions, CampaignResult, RunResult } from './campaign.ts';
 export { failureOf, isSameFailure } from './failure.ts';
 export type { Failure } from './failure.ts';

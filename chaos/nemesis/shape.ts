@@ -234,7 +234,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   const mayUpgrade = shape.storms === undefined && workers === 1 && (!hasQueues || profile === 'upgrade') && !isChosen;
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
-  const isFromLevel3 = isUpgraded && shape.upgradeAt === undefined && random.fork('upgrade from').below(2) === 0;
+  const isFromLaterLevel = isUpgraded && shape.upgradeAt === undefined && random.fork('upgrade from').below(2) === 0;
   const adapters = hasAdapters
     ? {
         ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs),
@@ -253,7 +253,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
     upgradeAt,
-    ...(isFromLevel3 && { upgradeFrom: 3 }),
+    ...(isFromLaterLevel && { upgradeFrom: 3 + random.fork('later level').below(2) }),
     // Replay files and hints fix the storms. Those that name no sizes keep the defaults.
     sizes:
       shape.storms === undefined

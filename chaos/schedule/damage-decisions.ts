@@ -24,6 +24,8 @@ import type { Act, OnNode } from './act.ts';
 
 export interface OnFile extends OnNode {
   readonly path: string;
+  /** The node may be running. */
+  readonly inUse?: boolean;
 }
 
 export interface FlipBit extends OnFile {
@@ -57,14 +59,14 @@ export interface OnTwoFiles extends OnFile {
   readonly to: string;
 }
 
-/** The machine must be down, and the file long enough for what is done to it at `end`. */
+/** The machine must be down unless `inUse` is set, and the file long enough for what is done to it at `end`. */
 function atRest<Arguments extends OnFile>(
   act: (machine: Machine, what: Arguments) => string | void,
   end: (what: Arguments) => number,
 ): Act<Arguments> {
   return onMachine<Arguments>((machine, what) => {
     const size = machine.disk.cachedBytes(what.path)?.length ?? null;
-    if (machine.running) return `${machine.name} runs`;
+    if (machine.running && what.inUse !== true) return `${machine.name} runs`;
     if (size === null) return `${machine.name} has no ${what.path}`;
     if (end(what) > size) return `${what.path} of ${machine.name} has only ${size} bytes`;
     return act(machine, what);

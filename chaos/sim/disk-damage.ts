@@ -65,7 +65,7 @@ export function swapAtRest(disk: SimDisk, left: string, right: string): void {
 
 /** The sectors that hold these bytes cannot be read until they are written again. */
 export function spoilSectors(disk: SimDisk, path: string, at: number, length: number): void {
-  fileAt(disk, path).unreadable = { from: at, to: at + length };
+  fileAt(disk, path).unreadable.push({ from: at, to: at + length });
 }
 
 function fileAt(disk: SimDisk, path: string): SimFile {

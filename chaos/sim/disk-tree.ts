@@ -36,7 +36,7 @@ export class SimFile {
   /** A sync failed: some cached bytes will never reach the platter, and the kernel may drop them from the cache. */
   suspect = false;
   /** Sectors that cannot be read until somebody writes there; half-open. */
-  unreadable: { readonly from: number; readonly to: number } | null = null;
+  unreadable: { readonly from: number; readonly to: number }[] = [];
   #pending: FileChange[] = [];
   #pendingBytes = 0;
   #order = 0;
@@ -56,7 +56,8 @@ export class SimFile {
 
   /** `data` is kept: the caller gives it away. */
   write(position: number, data: Uint8Array): void {
-    if (this.isUnreadable(position, data.length)) this.unreadable = null;
+    if (this.unreadable.length > 0)
+      this.unreadable = this.unreadable.filter(({ from, to }) => position >= to || from >= position + data.length);
     this.cache.write(position, data);
     this.#pending.push({ kind: 'write', order: this.#order, position, data });
     this.#pendingBytes += data.length;
@@ -78,8 +79,7 @@ export class SimFile {
   }
 
   isUnreadable(position: number, length: number): boolean {
-    const bad = this.unreadable;
-    return bad !== null && position < bad.to && bad.from < position + length;
+    return this.unreadable.some(({ from, to }) => position < to && from < position + length);
   }
 
   /** Everything has been written back, and nobody reads: damage to cache and platter alike. */

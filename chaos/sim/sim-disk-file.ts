@@ -106,6 +106,7 @@ export class SimDiskFile implements DiskFile {
     this.pages.onTruncate();
     life.note('disk-truncate', this.#file.id, size);
     const apply = (): void => {
+      disk.beforeDestroy?.('truncate', this.path);
       this.#file.resize(size);
       disk.recount();
     };
@@ -158,6 +159,7 @@ export class SimDiskFile implements DiskFile {
     const put = (length: number): void => {
       if (length === 0) return;
       const before = this.#file.cache.size;
+      if (position < before) this.#port.disk.beforeDestroy?.('write', this.path);
       let from = 0;
       for (const end of ends) {
         const to = Math.min(end, length);

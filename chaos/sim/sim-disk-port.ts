@@ -83,7 +83,7 @@ export class SimDiskPort implements Disk, DiskDesk {
     return this.#entry('readFile', path, () => {
       this.#needHandle(path);
       const file = this.#existing(path);
-      if (file.unreadable !== null) throw new DiskError('io', path, `a sector of ${path} cannot be read`);
+      if (file.unreadable.length > 0) throw new DiskError('io', path, `a sector of ${path} cannot be read`);
       if (file.cache.size > READ_FILE_MAX) throw new DiskError('io', path, `${path} is too big to read whole`);
       return file.cache.copy();
     });
@@ -124,6 +124,7 @@ export class SimDiskPort implements Disk, DiskDesk {
       if (replaced?.kind === 'directory' && replaced.entries.size > 0) {
         throw new DiskError('exists', to, `${to} is a directory and not empty`);
       }
+      for (const path of [from, to]) this.disk.beforeDestroy?.('rename', path);
       if (source.directory === target.directory) source.directory.rename(source.name, target.name, node);
       else {
         target.directory.link(target.name, node);
@@ -137,6 +138,7 @@ export class SimDiskPort implements Disk, DiskDesk {
     this.life.note('disk-entry', 3, 0, path);
     return this.#entry('removeFile', path, () => {
       this.#existing(path);
+      this.disk.beforeDestroy?.('removeFile', path);
       const { directory, name } = this.disk.parent(path);
       directory.unlink(name);
       this.disk.recount();
@@ -148,6 +150,7 @@ export class SimDiskPort implements Disk, DiskDesk {
     return this.#entry('removeTree', path, () => {
       const node = this.disk.find(path);
       if (node === null) return;
+      this.disk.beforeDestroy?.('removeTree', path);
       if (node.kind === 'directory') unlinkAll(node);
       const { directory, name } = this.disk.parent(path);
       directory.unlink(name);

@@ -81,6 +81,8 @@ export class SimDisk {
   watch: DiskWatch | null = null;
   /** For checkers: called right before and right after a sync of the file of that name makes its content durable. */
   onSync: ((path: string) => void) | null = null;
+  /** For checkers: called right before a process deletes, renames, replaces, truncates or overwrites a file or directory. */
+  beforeDestroy: ((operation: DiskOperation, path: string) => void) | null = null;
   readonly faults = new DiskFaults();
   readonly chance: Random;
   #root = new SimDirectory();

@@ -42,7 +42,7 @@ export class SimFilePages implements FilePages {
     assert(!this.#isRetired, () => `${this.#path} is sent after it was truncated or closed`);
     life.note('disk-read', this.#file.id, position);
     const apply = (): number | null => {
-      if (this.#isRetired || this.#file.isUnreadable(position, length)) return null;
+      if (this.#isRetired || disk.damages !== this.#damages || this.#file.isUnreadable(position, length)) return null;
       const sent = (sink as SimSink).take(Buffer.from(this.#file.cache.view().subarray(position, position + length)));
       disk.sentBytes += sent ?? 0;
       return sent;

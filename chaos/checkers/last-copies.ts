@@ -1,0 +1,128 @@
+/**
+ * D12: a node never removes the last good copy of a record that the cluster owes (`record-ledger.ts`). This holds beyond the fault
+ * budget too.
+ *
+ * Before a node deletes, renames, truncates or overwrites a file, this notes the records in it. After the event, each must still be on
+ * some disk. Recovery truncates segments and replays the journal, so a copy in a journal counts until its node has had time for that.
+ */
+import type { SimCluster } from '../cluster/index.ts';
+import type { DiskOperation, SimDisk } from '../sim/index.ts';
+import { violated } from '../workload/history.ts';
+import { RecordLedger } from './record-ledger.ts';
+import type { LedgerRecord, PartitionLedger } from './record-ledger.ts';
+import { copiesInFile, copiesOnDisk, LOGS, recordsOf } from './stored-copies.ts';
+
+const POLL_MS = 50;
+/** For a running node with a working disk to bring a record back from its journal. */
+const REPLAY_MS = 15_000;
+
+interface Removal {
+  readonly node: number;
+  readonly cause: string;
+  readonly ledger: PartitionLedger;
+  records: readonly LedgerRecord[];
+}
+
+/** A removal that left copies only in journals. */
+interface Suspect extends Removal {
+  readonly holders: readonly { readonly node: number; readonly wipes: number }[];
+  deadline: number;
+}
+
+function isInJournal(disk: SimDisk, { batch }: LedgerRecord): boolean {
+  return [...disk.durableFiles('/data/journal').values()].some((image) => image.view().includes(batch.bytes));
+}
+
+function report({ node, cause, ledger, records }: Removal): never {
+  const what = `${ledger.name}@${records[0]?.offset} (${records.length} committed records in all)`;
+  violated('D12', `node ${node} removed the last good copy of ${what}: ${cause}`);
+}
+
+export class LastCopies {
+  readonly ledger: RecordLedger;
+  readonly #cluster: SimCluster;
+  readonly #removals: Removal[] = [];
+  #suspects: Suspect[] = [];
+  #pollAt = 0;
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster;
+    this.ledger = new RecordLedger(cluster);
+  }
+
+  /** Call it before the nodes start. */
+  watch(): this {
+    const { world } = this.#cluster;
+    for (const node of this.#cluster.numbers())
+      this.#disk(node).beforeDestroy = (operation, path) => this.#note(node, operation, path);
+    const before = world.afterEvent;
+    world.afterEvent = (machine) => {
+      before?.(machine);
+      this.ledger.afterEvent(this.#cluster.numberOn(machine));
+      if (this.#removals.length > 0) for (const removal of this.#removals.splice(0)) this.#judge(removal);
+      if (this.#suspects.length === 0 || world.now() < this.#pollAt) return;
+      this.#pollAt = world.now() + POLL_MS;
+      this.#suspects = this.#suspects.filter((suspect) => this.#isOpen(suspect));
+    };
+    return this;
+  }
+
+  /** Those of the records that are owed and have no good copy outside the journals. */
+  withoutCopy(ledger: PartitionLedger, records: readonly LedgerRecord[]): readonly LedgerRecord[] {
+    let missing = this.ledger.partitions().includes(ledger) ? records.filter((record) => ledger.isOwed(record)) : [];
+    for (const node of this.#cluster.numbers()) {
+      if (missing.length === 0) break;
+      const stored = recordsOf(copiesOnDisk(this.#disk(node), ledger));
+      missing = missing.filter((record) => !stored.has(record));
+    }
+    return missing;
+  }
+
+  #note(node: number, operation: DiskOperation, target: string): void {
+    if (!target.startsWith(LOGS) || target.endsWith('index') || this.#cannotKnow(node)) return;
+    const disk = this.#disk(node);
+    const isDirectory = disk.find(target)?.kind === 'directory';
+    for (const path of isDirectory ? disk.paths().filter((each) => each.startsWith(`${target}/`)) : [target]) {
+      const ledger = this.ledger.partitions().find(({ directory }) => path.includes(directory));
+      if (ledger === undefined) continue;
+      const cause = `${operation} of ${target} at ${this.#cluster.world.now().toFixed(1)} ms`;
+      this.#removals.push({ node, cause, ledger, records: [...recordsOf(copiesInFile(disk, ledger, path))] });
+    }
+  }
+
+  /**
+   * After a sync that lied or a disk that was rolled back, committed records look uncommitted. Without `flush=always`, recovery cannot
+   * tell the intact batches behind a torn write from garbage.
+   */
+  #cannotKnow(node: number): boolean {
+    const cluster = this.#cluster;
+    if (cluster.numbers().some((each) => this.#disk(each).lies + this.#disk(each).restores > 0)) return true;
+    return cluster.node(node) === null && this.#disk(node).losses > 0 && cluster.config(node).flush !== 'always';
+  }
+
+  #judge(removal: Removal): void {
+    const records = this.withoutCopy(removal.ledger, removal.records);
+    if (records.length === 0) return;
+    const nodes = this.#cluster.numbers().filter((node) => records.some((each) => isInJournal(this.#disk(node), each)));
+    const gone = records.filter((record) => !nodes.some((node) => isInJournal(this.#disk(node), record)));
+    if (gone.length > 0) report({ ...removal, records: gone });
+    const holders = nodes.map((node) => ({ node, wipes: this.#disk(node).wipes }));
+    this.#suspects.push({ ...removal, records, holders, deadline: this.#cluster.world.now() + REPLAY_MS });
+  }
+
+  #isOpen(suspect: Suspect): boolean {
+    const { holders, ledger } = suspect;
+    const now = this.#cluster.world.now();
+    suspect.records = this.withoutCopy(ledger, suspect.records);
+    const isExcused = holders.some(({ node, wipes }) => this.#disk(node).wipes > wipes || this.#cannotKnow(node));
+    if (suspect.records.length === 0 || isExcused) return false;
+    if (holders.some(({ node }) => !this.#cluster.isReady(node) || !this.#disk(node).isHealed))
+      suspect.deadline = now + REPLAY_MS;
+    if (now > suspect.deadline) report(suspect);
+    return true;
+  }
+
+  #disk(node: number): SimDisk {
+    return this.#cluster.machine(node).disk;
+  }
+}

@@ -1,0 +1,206 @@
+/**
+ * Every batch that a partition's replicas appended, and which of its records the cluster still owes: those that were committed, and
+ * that neither a log start, a later record with the same key, nor the deletion of the topic has released.
+ *
+ * It does not depend on `Invariants`, so it also works beyond the fault budget.
+ */
+import { offset as toOffset, termBefore } from '../../raft/index.ts';
+import type { BatchPosition } from '../../raft/index.ts';
+import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
+import type { Partition, PartitionId } from '../../src/partition/index.ts';
+import type { Replica } from '../../src/replication/replica/index.ts';
+import { crc32c, readBatchHeader, readControlBatch, readRecords } from '../../storage/batch/index.ts';
+import type { BatchHeader } from '../../storage/batch/index.ts';
+import { decompressStream } from '../../storage/compression/index.ts';
+import type { SimCluster } from '../cluster/index.ts';
+
+const RECORD_BYTES = 1 << 24;
+
+interface RecordContent {
+  readonly offset: number;
+  readonly key: string | null;
+  /** CRC of the value; null for a tombstone or a control batch. */
+  readonly value: number | null;
+}
+
+export interface LedgerRecord extends RecordContent {
+  readonly batch: LedgerBatch;
+  /** Compaction may remove it. */
+  isObsolete: boolean;
+  isReleased: boolean;
+}
+
+export interface LedgerBatch {
+  readonly base: number;
+  readonly end: number;
+  readonly header: BatchHeader;
+  readonly bytes: Buffer;
+  readonly records: LedgerRecord[];
+  /** Nodes that have appended it. */
+  readonly nodes: Set<number>;
+  /** An orphan was committed, and the leader of an unclean election lacks it. It belongs in a quarantine. */
+  state: 'appended' | 'committed' | 'orphan';
+}
+
+function contentsOf(header: BatchHeader, batch: Buffer): readonly RecordContent[] {
+  const read = header.control ? null : readRecords(batch, decompressStream, RECORD_BYTES);
+  if (read?.kind !== 'records') return [{ offset: header.baseOffset, key: null, value: null }];
+  return read.records.map(({ offset, key, value }) => ({
+    offset,
+    key: key && Buffer.from(key).toString('latin1'),
+    value: value && crc32c(value),
+  }));
+}
+
+function holds({ core }: Replica, { end, header }: LedgerBatch): boolean {
+  return end > core.log.start && end <= core.log.end && termBefore(core, toOffset(end)) === header.term;
+}
+
+export class PartitionLedger {
+  readonly id: PartitionId;
+  readonly name: string;
+  /** Name of its log's directory on every node. */
+  readonly directory: string;
+  /** In the order of their commits. */
+  readonly committed: LedgerBatch[] = [];
+  isCompacted = false;
+  /** By `term@base`. */
+  readonly #batches = new Map<string, LedgerBatch>();
+  readonly #uncommitted = new Set<LedgerBatch>();
+  readonly #newestByKey = new Map<string | null, LedgerRecord>();
+  /** By producer id. */
+  readonly #openTransactions = new Map<number, readonly LedgerRecord[]>();
+  #leaderTerm = 0;
+
+  constructor(id: PartitionId) {
+    this.id = id;
+    this.name = `${id.topic}-${id.index}`;
+    this.directory = `${this.name}.${id.topicId}`;
+  }
+
+  isOwed({ batch, isReleased, isObsolete }: LedgerRecord): boolean {
+    return batch.state !== 'appended' && !isReleased && !(this.isCompacted && isObsolete);
+  }
+
+  /** Which batch these intact bytes are a copy of, and which of its records compaction has left in them. */
+  identify(header: BatchHeader, bytes: Buffer): { batch: LedgerBatch; records: readonly LedgerRecord[] } | null {
+    const batch = this.#batches.get(`${header.term}@${header.baseOffset}`);
+    if (batch?.header.lastOffsetDelta !== header.lastOffsetDelta) return null;
+    if (batch.header.crc === header.crc) return { batch, records: batch.records };
+    if (!this.isCompacted) return null;
+    const left = contentsOf(header, bytes);
+    const records = batch.records.filter(({ offset, key, value }) =>
+      left.some((each) => each.offset === offset && each.key === key && each.value === value),
+    );
+    return records.length === left.length ? { batch, records } : null;
+  }
+
+  onAppend(node: number, { term, base, end }: BatchPosition, appended: Uint8Array): void {
+    const known = this.#batches.get(`${term}@${base}`);
+    if (known !== undefined) return void known.nodes.add(node);
+    const bytes = Buffer.from(appended);
+    const header = readBatchHeader(bytes);
+    // A hole mark or a gap.
+    if (header.recordCount <= 0) return;
+    const batch: LedgerBatch = { base, end, header, bytes, records: [], nodes: new Set([node]), state: 'appended' };
+    for (const content of contentsOf(header, bytes))
+      batch.records.push({ ...content, batch, isObsolete: content.value === null, isReleased: false });
+    this.#batches.set(`${term}@${base}`, batch);
+    this.#uncommitted.add(batch);
+  }
+
+  /** A leader deletes the records below `start`. D1 checks that it may. */
+  onLogStart(start: number): void {
+    for (const { state, records } of this.#batches.values())
+      if (state !== 'orphan') for (const record of records) record.isReleased ||= record.offset < start;
+  }
+
+  /** The replica's high watermark or role has changed. */
+  onProgress(replica: Replica): void {
+    if (replica.leads && replica.term > this.#leaderTerm) {
+      this.#leaderTerm = replica.term;
+      for (const batch of this.committed)
+        if (batch.end > replica.core.log.start) batch.state = holds(replica, batch) ? 'committed' : 'orphan';
+    }
+    for (const batch of this.#uncommitted)
+      if (batch.end <= replica.highWatermark && holds(replica, batch)) this.#commit(batch);
+  }
+
+  #commit(batch: LedgerBatch): void {
+    const { transactional, control, producerId } = batch.header;
+    batch.state = 'committed';
+    this.#uncommitted.delete(batch);
+    this.committed.push(batch);
+    if (!transactional) return this.#supersede(control ? [] : batch.records);
+    const open = this.#openTransactions.get(producerId) ?? [];
+    this.#openTransactions.set(producerId, control ? [] : [...open, ...batch.records]);
+    if (!control) return;
+    if (readControlBatch(batch.bytes)?.[0]?.type === 'commit') this.#supersede(open);
+    else for (const record of open) record.isObsolete = true;
+  }
+
+  #supersede(records: readonly LedgerRecord[]): void {
+    for (const record of records) {
+      const other = this.#newestByKey.get(record.key);
+      const isNewest = other === undefined || other.offset < record.offset || other.batch.state === 'orphan';
+      if (isNewest) this.#newestByKey.set(record.key, record);
+      if (other !== undefined) (isNewest ? other : record).isObsolete = true;
+    }
+  }
+}
+
+interface Followed {
+  readonly ledger: PartitionLedger;
+  highWatermark: number;
+  ledTerm: number;
+}
+
+export class RecordLedger {
+  /** The newest metadata that any node has applied. */
+  image: MetadataImage | null = null;
+  readonly #cluster: SimCluster;
+  /** By group. */
+  readonly #partitions = new Map<string, PartitionLedger>();
+  readonly #followed = new WeakMap<Replica, Followed>();
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Without those of deleted topics. */
+  partitions(): readonly PartitionLedger[] {
+    return [...this.#partitions.values()].filter(({ id }) => this.image?.topicsById.has(id.topicId));
+  }
+
+  afterEvent(number: number): void {
+    const node = this.#cluster.node(number)?.node;
+    if (node === undefined) return;
+    if (node.image().end >= (this.image?.end ?? 0)) this.image = node.image();
+    for (const partition of node.hosting.all()) {
+      if (partition.failed !== null) continue;
+      const { replica } = partition;
+      const followed = this.#followed.get(replica) ?? this.#follow(number, partition);
+      followed.ledger.isCompacted ||= replica.log.settings.compact;
+      const ledTerm = replica.leads ? replica.term : 0;
+      if (followed.highWatermark === replica.highWatermark && followed.ledTerm === ledTerm) continue;
+      followed.highWatermark = replica.highWatermark;
+      followed.ledTerm = ledTerm;
+      followed.ledger.onProgress(replica);
+    }
+  }
+
+  #follow(number: number, { id, replica }: Partition): Followed {
+    const { log, group } = replica;
+    const ledger = this.#partitions.get(group) ?? new PartitionLedger(id);
+    this.#partitions.set(group, ledger);
+    const persist = log.persist.bind(log);
+    log.persist = (change, done) => {
+      for (const { position, bytes } of change.append) ledger.onAppend(number, position, bytes);
+      if (change.logStart !== null && replica.leads) ledger.onLogStart(change.logStart);
+      persist(change, done);
+    };
+    const followed = { ledger, highWatermark: 0, ledTerm: 0 };
+    this.#followed.set(replica, followed);
+    return followed;
+  }
+}

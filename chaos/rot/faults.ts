@@ -1,0 +1,207 @@
+/** The faults of the `rot` profile. Each kind of damage hits every replica of a partition, as far as `copy-budget.ts` allows. */
+import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
+import { copiesInLog, LOGS, segmentsOf } from '../checkers/index.ts';
+import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
+import { duration, pick, running, shuffled } from '../nemesis/harm.ts';
+import { FAULTS } from '../nemesis/index.ts';
+import type { FaultContext } from '../nemesis/index.ts';
+import type { Deed } from '../schedule/index.ts';
+import type { ByteRange, CopyBudget } from './copy-budget.ts';
+import { GAP_TOPICS } from './gaps.ts';
+
+interface RotContext extends FaultContext {
+  readonly budget: CopyBudget;
+}
+
+interface Damage extends ByteRange {
+  readonly deed: Deed;
+}
+
+/** Draws damage that hits this copy, and perhaps its neighbours. */
+type DrawDamage = (context: RotContext, node: number, copy: StoredCopy) => Damage | null;
+type RotFault = (context: RotContext) => void;
+
+const SECTOR = 512;
+const PAGE = 4096;
+/** Offset, length, term and magic, which a batch's CRC does not cover. */
+const UNCOVERED_BYTES = 17;
+const PARTITIONS_PER_FAULT = 3;
+const DRAWS_PER_REPLICA = 2;
+
+function sizeOf({ cluster }: RotContext, node: number, path: string): number {
+  return cluster.machine(node).disk.cachedBytes(path)?.length ?? 0;
+}
+
+function blockOf(context: RotContext, node: number, { path, from }: StoredCopy, bytes: number): ByteRange {
+  const start = from - (from % bytes);
+  return { path, from: start, to: Math.min(start + bytes, sizeOf(context, node, path)) };
+}
+
+function flipIn({ random }: RotContext, node: number, { path, from, to }: ByteRange): Damage {
+  const bit = 8 * from + random.below(8 * (to - from));
+  return { path, from, to, deed: { kind: 'flip-bit', node, path, bit, inUse: true } };
+}
+
+const headerBit: DrawDamage = (context, node, copy) => {
+  const bytes = context.random.below(2) === 0 ? UNCOVERED_BYTES : BATCH_HEADER_SIZE;
+  return flipIn(context, node, { ...copy, to: copy.from + bytes });
+};
+
+const bodyBit: DrawDamage = (context, node, copy) =>
+  flipIn(context, node, { ...copy, from: Math.min(copy.from + BATCH_HEADER_SIZE, copy.to - 1) });
+
+const zeroedBlock: DrawDamage = (context, node, copy) => {
+  const { path, from, to } = blockOf(context, node, copy, context.random.below(3) === 0 ? PAGE : SECTOR);
+  return { path, from, to, deed: { kind: 'zero-bytes', node, path, from, length: to - from, inUse: true } };
+};
+
+const misplacedBlock: DrawDamage = (context, node, copy) => {
+  const { cluster, random, budget } = context;
+  const { path, from, to } = blockOf(context, node, copy, random.below(3) === 0 ? PAGE : SECTOR);
+  const files = budget.targets().flatMap((partition) => segmentsOf(cluster.machine(node).disk, partition));
+  const source = pick(random, files)?.path ?? path;
+  const length = to - from;
+  const sectors = Math.floor((sizeOf(context, node, source) - length) / SECTOR);
+  if (source === path || sectors < 1) return null;
+  const sourceFrom = SECTOR * (1 + random.below(sectors));
+  // At the same position, a batch of another log may have the right offset and term.
+  if (sourceFrom === from) return null;
+  return { path, from, to, deed: { kind: 'copy-bytes', node, path, from, length, source, sourceFrom, inUse: true } };
+};
+
+const unreadableBlock: DrawDamage = (context, node, copy) => {
+  const { path, from, to } = blockOf(context, node, copy, PAGE);
+  return { path, from, to, deed: { kind: 'bad-sector', node, path, from, length: to - from } };
+};
+
+const missingFile: DrawDamage = (context, node, { path }) => ({
+  path,
+  from: 0,
+  to: sizeOf(context, node, path),
+  deed: { kind: 'delete-file', node, path },
+});
+
+const shortFile: DrawDamage = (context, node, { path, from, to }) => {
+  const size = from + context.random.below(2) * context.random.below(to - from);
+  return { path, from: size, to: sizeOf(context, node, path), deed: { kind: 'cut-file', node, path, size } };
+};
+
+function bounce({ act, restart, random }: RotContext, node: number): boolean {
+  const isKilled = act({ kind: 'kill', node });
+  if (isKilled) restart(node, duration(random, 20, 400));
+  return isKilled;
+}
+
+function damageReplica(context: RotContext, node: number, partition: PartitionLedger, draw: DrawDamage): void {
+  const { cluster, random, budget, act } = context;
+  const { disk } = cluster.machine(node);
+  const copy = pick(random, copiesInLog(disk, partition));
+  const damage = copy && draw(context, node, copy);
+  if (damage === null || !budget.mayDamage(node, partition, damage)) return;
+  const { deed, path } = damage;
+  if (deed.kind === 'delete-file' || deed.kind === 'cut-file') {
+    const before = disk.find(path);
+    bounce(context, node);
+    // A write or a rename that was in flight may have completed.
+    if (disk.find(path) !== before || sizeOf(context, node, path) !== damage.to) return;
+  }
+  act(deed);
+}
+
+function onAllReplicas(draw: DrawDamage, partitions = PARTITIONS_PER_FAULT): RotFault {
+  return (context) => {
+    const targets = context.budget.targets().filter(({ committed }) => committed.length > 0);
+    for (const partition of shuffled(context, targets).slice(0, partitions))
+      for (let round = 0; round < DRAWS_PER_REPLICA; round += 1)
+        for (const node of shuffled(context, context.cluster.numbers())) damageReplica(context, node, partition, draw);
+  };
+}
+
+/** Exceeds the budget, in a topic whose loss the operator will accept. */
+function everyCopy(context: RotContext): void {
+  const { cluster, random, budget, act } = context;
+  const partition = pick(
+    random,
+    budget.targets().filter(({ id }) => id.topic in GAP_TOPICS),
+  );
+  if (partition === null) return;
+  const batch = pick(random, partition.committed);
+  const copies = cluster.numbers().flatMap((node) =>
+    copiesInLog(cluster.machine(node).disk, partition)
+      .filter((copy) => copy.batch === batch)
+      .map((copy) => ({ node, copy })),
+  );
+  if (!copies.every(({ node, copy }) => budget.isDetectable(node, partition, copy))) return;
+  for (const { node, copy } of copies) {
+    const damage = (random.below(2) === 0 ? headerBit : bodyBit)(context, node, copy);
+    if (damage !== null) act(damage.deed);
+  }
+}
+
+/** One node, or all. Errors of the environment destroy nothing, so the budget does not limit them. */
+function oneOrAll(context: RotContext): readonly number[] {
+  return shuffled(context, context.cluster.numbers()).slice(0, context.random.below(2) === 0 ? 1 : undefined);
+}
+
+/** EACCES for one segment, or for all files of a log. */
+function wrongOwner(context: RotContext): void {
+  const { cluster, random, budget, act, later } = context;
+  const partition = pick(random, budget.ledger.partitions());
+  if (partition === null) return;
+  for (const node of oneOrAll(context)) {
+    const segment = pick(random, segmentsOf(cluster.machine(node).disk, partition));
+    if (segment === null) continue;
+    const path = random.below(2) === 0 ? segment.path : `${LOGS}/${partition.directory}/`;
+    for (const operation of ['open', 'readFile'] as const)
+      act({ kind: 'fail', node, operation, path, error: 'denied', times: null });
+    if (random.below(3) === 0) bounce(context, node);
+    later(duration(random, 500, 4000), () => act({ kind: 'mend', node }));
+  }
+}
+
+/** EROFS. */
+function readOnly(context: RotContext): void {
+  const { random, act, later } = context;
+  for (const node of oneOrAll(context))
+    if (act({ kind: 'read-only', node, on: true }))
+      later(duration(random, 100, 2000), () => act({ kind: 'read-only', node, on: false }));
+}
+
+/** Fails a log, which is then rebuilt. It may hold the last good copy of a batch. */
+function failedWrite({ cluster, random, budget, act }: RotContext): void {
+  const node = pick(random, running(cluster));
+  if (node === null || !cluster.isWhole() || !budget.maySpoil(node)) return;
+  for (const { id, directory } of budget.targets())
+    if (cluster.record(id.topic, id.index)?.replication === 'isr' && random.below(2) === 0)
+      act({ kind: 'fail', node, operation: 'write', path: `${LOGS}/${directory}/` });
+}
+
+export const BYTE_DAMAGE = {
+  'header-bit': onAllReplicas(headerBit),
+  'body-bit': onAllReplicas(bodyBit),
+  'zeroed-block': onAllReplicas(zeroedBlock),
+  'misplaced-block': onAllReplicas(misplacedBlock),
+  'unreadable-block': onAllReplicas(unreadableBlock),
+} as const;
+
+/** These interrupt the service, so a storm has few of them. */
+export const DISRUPTIONS = {
+  'missing-file': onAllReplicas(missingFile, 1),
+  'short-file': onAllReplicas(shortFile, 1),
+  'wrong-owner': wrongOwner,
+  'read-only': readOnly,
+  'failed-write': failedWrite,
+  'no-handles': FAULTS['no-handles'],
+  'full-disk': FAULTS['full-disk'],
+  'kill-leader': FAULTS['kill-leader'],
+  'kill-at-disk': FAULTS['kill-at-disk'],
+  'kill-in-rename': FAULTS['kill-in-rename'],
+  'power-at-disk': FAULTS['power-at-disk'],
+  'power-loss-all': FAULTS['power-loss-all'],
+  stop: FAULTS.stop,
+  isolate: FAULTS.isolate,
+} as const;
+
+export const ROT_FAULTS = { ...BYTE_DAMAGE, ...DISRUPTIONS, 'every-copy': everyCopy } as const;
+export type RotFaultName = keyof typeof ROT_FAULTS;
+export const ROT_FAULT_NAMES = Object.keys(ROT_FAULTS);

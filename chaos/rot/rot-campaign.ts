@@ -1,0 +1,88 @@
+/**
+ * One seed of the `rot` profile.
+ *
+ * ```
+ *  workload ──▓▓▓ damage, crashes ▓▓▓── heal ─▶ scrub and repair (the operator accepts losses) ─▶ all whole ─▶ the usual checks
+ * ```
+ */
+import { seededRandom } from '../../raft/index.ts';
+import { BOUNDS, describeCluster, LastCopies } from '../checkers/index.ts';
+import { failureOf, Nemesis, stageOf } from '../nemesis/index.ts';
+import type { Failure, RunResult } from '../nemesis/index.ts';
+import { Recorder } from '../report/index.ts';
+import type { NodeRecorder } from '../report/index.ts';
+import { Schedule } from '../schedule/index.ts';
+import type { Decision } from '../schedule/index.ts';
+import { SimulationError } from '../sim/index.ts';
+import { acceptLosses, startWorkload } from '../workload/index.ts';
+import { CopyBudget } from './copy-budget.ts';
+import { ROT_FAULTS } from './faults.ts';
+import { GAP_TOPICS, Gaps } from './gaps.ts';
+import { watchHoles } from './markers.ts';
+import type { Reach } from './markers.ts';
+import { asCampaign, drawRotShape } from './shape.ts';
+import type { FixedRotShape, RotShape } from './shape.ts';
+import { replicasBecomeWhole } from './whole-replicas.ts';
+
+export interface RotCampaignOptions {
+  readonly seed: string;
+  readonly shape?: FixedRotShape | undefined;
+  readonly decisions?: readonly Decision[] | undefined;
+  readonly onRecorder?: ((recorder: NodeRecorder) => void) | undefined;
+}
+
+export async function rotCampaign(options: RotCampaignOptions): Promise<RunResult<RotShape>> {
+  const { seed, decisions } = options;
+  const random = seededRandom(seed).fork('rot');
+  const shape = drawRotShape(random.fork('shape'), options.shape);
+  const settings = [...shape.settings, `log.scrub.interval.ms=${shape.scrubMs}`];
+  const stage = stageOf(seed, { ...asCampaign(shape), settings }, false);
+  options.onRecorder?.(new Recorder(stage));
+  const { cluster, history } = stage;
+  const { world } = cluster;
+  const markers = new Set<string>();
+  const reach: Reach = (marker) => void markers.add(marker);
+  watchHoles(cluster, reach);
+  const copies = new LastCopies(cluster).watch();
+  const gaps = shape.faults.includes('every-copy') ? new Gaps(stage, copies, reach) : null;
+  const schedule = new Schedule(cluster);
+  const budget = new CopyBudget(cluster, copies.ledger, { ...shape, fragile: history.fragile });
+  const nemesis = new Nemesis({ cluster, shape, faults: ROT_FAULTS, random: random.fork('faults'), budget, schedule });
+  let healedAt: number | null = null;
+  let failure: Failure | null = null;
+  try {
+    await stage.open();
+    await gaps?.start();
+    const workload = await startWorkload(stage, shape.workload, shape.storms);
+    if (decisions === undefined) nemesis.begin();
+    else schedule.replay(decisions);
+    await cluster.run(shape.milliseconds);
+    healedAt = world.now();
+    nemesis.end();
+    stage.heal();
+    cluster.startDead();
+    workload.stop();
+    await acceptLosses(stage, BOUNDS.controller);
+    await replicasBecomeWhole(cluster, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
+    const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));
+    await stage.end({ patience: shape.timeouts, topics });
+    await gaps?.audit();
+  } catch (error) {
+    const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
+    failure = failureOf(error, world.now(), `${schedule.lines().join('\n')}\n${what}\n${describeCluster(cluster)}`);
+  }
+  return {
+    seed,
+    shape,
+    hash: world.traceHash(),
+    virtualMs: world.now(),
+    acked: history.acked,
+    tolerated: Object.fromEntries(history.tolerated),
+    faults: Object.fromEntries(nemesis.counts),
+    markers: [...markers],
+    decisions: schedule.decisions,
+    misfits: schedule.misfits,
+    healedAt,
+    failure,
+  };
+}

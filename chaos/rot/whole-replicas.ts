@@ -1,0 +1,52 @@
+/** D13: after the faults, the segments of every replica hold a good copy of every record that is owed, although nobody reads them. */
+import { copiesInLog, describeCluster, recordsOf } from '../checkers/index.ts';
+import type { PartitionLedger, RecordLedger } from '../checkers/index.ts';
+import type { SimCluster } from '../cluster/index.ts';
+import { violated } from '../workload/index.ts';
+import type { Gaps } from './gaps.ts';
+import { holesOf } from './markers.ts';
+
+const POLL_MS = 500;
+
+/** @param batches how many of the committed batches to check; clients may still write more */
+function findDamage(cluster: SimCluster, partition: PartitionLedger, batches: number): string | null {
+  const { topic, index } = partition.id;
+  const record = cluster.record(topic, index);
+  if (record === null) return `no node knows ${partition.name}`;
+  const owed = partition.committed
+    .slice(0, batches)
+    .flatMap(({ state, records }) => (state === 'committed' ? records : []))
+    .filter((each) => partition.isOwed(each));
+  for (const node of record.replicas) {
+    const where = `${partition.name} on node ${node}`;
+    const hosted = cluster.replica(node, topic, index);
+    if (hosted?.failed !== null) return `${where} is offline: ${hosted?.failed ?? 'not opened'}`;
+    const [hole] = holesOf(hosted);
+    if (hole !== undefined) return `${where} has the hole [${hole.base},${hole.end})`;
+    const stored = recordsOf(copiesInLog(cluster.machine(node).disk, partition));
+    const missing = owed.find((each) => !stored.has(each));
+    if (missing !== undefined) return `${where} has no good copy of offset ${missing.offset}`;
+  }
+  return null;
+}
+
+export async function replicasBecomeWhole(
+  cluster: SimCluster,
+  ledger: RecordLedger,
+  gaps: Gaps | null,
+  milliseconds: number,
+): Promise<void> {
+  const deadline = cluster.world.now() + milliseconds;
+  const counts = new Map(ledger.partitions().map((partition) => [partition, partition.committed.length]));
+  for (;;) {
+    let damage: string | null = null;
+    for (const partition of ledger.partitions()) damage ??= findDamage(cluster, partition, counts.get(partition) ?? 0);
+    if (damage === null) return;
+    if (cluster.world.now() > deadline) {
+      const refusal = gaps?.refusal ? `; partition recover was refused for ${gaps.refusal}` : '';
+      violated('D13', `${milliseconds} ms after faults ended, ${damage}${refusal}${describeCluster(cluster)}`);
+    }
+    await cluster.run(POLL_MS);
+    await gaps?.acceptLosses();
+  }
+}
