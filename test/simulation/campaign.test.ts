@@ -97,6 +97,16 @@ describe('the machines profile', () => {
   });
 });
 
+describe('the rot profile', () => {
+  it('repairs all replicas, accepts the loss of batches without a copy, and repeats the run from its decisions', async () => {
+    const fixed = { profile: 'rot', flush: 'always', pace: 100, faults: ['body-bit', 'every-copy'] } as const;
+    const { failure, markers, shape, decisions, hash } = await playSeed({ seed: '1', shape: fixed });
+    expect(failure?.details).toBeUndefined();
+    expect(markers).toEqual(expect.arrayContaining(['hole-on-all-replicas', 'loss-accepted']));
+    expect(await playSeed({ seed: '1', shape, decisions })).toMatchObject({ hash, misfits: [] });
+  });
+});
+
 describe('the backup profile', () => {
   it('restores queues and transactions, and repeats the run from its decisions', async () => {
     const first = await playSeed({ seed: '2', profile: 'backup', milliseconds: 1500 });

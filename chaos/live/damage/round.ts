@@ -35,10 +35,10 @@ const SETTINGS = [
   'tail.max.bytes=0',
 ];
 
-export const FAILURES = ['lost', 'unavailable', 'crashed'] as const;
+export const FAILURES = ['lost', 'unavailable', 'crashed', 'unrepaired'] as const;
 export type Outcome = 'recovered' | 'replaced' | 'refused' | 'reported' | (typeof FAILURES)[number];
 
-interface Verdict {
+export interface Verdict {
   readonly outcome: Outcome;
   readonly lost: number;
   readonly detail: string;
@@ -46,6 +46,9 @@ interface Verdict {
 
 export interface RoundResult extends Verdict, DamageDone {
   readonly acknowledged: number;
+  /** With `--rot`: the size of one replica before the damage, and what the repairs of all replicas copied. */
+  readonly logBytes?: number;
+  readonly copiedBytes?: number;
 }
 
 export interface RoundOptions {

@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { damageDirectory } from '../../../chaos/live/damage/directory-damage.ts';
 import { missingRecords } from '../../../chaos/live/damage/ledger.ts';
 import { DAMAGE_NAMES, drawPlan, FILE_GROUPS } from '../../../chaos/live/damage/plan.ts';
+import { drawHits, ROT_DAMAGES } from '../../../chaos/live/damage/segment-rot.ts';
 import { seededRandom } from '../../../raft/index.ts';
 
 it('the default campaign covers every damage, file group, victim and restart order', () => {
@@ -41,4 +42,16 @@ it('a record is lost if it is absent, moved or changed, unless compaction kept a
   expect(missingRecords([first, second], [second], true)).toEqual([]);
   expect(missingRecords([first, second], [first], true)).toEqual([second]);
   expect(missingRecords([first], [{ ...first, value: 'x' }, second], true)).toEqual([first]);
+});
+
+it.each(ROT_DAMAGES)('--rot with %s hits all replicas and leaves one good copy of each batch', (damage) => {
+  const replicas = [1, 2, 3].map((node) =>
+    Array.from({ length: 60 }, (_, base) => {
+      const perFile = 3 + node;
+      return { path: `${node}/${Math.floor(base / perFile)}`, position: base % perFile, bytes: 1, base, crc: 0 };
+    }),
+  );
+  const hit = drawHits(seededRandom(damage), replicas, 180, damage).flatMap(({ batches }) => batches);
+  expect(new Set(hit.map(({ path }) => path[0])).size).toBe(3);
+  expect(Math.max(...hit.map(({ base }) => hit.filter((other) => other.base === base).length))).toBe(2);
 });
