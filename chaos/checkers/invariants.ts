@@ -14,7 +14,7 @@ import type { TermStart } from '../../raft/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
 import type { Partition, PartitionId } from '../../src/partition/index.ts';
-import { readBatchHeader } from '../../storage/batch/index.ts';
+import { isHoleMark, readBatchHeader } from '../../storage/batch/index.ts';
 import type { ReplicaLog } from '../../storage/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
@@ -232,6 +232,7 @@ export class Invariants {
       watched = { running, clock, image: null, hosted: [], replicas: [], seen: [] };
       this.#watched[number] = watched;
       this.#disks.follow(number, node.hosting);
+      this.#disks.followHoles(number, running.store);
       this.#stops.follow(node);
       this.queues.listen(node.queueEngine);
       this.#images.handovers.follow(node);
@@ -321,11 +322,13 @@ export class Invariants {
       let end = change.reset?.end ?? Math.min(log.logEnd, change.truncateTo ?? log.logEnd);
       for (const { position, bytes } of change.append) {
         if (position.base > end) this.onHole?.(group, end, position.base);
+        end = position.end;
+        // A repair will bring its records.
+        if (isHoleMark(bytes)) continue;
         if (log.settings.compact && readBatchHeader(bytes).recordCount < position.end - position.base)
           this.onHole?.(group, position.base, position.end);
         this.queues.onAppend(id.topic, id.index, position, bytes);
         this.queueStates?.onAppend(group, position, bytes);
-        end = position.end;
       }
       persist(change, done);
     };

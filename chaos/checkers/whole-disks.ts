@@ -1,7 +1,7 @@
 /**
  * Disks against what recovery makes of them, where nothing but power losses and dying processes can have happened.
  *
- *   D9   a log that fails as damaged, or a node that refuses its directory as damaged, has been damaged by somebody: what a crash
+ *   D9   a log that has a hole or fails as damaged, or a node that refuses its directory, has been damaged by somebody: what a crash
  *        may leave is no damage; nor does a log fail because its process has no file handle left
  *   D8   a log with flush=always begins with all that it says: each of its batches is in its files, whole, where it says
  *
@@ -11,7 +11,9 @@
  * is judged all the same: whoever trusts that file again has lost what the kernel dropped.
  */
 import { batchEndOffset, intactHeader, nextBatch } from '../../storage/batch/index.ts';
+import type { ReplicaLog, Store } from '../../storage/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
+import { HOLE_MARK_REASON } from '../../storage/segment/segment.ts';
 import type { Hosting, Partition } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
@@ -24,6 +26,7 @@ export class WholeDisks {
   /** In words. */
   #contradictions: string[] = [];
   #rebuilt: { readonly number: number; readonly partition: Partition }[] = [];
+  #holes: { readonly number: number; readonly what: string }[] = [];
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
@@ -46,8 +49,20 @@ export class WholeDisks {
     };
   }
 
+  followHoles(number: number, store: Store): void {
+    store.onHoles((group) => this.#noteHoles(number, store.logOf(group)));
+  }
+
+  /** A hole mark stands for another node's damage. */
+  #noteHoles(number: number, log: ReplicaLog | null): void {
+    for (const { path, position, reason } of log instanceof DiskLog ? log.integrity.holes : [])
+      if (reason !== HOLE_MARK_REASON)
+        this.#holes.push({ number, what: `node ${number} has a hole in ${path} at byte ${position}: ${reason}` });
+  }
+
   /** After every event: nodes that ended by themselves, logs that were deleted because they had failed. */
   judgeEnds(): void {
+    if (this.#holes.length > 0) for (const { number, what } of this.#holes.splice(0)) this.#judge(number, what);
     if (this.#rebuilt.length > 0)
       for (const { number, partition } of this.#rebuilt.splice(0))
         this.judgeFailed(number, `${partition.id.topic}-${partition.id.index}`, partition.replica);
@@ -78,6 +93,7 @@ export class WholeDisks {
   /** The replica has just come to be, and has not failed. */
   judgeBegin(number: number, name: string, { log }: Replica): void {
     const { disk } = this.#cluster.machine(number);
+    this.#noteHoles(number, log);
     if (!(log instanceof DiskLog) || log.settings.flush !== 'always' || !isUndamaged(disk)) return;
     for (const { path, base, end, bytes, removed } of log.set.segments) {
       if (removed) continue;

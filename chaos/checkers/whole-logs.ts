@@ -22,7 +22,7 @@ import { judgeProducers } from './producer-batches.ts';
 import { readWholeLog } from './replica-log.ts';
 import type { WholeLog } from './replica-log.ts';
 
-/** A sector that cannot be read takes the log offline: it is found now, and repaired from the others. */
+/** The log has gone offline. At a hole, the read waits for the repair instead. */
 function unreadable(error: unknown): null {
   if (error instanceof LogFailed) return null;
   throw error;
@@ -38,9 +38,13 @@ export async function sameReplicas(cluster: SimCluster, chains: LogChains | null
         const partition = cluster.node(node)?.node.hosting.partition(topic.id, index) ?? null;
         if (partition === null || partition.failed !== null) continue;
         const cuts = cutsOf(partition);
-        const log = await cluster.wait(readWholeLog(partition.replica).catch(unreadable));
-        if (log === null) continue;
-        await judgeReplica(cluster, `${name} on node ${node}`, partition, log, cuts);
+        const whole = await cluster.wait(readWholeLog(partition.replica).catch(unreadable));
+        if (whole === null) continue;
+        // Replicas split the batches of an accepted gap where their own segments meet.
+        const gaps = topic.gaps?.filter((gap) => gap.partition === index) ?? [];
+        const batches = whole.batches.filter(({ base, end }) => !gaps.some((gap) => gap.base <= base && end <= gap.end));
+        const log = { ...whole, batches };
+        await judgeReplica(cluster, `${name} on node ${node}`, partition, log, cuts, gaps.length > 0);
         const { compact } = partition.replica.log.settings;
         chains?.judgeLog(`${name} on node ${node}`, partition.replica.group, log.batches, compact);
         logs.push({ node, log });
@@ -65,10 +69,11 @@ async function judgeReplica(
   partition: Partition,
   log: WholeLog,
   cuts: number,
+  hasGaps: boolean,
 ): Promise<void> {
   const { replica } = partition;
   const { compact } = replica.log.settings;
-  judgeProducers(where, log.batches, compact);
+  judgeProducers(where, log.batches, compact || hasGaps);
   // Appended to since it was read: the next run says more.
   if (replica.log.logEnd !== log.end || replica.log.logStart !== log.start) return;
   judgeTerms(where, replica.core, log);
