@@ -1,5 +1,5 @@
 /** D13: after the faults, the segments of every replica hold a good copy of every record that is owed, although nobody reads them. */
-import { copiesInLog, describeCluster, recordsOf } from '../checkers/index.ts';
+import { copiesInLog, recordsOf } from '../checkers/index.ts';
 import type { PartitionLedger, RecordLedger } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/index.ts';
@@ -30,6 +30,20 @@ function findDamage(cluster: SimCluster, partition: PartitionLedger, batches: nu
   return null;
 }
 
+/** A line for each node: the holes that it knows, and the runs of good batches in its files. */
+function describeCopies(cluster: SimCluster, partition: PartitionLedger): string {
+  const lines = cluster.numbers().map((node) => {
+    const holes = holesOf(cluster.replica(node, partition.id.topic, partition.id.index));
+    const runs = copiesInLog(cluster.machine(node).disk, partition).map(({ batch, path, from, to }, at, all) => {
+      const begins = all[at - 1]?.path !== path || all[at - 1]?.to !== from;
+      const ends = all[at + 1]?.path !== path || all[at + 1]?.from !== to;
+      return `${begins ? ` [${batch.base},` : ''}${ends ? `${batch.end})` : ''}`;
+    });
+    return `\n  node ${node}: holes${holes.map(({ base, end }) => ` [${base},${end})`).join('')}; good${runs.join('')}`;
+  });
+  return lines.join('');
+}
+
 export async function replicasBecomeWhole(
   cluster: SimCluster,
   ledger: RecordLedger,
@@ -38,13 +52,13 @@ export async function replicasBecomeWhole(
 ): Promise<void> {
   const deadline = cluster.world.now() + milliseconds;
   const counts = new Map(ledger.partitions().map((partition) => [partition, partition.committed.length]));
+  const damageOf = (partition: PartitionLedger): string | null => findDamage(cluster, partition, counts.get(partition) ?? 0);
   for (;;) {
-    let damage: string | null = null;
-    for (const partition of ledger.partitions()) damage ??= findDamage(cluster, partition, counts.get(partition) ?? 0);
-    if (damage === null) return;
+    const damaged = ledger.partitions().find((partition) => damageOf(partition) !== null);
+    if (damaged === undefined) return;
     if (cluster.world.now() > deadline) {
       const refusal = gaps?.refusal ? `; partition recover was refused for ${gaps.refusal}` : '';
-      violated('D13', `${milliseconds} ms after faults ended, ${damage}${refusal}${describeCluster(cluster)}`);
+      violated('D13', `${milliseconds} ms after faults ended, ${damageOf(damaged)}${refusal}${describeCopies(cluster, damaged)}`);
     }
     await cluster.run(POLL_MS);
     await gaps?.acceptLosses();
