@@ -42,7 +42,9 @@ export async function sameReplicas(cluster: SimCluster, chains: LogChains | null
         if (whole === null) continue;
         // Replicas split the batches of an accepted gap where their own segments meet.
         const gaps = topic.gaps?.filter((gap) => gap.partition === index) ?? [];
-        const batches = whole.batches.filter(({ base, end }) => !gaps.some((gap) => gap.base <= base && end <= gap.end));
+        const batches = whole.batches.filter(
+          ({ base, end }) => !gaps.some((gap) => gap.base <= base && end <= gap.end),
+        );
         const log = { ...whole, batches };
         await judgeReplica(cluster, `${name} on node ${node}`, partition, log, cuts, gaps.length > 0);
         const { compact } = partition.replica.log.settings;

@@ -3,8 +3,9 @@
  * move under way completes or is cancelled. No node can notice damage between its last check and the removal of another copy.
  */
 import { DiskLog } from '../../storage/log/disk-log.ts';
-import { copiesInFile, copiesInLog } from '../checkers/index.ts';
-import type { PartitionLedger, RecordLedger, StoredCopy } from '../checkers/index.ts';
+import { segmentBaseOf } from '../../storage/segment/segment-name.ts';
+import { copiesInLog } from '../checkers/index.ts';
+import type { LedgerBatch, PartitionLedger, RecordLedger, StoredCopy } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { Budget } from '../nemesis/index.ts';
 import type { BudgetOptions } from '../nemesis/index.ts';
@@ -13,8 +14,23 @@ import type { SimDisk } from '../sim/index.ts';
 export type ByteRange = Pick<StoredCopy, 'path' | 'from' | 'to'>;
 
 function isSynced(disk: SimDisk, { path, from, to }: ByteRange): boolean {
-  const [durable, cached] = [disk.durableBytes(path), disk.cachedBytes(path)].map((all) => all?.subarray(from, to));
-  return durable !== undefined && cached !== undefined && Buffer.compare(durable, cached) === 0;
+  const file = disk.find(path);
+  const { directory, name } = disk.parent(path);
+  if (file?.kind !== 'file' || directory.durable.get(name) !== file) return false;
+  return file.durable.view().subarray(from, to).equals(file.cache.view().subarray(from, to));
+}
+
+/** The batches of these copies, and those that compaction has removed between two adjacent ones. That knowledge is a copy too. */
+function provenBy(partition: PartitionLedger, copies: readonly StoredCopy[]): ReadonlySet<LedgerBatch> {
+  const proven = new Set(copies.map(({ batch }) => batch));
+  for (const [index, { batch, path, from }] of partition.isCompacted ? copies.entries() : []) {
+    const previous = copies[index - 1];
+    const afterPrevious = previous?.path === path && previous.to === from ? previous.batch.end : null;
+    const gapFrom = from === 0 ? segmentBaseOf(path.slice(path.lastIndexOf('/') + 1)) : afterPrevious;
+    if (gapFrom === null || gapFrom === batch.base) continue;
+    for (const gone of partition.committed) if (gone.base >= gapFrom && gone.end <= batch.base) proven.add(gone);
+  }
+  return proven;
 }
 
 export class CopyBudget extends Budget {
@@ -42,19 +58,20 @@ export class CopyBudget extends Budget {
   mayDamage(node: number, partition: PartitionLedger, range: ByteRange): boolean {
     if (!this.isDetectable(node, partition, range)) return false;
     const others = this.#stayingReplicas(partition).filter((other) => other !== node);
-    const keepers = others.map((other) => {
+    const stored = copiesInLog(this.#cluster.machine(node).disk, partition);
+    const spared = stored.filter(({ path, from, to }) => path !== range.path || to <= range.from || range.to <= from);
+    if (others.length === 0 || spared.length === stored.length) return false;
+    const kept = others.map((other) => {
       const { disk } = this.#cluster.machine(other);
-      return { disk, copies: new Map(copiesInLog(disk, partition).map((copy) => [copy.batch, copy])) };
+      return provenBy(
+        partition,
+        copiesInLog(disk, partition).filter((copy) => isSynced(disk, copy)),
+      );
     });
-    const stored = copiesInFile(this.#cluster.machine(node).disk, partition, range.path);
-    const hit = stored.filter(({ from, to }) => from < range.to && range.from < to);
-    const isKept = ({ batch }: StoredCopy): boolean =>
-      keepers.some(({ disk, copies }) => {
-        const copy = copies.get(batch);
-        return copy !== undefined && isSynced(disk, copy);
-      });
-    const isUnreplicated = ({ batch }: StoredCopy): boolean => batch.state === 'appended' && batch.nodes.size === 1;
-    return others.length > 0 && hit.length > 0 && hit.every((copy) => isKept(copy) || isUnreplicated(copy));
+    kept.push(provenBy(partition, spared));
+    return [...provenBy(partition, stored)].every(
+      (batch) => kept.some((each) => each.has(batch)) || (batch.state === 'appended' && batch.nodes.size === 1),
+    );
   }
 
   /** Without `flush=always`, damage after the last checkpoint looks like a write that never happened. */

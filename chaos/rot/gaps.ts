@@ -66,7 +66,10 @@ export class Gaps {
     for (const { firstOffset: from, endOffset: to } of outcome.accepted.gaps) {
       for (const lost of records.filter(({ offset, isReleased }) => from <= offset && offset < to && !isReleased)) {
         if (!doomed.includes(lost))
-          violated('D14', `the gap [${from},${to}) of ${partition.name} includes ${lost.offset}, which had a good copy`);
+          violated(
+            'D14',
+            `the gap [${from},${to}) of ${partition.name} includes ${lost.offset}, which had a good copy`,
+          );
         lost.isReleased = true;
         this.#lost.add(`${topic}@${lost.offset}`);
       }

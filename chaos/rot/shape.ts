@@ -68,7 +68,9 @@ function drawWork(random: Random): NonNullable<FixedShape['workload']> {
     transactions,
     members: oneOf(random, 0, 0, 1),
     wanderers: oneOf(random, 0, 1),
-    queues: hasQueues ? { partitions: 1, consumers: 1, sharers: 0, plainSharers: 0, fanOut: false, halves: false } : null,
+    queues: hasQueues
+      ? { partitions: 1, consumers: 1, sharers: 0, plainSharers: 0, fanOut: false, halves: false }
+      : null,
     sparse: false,
     bursts: false,
     watchers: false,

@@ -52,13 +52,17 @@ export async function replicasBecomeWhole(
 ): Promise<void> {
   const deadline = cluster.world.now() + milliseconds;
   const counts = new Map(ledger.partitions().map((partition) => [partition, partition.committed.length]));
-  const damageOf = (partition: PartitionLedger): string | null => findDamage(cluster, partition, counts.get(partition) ?? 0);
+  const damageOf = (partition: PartitionLedger): string | null =>
+    findDamage(cluster, partition, counts.get(partition) ?? 0);
   for (;;) {
     const damaged = ledger.partitions().find((partition) => damageOf(partition) !== null);
     if (damaged === undefined) return;
     if (cluster.world.now() > deadline) {
       const refusal = gaps?.refusal ? `; partition recover was refused for ${gaps.refusal}` : '';
-      violated('D13', `${milliseconds} ms after faults ended, ${damageOf(damaged)}${refusal}${describeCopies(cluster, damaged)}`);
+      violated(
+        'D13',
+        `${milliseconds} ms after faults ended, ${damageOf(damaged)}${refusal}${describeCopies(cluster, damaged)}`,
+      );
     }
     await cluster.run(POLL_MS);
     await gaps?.acceptLosses();

@@ -200,7 +200,8 @@ class RotRound {
     }, this.#timeoutMs);
     this.#isLoaded = false;
     const [first] = left.keys();
-    if (first !== undefined) return `${left.size} batches are still damaged, one at byte ${first.position} of ${first.path}`;
+    if (first !== undefined)
+      return `${left.size} batches are still damaged, one at byte ${first.position} of ${first.path}`;
     this.#repairMs = time.now() - since;
     return null;
   }
