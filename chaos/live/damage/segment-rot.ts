@@ -6,7 +6,6 @@ import { present } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
 import { BATCH_HEADER_SIZE } from '../../../storage/batch/index.ts';
 import { scanSegmentBytes } from '../../../storage/segment/batch-scan.ts';
-import { some } from '../fault-context.ts';
 
 /** Without `--damage`, a round mixes these. Each stays within one batch. */
 const BATCH_DAMAGES = ['flipped', 'zeroed', 'swapped'] as const;
@@ -61,7 +60,7 @@ export function drawHits(
     const log = replicas[draw % replicas.length] ?? [];
     const again = random.below(4) === 0 ? log.find(({ base }) => base === hits.at(-1)?.batches[0]?.base) : undefined;
     const target = present(again ?? log[random.below(log.length)], 'a batch to damage');
-    const damage = only ?? present(some(random, BATCH_DAMAGES, 1)[0], 'a kind of damage');
+    const damage = only ?? present(BATCH_DAMAGES[random.below(BATCH_DAMAGES.length)], 'a kind of damage');
     const from = damage === 'deleted' ? 0 : target.position;
     const to = damage === 'deleted' || damage === 'truncated' ? Infinity : from;
     const batches = log.filter(({ path, position }) => path === target.path && position >= from && position <= to);
