@@ -8,6 +8,7 @@ import type { FaultContext } from '../nemesis/index.ts';
 import type { Deed } from '../schedule/index.ts';
 import type { ByteRange, CopyBudget } from './copy-budget.ts';
 import { GAP_TOPICS } from './gaps.ts';
+import { movesWithinGap, passesForOwn } from './undetectable.ts';
 
 interface RotContext extends FaultContext {
   readonly budget: CopyBudget;
@@ -18,7 +19,7 @@ interface Damage extends ByteRange {
 }
 
 /** Draws damage that hits this copy, and perhaps its neighbours. */
-type DrawDamage = (context: RotContext, node: number, copy: StoredCopy) => Damage | null;
+type DrawDamage = (context: RotContext, node: number, copy: StoredCopy, partition: PartitionLedger) => Damage | null;
 type RotFault = (context: RotContext) => void;
 
 const SECTOR = 512;
@@ -37,35 +38,37 @@ function blockOf(context: RotContext, node: number, { path, from }: StoredCopy, 
   return { path, from: start, to: Math.min(start + bytes, sizeOf(context, node, path)) };
 }
 
-function flipIn({ random }: RotContext, node: number, { path, from, to }: ByteRange): Damage {
-  const bit = 8 * from + random.below(8 * (to - from));
-  return { path, from, to, deed: { kind: 'flip-bit', node, path, bit, inUse: true } };
+function flip(node: number, { path, from, to }: ByteRange, bitOfBatch: number): Damage {
+  return { path, from, to, deed: { kind: 'flip-bit', node, path, bit: 8 * from + bitOfBatch, inUse: true } };
 }
 
-const headerBit: DrawDamage = (context, node, copy) => {
-  const bytes = context.random.below(2) === 0 ? UNCOVERED_BYTES : BATCH_HEADER_SIZE;
-  return flipIn(context, node, { ...copy, to: copy.from + bytes });
+const headerBit: DrawDamage = ({ cluster, random }, node, copy, partition) => {
+  const bit = random.below(8 * (random.below(2) === 0 ? UNCOVERED_BYTES : BATCH_HEADER_SIZE));
+  return movesWithinGap(cluster.machine(node).disk, partition, copy, bit) ? null : flip(node, copy, bit);
 };
 
-const bodyBit: DrawDamage = (context, node, copy) =>
-  flipIn(context, node, { ...copy, from: Math.min(copy.from + BATCH_HEADER_SIZE, copy.to - 1) });
+const bodyBit: DrawDamage = ({ random }, node, copy) => {
+  const bits = 8 * (copy.to - copy.from - BATCH_HEADER_SIZE);
+  return bits === 0 ? null : flip(node, copy, 8 * BATCH_HEADER_SIZE + random.below(bits));
+};
 
 const zeroedBlock: DrawDamage = (context, node, copy) => {
   const { path, from, to } = blockOf(context, node, copy, context.random.below(3) === 0 ? PAGE : SECTOR);
   return { path, from, to, deed: { kind: 'zero-bytes', node, path, from, length: to - from, inUse: true } };
 };
 
-const misplacedBlock: DrawDamage = (context, node, copy) => {
+const misplacedBlock: DrawDamage = (context, node, copy, partition) => {
   const { cluster, random, budget } = context;
   const { path, from, to } = blockOf(context, node, copy, random.below(3) === 0 ? PAGE : SECTOR);
-  const files = budget.targets().flatMap((partition) => segmentsOf(cluster.machine(node).disk, partition));
+  const { disk } = cluster.machine(node);
+  const files = budget.targets().flatMap((each) => segmentsOf(disk, each));
   const source = pick(random, files)?.path ?? path;
   const length = to - from;
   const sectors = Math.floor((sizeOf(context, node, source) - length) / SECTOR);
-  if (source === path || sectors < 1) return null;
-  const sourceFrom = SECTOR * (1 + random.below(sectors));
-  // At the same position, a batch of another log may have the right offset and term.
-  if (sourceFrom === from) return null;
+  if (source === path || sectors < 0) return null;
+  const sourceFrom = SECTOR * random.below(sectors + 1);
+  const block = disk.cachedBytes(source)?.subarray(sourceFrom, sourceFrom + length) ?? new Uint8Array(0);
+  if (passesForOwn(disk, partition, { path, from, to }, block)) return null;
   return { path, from, to, deed: { kind: 'copy-bytes', node, path, from, length, source, sourceFrom, inUse: true } };
 };
 
@@ -96,7 +99,7 @@ function damageReplica(context: RotContext, node: number, partition: PartitionLe
   const { cluster, random, budget, act } = context;
   const { disk } = cluster.machine(node);
   const copy = pick(random, copiesInLog(disk, partition));
-  const damage = copy && draw(context, node, copy);
+  const damage = copy && draw(context, node, copy, partition);
   if (damage === null || !budget.mayDamage(node, partition, damage)) return;
   const { deed, path } = damage;
   if (deed.kind === 'delete-file' || deed.kind === 'cut-file') {
@@ -133,7 +136,7 @@ function everyCopy(context: RotContext): void {
   );
   if (!copies.every(({ node, copy }) => budget.isDetectable(node, partition, copy))) return;
   for (const { node, copy } of copies) {
-    const damage = (random.below(2) === 0 ? headerBit : bodyBit)(context, node, copy);
+    const damage = (random.below(2) === 0 ? headerBit : bodyBit)(context, node, copy, partition);
     if (damage !== null) act(damage.deed);
   }
 }

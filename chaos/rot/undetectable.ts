@@ -1,0 +1,31 @@
+/**
+ * Damage that Kafka's batch format cannot show to a reader: its CRC covers neither the base offset nor the partition. See
+ * docs/internals/formats.md.
+ */
+import { batchBaseOffset, nextBatch } from '../../storage/batch/index.ts';
+import { copiesInLog } from '../checkers/index.ts';
+import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
+import type { SimDisk } from '../sim/index.ts';
+import type { ByteRange } from './copy-budget.ts';
+
+/** Whether flipping this bit of the batch gives it offsets that still lie between its intact neighbours. */
+export function movesWithinGap(disk: SimDisk, partition: PartitionLedger, { batch }: StoredCopy, bit: number): boolean {
+  if (!partition.isCompacted || bit >= 64) return false;
+  const base = Number(BigInt(batch.base) ^ (1n << BigInt(56 - 8 * (bit >> 3) + (bit & 7))));
+  const batches = copiesInLog(disk, partition).map((copy) => copy.batch);
+  const at = batches.indexOf(batch);
+  const limit = batches[at + 1]?.base ?? partition.committed.at(-1)?.end ?? 0;
+  return base >= (batches[at - 1]?.end ?? 0) && base + batch.end - batch.base <= limit;
+}
+
+/** Whether `block`, written over `range`, has a whole batch where one of this log may begin, with an offset that may be right. */
+export function passesForOwn(disk: SimDisk, partition: PartitionLedger, range: ByteRange, block: Uint8Array): boolean {
+  const fits = (position: number, base: number): boolean => {
+    const at = position - range.from;
+    if (at < 0 || nextBatch(block, at).kind !== 'batch') return false;
+    return partition.isCompacted || batchBaseOffset(block.subarray(at)) === base;
+  };
+  return copiesInLog(disk, partition).some(
+    ({ path, from, to, batch }) => path === range.path && (fits(from, batch.base) || fits(to, batch.end)),
+  );
+}
