@@ -114,7 +114,6 @@ export interface SnapshotStore {
 export interface Salvaged {
   /** The log end. Records below it that are lost are holes. */
   readonly end: Offset;
-  readonly lostTo: Offset;
   /** Null: all files are good; what was acknowledged and did not reach them is lost. */
   readonly damage: LogFailure | null;
   /** The new entries of the quarantine. */

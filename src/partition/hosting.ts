@@ -411,11 +411,6 @@ export class Hosting {
     });
   }
 
-  /** Resolves when all that is under way with the group's log is done. */
-  async settled(group: GroupId): Promise<void> {
-    await this.#work.get(group);
-  }
-
   /** Does `work` on a group's log when all earlier work on it is done. */
   #after(group: GroupId, work: () => Promise<void>): void {
     const before = this.#work.get(group);

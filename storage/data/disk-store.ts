@@ -224,7 +224,7 @@ export class DiskStore implements Store {
       record = await (left === null ? this.#lookAgain(record) : this.#replaceRecord(record, left));
     }
     const added = quarantine.entries.filter((entry) => !earlier.has(entry) && entry.log === failed.directory);
-    return { end: record.facts.logEnd, lostTo: record.facts.logEnd, damage, aside: added.map(({ path }) => path) };
+    return { end: record.facts.logEnd, damage, aside: added.map(({ path }) => path) };
   }
 
   async #replaceRecord(failed: GroupRecord, left: GroupRecord): Promise<GroupRecord> {

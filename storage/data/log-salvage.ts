@@ -87,6 +87,7 @@ const NOTHING: SalvagedFiles = {
   unplaced: [],
 };
 
+/** Durably. Rejects with the disk's error. */
 export async function makeLogDirectory({ ports: { disk } }: LogEnvironment, directory: string): Promise<void> {
   await disk.makeDirectory(directory);
   await disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));

@@ -37,6 +37,7 @@ import type { StoredCheckpoint, StoredStanding } from './data-keys.ts';
 import { DiskStore } from './disk-store.ts';
 import type { StoreListeners } from './disk-store.ts';
 import { JournalRescue } from './journal-rescue.ts';
+import type { JournalRescueOptions } from './journal-rescue.ts';
 import { LogHost } from './log-host.ts';
 import type { LogHostOptions } from './log-host.ts';
 import { removeLogDirectory } from './log-removal.ts';
@@ -107,7 +108,6 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   const mayDefer = opened.identity.formatVersion >= 4 && found.records.size > (options.checkedLogsMax ?? Infinity);
   const powerLost = standing.kind === 'other-boot';
   const marked = powerLost ? markUnsyncedLossy(found.records) : [];
-  parts.host.useFormat(opened.identity.formatVersion);
   await removeStaleRescued(disk, options.directory, found.records.values());
   await recoverLogs(options, parts, found, replayed, { thorough: true, powerLost, mayDefer });
   const refusing = refusingDisk(options, parts.logs, found.records);
@@ -127,12 +127,8 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   const known = new Set([...found.records.values()].map((record) => record.directory));
   await parts.quarantine.load();
   await clearUnknownLogs(disk, parts.quarantine, logsPath(options.directory), known);
-  await parts.checkpointer.run([
-    ...identity,
-    ...marked,
-    putJson('standing', stored),
-    ...deleted.map((key) => ({ kind: 'delete', key }) as const),
-  ]);
+  const finished = deleted.map((key) => ({ kind: 'delete', key }) as const);
+  await parts.checkpointer.run([...identity, ...marked, putJson('standing', stored), ...finished]);
   const gaveUp = parts.meta.gaveUp ?? parts.rescue.gaveUp;
   if (gaveUp !== null) return { kind: 'disk', path: gaveUp.path, reason: gaveUp.message };
   await parts.files.journal.adopt(parts.files.names);
@@ -324,22 +320,10 @@ async function construct(
   });
   const pass: JournalPass = () => readRanges(disk, replayed.ranges, opened.identity.salt);
   const formatVersion = (): number => host.formatVersion;
-  const rescue = new JournalRescue({
-    formatVersion,
-    disk,
-    clock,
-    journal,
-    replayed: pass,
-    onFull: (error) => host.noteSpace('rescue', error),
-  });
-  const checkpointer = new Checkpointer({
-    journal,
-    meta,
-    life,
-    formatVersion,
-    logOf: (group) => logs.get(group),
-    rescue,
-  });
+  const onFull: JournalRescueOptions['onFull'] = (error) => host.noteSpace('rescue', error);
+  const rescue = new JournalRescue({ formatVersion, disk, clock, journal, replayed: pass, onFull });
+  const logOf = (group: GroupId): DiskLog | undefined => logs.get(group);
+  const checkpointer = new Checkpointer({ journal, meta, life, formatVersion, logOf, rescue });
   const quarantine = new Quarantine(options);
   const buffers = new BufferPool(READ_BUFFER_BYTES, READ_BUFFERS_KEPT, LARGE_READ_BUFFER_BYTES);
   const host: LogHost = new LogHost({
@@ -356,6 +340,7 @@ async function construct(
     checkpointer,
     ...tellers(listeners, fatal, () => host.requestCheckpoint()),
   });
+  host.useFormat(opened.identity.formatVersion);
   return {
     meta,
     sequences,

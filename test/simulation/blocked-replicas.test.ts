@@ -1,6 +1,7 @@
 /** A replica that may not use its files steps aside, loses nothing and returns by itself. */
 import { describe, expect, it } from 'vitest';
 import type { Stage } from '../../chaos/workload/index.ts';
+import { Producer } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/node-view.ts';
 import { counting, errors, fill, segments, SMALL, stages, untilActive } from './damage.ts';
 import { tell } from './story.ts';
@@ -57,6 +58,7 @@ describe.each([{ flush: 'always' }, { flush: 'os' }, { replication: 'quorum' }])
       const other = stage.writer({ topic: 'other', everyMs: 20 }).start();
       await cluster.until(() => other.acked > 10, 5000, 'other topics work');
       expect(stages(stage)).toEqual(['blocked', 'blocked', 'blocked']);
+      expect(await cluster.wait(cluster.node(1).node.losses.accept('t', 0))).toMatchObject({ status: 409 });
       mend();
       await expectNoLoss(stage);
     }),
@@ -77,3 +79,22 @@ describe.each([{ flush: 'always' }, { flush: 'os' }, { replication: 'quorum' }])
     }),
   );
 });
+
+it('a replica that may not compact is blocked', () =>
+  tell(SMALL, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { configs: { 'cleanup.policy': 'compact' } });
+    const producer = new Producer(cluster.client('producer'), { acks: 'all', idempotent: false });
+    const record = { topic: 't', partition: 0, key: Buffer.from('key'), value: Buffer.alloc(300_000) };
+    for (let count = 0; count < 8; count += 1) await cluster.wait(producer.send(record));
+    await cluster.wait(cluster.node(1).store.checkpoint());
+    const mend = deny(stage, [1], ['rename']);
+    void cluster.replica(1, 't', 0).compact().catch(String);
+    await cluster.until(() => stages(stage).includes('blocked'), 5000, 'it is blocked');
+    await cluster.run(2000);
+    mend();
+    await untilActive(stage);
+    const { log } = cluster.replica(1, 't', 0).replica;
+    await cluster.wait(log.integrity.verify({ base: 0, end: 8 }, 1 << 30));
+    expect([log.logEnd, log.integrity.holes, cluster.node(1).node.repairs.totals.found]).toEqual([8, [], 0]);
+  }));

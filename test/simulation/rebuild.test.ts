@@ -95,3 +95,33 @@ it.each([{ flush: 'os' }, { replication: 'quorum' }])('a failed sync deletes no 
     await stage.end();
   }),
 );
+
+it.each(['isr', 'quorum'])(
+  'an operator recovers a sole %s replica without its directory, and no offset is reused',
+  (replication) =>
+    tell(CLUSTER, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { assignments: [[2]], configs: { replication } });
+      await fill(stage);
+      const { logEnd } = cluster.replica(2, 't', 0);
+      await cluster.wait(cluster.stop(2));
+      removeDirectory(stage, 2);
+      cluster.startDead();
+      await cluster.untilReady();
+      const outcome = await cluster.wait(cluster.node(2).node.losses.accept('t', 0));
+      expect(outcome).toMatchObject({ accepted: { leader: 2, lost: { from: 0, to: logEnd } } });
+      await untilActive(stage);
+    }),
+);
+
+it('an operator can make a half-rebuilt replica lead', () =>
+  tell(CLUSTER, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[2, 3]] });
+    await fill(stage);
+    await halfRebuild(stage, 3);
+    cluster.kill(2);
+    await cluster.run(4000);
+    const outcome = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
+    expect([outcome, stages(stage)]).toMatchObject([{ accepted: { leader: 3, unasked: [2] } }, ['down', 'active']]);
+  }));

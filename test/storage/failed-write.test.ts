@@ -62,7 +62,7 @@ describe('records whose segment could not be written', () => {
     await recycleJournal(rig, store);
     rig.machine.disk.faults.clear();
     rig.machine.disk.inject({ operation: 'write', path: '/00000000000000000000.log', times: Number.POSITIVE_INFINITY });
-    expect(await rig.run(store.salvageLog(GROUP))).toEqual({ end: 20, lostTo: 20, damage: null, aside: [] });
+    expect(await rig.run(store.salvageLog(GROUP))).toEqual({ end: 20, damage: null, aside: [] });
     await expectAll(rig, await rig.openLog(store));
     rig.powerLoss('lose-all');
     await expectAll(rig, await rig.openLog(await rig.open()));
@@ -73,7 +73,7 @@ describe('records whose segment could not be written', () => {
     await recycleJournal(rig, store);
     expect(await rig.run(store.salvageLog(GROUP).then(() => null, String))).toContain('no data is lost');
     mend();
-    expect(await rig.run(store.salvageLog(GROUP))).toMatchObject({ end: 20, lostTo: 20 });
+    expect(await rig.run(store.salvageLog(GROUP))).toMatchObject({ end: 20 });
     await expectAll(rig, await rig.openLog(store));
   });
 

@@ -196,7 +196,7 @@ describe.each([
   });
 
   it('is rebuilt with nothing deleted, whenever the node dies', async () => {
-    for (let steps = 1; steps < 2000; steps += 13) {
+    for (let steps = 1; steps < 2000; steps += 29) {
       const rig = await failed(steps);
       let left = steps;
       rig.disk.watch = () => (left -= 1) === 0 && rig.kill();

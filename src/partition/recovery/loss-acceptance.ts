@@ -3,11 +3,12 @@
  * A partition that has a leader goes to gap-recovery.ts instead.
  *
  * ```
- *  nobody leads, our log has failed ─▶ the log is cut before the damage, the rest put aside ─▶ opened again
- *     ─▶ controller: accept-loss ─▶ this node (or a better replica) leads, the loss is counted ─▶ applied here ─▶ answer
+ *  nobody leads, our log has failed ─▶ it is salvaged, with holes for what it lacks ─▶ opened again
+ *     ─▶ controller: accept-loss ─▶ this node (or a better replica) leads, the loss is counted ─▶ the holes become gaps
  * ```
- * Interrupted anywhere, it can be asked for again: a log that is cut already counts as lossy until its replica was elected.
+ * Interrupted anywhere, it can be asked for again: a salvaged log counts as lossy until its replica was elected.
  */
+import { nodeId } from '../../../raft/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import { describeFailure, DiskError } from '../../../storage/index.ts';
 import type { Salvaged, Store } from '../../../storage/index.ts';
@@ -27,7 +28,7 @@ export interface LossAcceptancePorts {
   readonly self: BrokerLife;
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly sink: LogSink;
-  readonly hosting: Pick<Hosting, 'partition' | 'salvage' | 'settled'>;
+  readonly hosting: Pick<Hosting, 'partition' | 'salvage' | 'stageOf'>;
   readonly recovery: Pick<GapRecovery, 'run' | 'accepted'>;
   readonly image: () => MetadataImage;
   readonly waiters: Pick<ImageWaiters, 'until'>;
@@ -40,6 +41,7 @@ type Answer = LossOutcome;
 const TRIES_MAX = 5;
 /** Right after a start, a damaged log may not have failed yet. */
 const CHECKS_WAIT_MS = 20_000;
+const NEEDS_MAJORITY = 'a quorum partition needs a majority, so start or recover its other replicas';
 
 export class LossAcceptance {
   readonly #ports: LossAcceptancePorts;
@@ -80,17 +82,24 @@ export class LossAcceptance {
   async #acceptFailed(record: PartitionRecord): Promise<Answer> {
     const { hosting, self } = this.#ports;
     const { topicId, index } = record;
-    const why = this.#invalid(record);
-    if (why !== null) return refused(409, why);
+    if (!record.replicas.includes(self.node)) return refused(409, `node ${self.node} has no replica of it`);
     const partition = hosting.partition(topicId, index);
     if (partition === null) return refused(503, 'the replica is still being opened');
     const group = partitionGroup(topicId, index);
+    const stage = hosting.stageOf(group);
+    if (stage === 'blocked')
+      return refused(
+        409,
+        `the replica of node ${self.node} has lost nothing and returns by itself: ${partition.failed}`,
+      );
     let salvaged: Salvaged | null = null;
     if (partition.failed !== null) {
-      const cut = await this.#cut(group, partition);
-      if ('kind' in cut) return cut;
-      salvaged = cut;
-    } else if (!partition.replica.log.lossy) {
+      const result = await this.#salvage(group, partition);
+      if ('kind' in result) return result;
+      salvaged = result;
+    } else if (record.replication === 'quorum') {
+      return refused(409, `the replica of node ${self.node} has not failed: ${NEEDS_MAJORITY}`);
+    } else if (!partition.replica.log.lossy && stage !== 'rebuilding') {
       return refused(
         409,
         `the replica of node ${self.node} has not failed: \`flotilla partition elect\` elects a leader`,
@@ -99,38 +108,49 @@ export class LossAcceptance {
     const reopened = hosting.partition(topicId, index);
     if (reopened === null || reopened.failed !== null)
       return refused(500, `the log cannot be opened: ${reopened?.failed ?? 'the partition was removed'}`);
-    const result = await this.#lead(reopened);
+    const result = await (record.replication === 'quorum' ? this.#awaitElection(record) : this.#lead(reopened));
     if (result.kind === 'refused') return refused(503, result.refusal.message);
     // From now on a crash is none that has to be accepted again.
     await this.#ports.store.checkpoint();
-    return { kind: 'accepted', accepted: this.#view(reopened, salvaged) };
+    return this.#giveUpHoles(record, this.#view(reopened, salvaged), salvaged !== null);
   }
 
-  /** Why nothing need be lost, or nothing can be done. */
-  #invalid({ replicas, replication, leader }: PartitionRecord): string | null {
-    const { node } = this.#ports.self;
-    if (!replicas.includes(node)) return `node ${node} has no replica of it`;
-    if (replication === 'quorum') return 'it uses quorum replication: restart the node with an empty data.dir';
-    return leader === null ? null : `node ${leader} leads it: there is no loss to accept`;
+  /** A running node's failed replica may have copies once it is rebuilt, so only fenced nodes may go unasked. */
+  async #giveUpHoles({ topicId, index }: PartitionRecord, view: LossAccepted, isSalvaged: boolean): Promise<Answer> {
+    if (view.leader === null) return refused(503, 'the partition has no leader yet: retry');
+    const outcome = await this.#ports.recovery.run(nodeId(view.leader), { topicId, index, unasked: view.unasked });
+    if (outcome.kind === 'accepted') {
+      const { damage, aside } = outcome.accepted;
+      const accepted = { ...outcome.accepted, damage: view.damage ?? damage, aside: [...view.aside, ...aside] };
+      return { kind: 'accepted', accepted };
+    }
+    if (isSalvaged) this.#salvaged += 1;
+    const hasHoles = (this.#ports.hosting.partition(topicId, index)?.replica.log.integrity.holes.length ?? 0) > 0;
+    return hasHoles ? outcome : { kind: 'accepted', accepted: view };
   }
 
-  async #cut(group: GroupId, { id, failed }: Partition): Promise<Salvaged | Extract<Answer, { kind: 'refused' }>> {
+  async #awaitElection({ topicId, index }: PartitionRecord): Promise<ItemResult> {
+    const hasLeader = (image: MetadataImage): boolean =>
+      image.topicsById.get(topicId)?.partitions[index]?.leader != null;
+    const isElected = await this.#ports.waiters.until(hasLeader, REQUEST_TIMEOUT);
+    return isElected ? { kind: 'done', value: null } : unanswered(`the replica is back, but ${NEEDS_MAJORITY}`);
+  }
+
+  async #salvage(group: GroupId, { id, failed }: Partition): Promise<Salvaged | Extract<Answer, { kind: 'refused' }>> {
     const { hosting, sink } = this.#ports;
     try {
       const salvaged = await hosting.salvage(group);
       if (salvaged === null)
-        return { kind: 'refused', status: 409, error: `its log cannot be truncated: ${failed ?? ''}` };
-      this.#salvaged += 1;
-      const { end, lostTo, aside } = salvaged;
+        return { kind: 'refused', status: 409, error: `its log cannot be salvaged: ${failed ?? ''}` };
+      const { end, aside } = salvaged;
       const files = aside.join(' ');
       sink.log('error', 'data loss accepted by an operator', {
         topic: id.topic,
         partition: id.index,
         from: end,
-        to: lostTo,
+        to: end,
         files,
       });
-      await hosting.settled(group);
       return salvaged;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -144,8 +164,8 @@ export class LossAcceptance {
     const { topicId, index } = id;
     const recordOf = (from: MetadataImage): PartitionRecord | undefined =>
       from.topicsById.get(topicId)?.partitions[index];
-    const { terms, logStartTerm } = replica.log.recovered;
-    const left = { lastTerm: terms.at(-1)?.term ?? logStartTerm, end: replica.log.logEnd };
+    const { terms, startTerm } = replica.core.log;
+    const left = { lastTerm: terms.at(-1)?.term ?? startTerm, end: replica.log.logEnd };
     let last: ItemResult = unanswered('the partition was removed');
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
       const version = recordOf(image())?.version;
@@ -173,13 +193,10 @@ export class LossAcceptance {
       node: this.#ports.self.node,
       leader: record?.leader ?? null,
       logEnd: replica.log.logEnd,
-      lost: salvaged === null ? null : { from: salvaged.end, to: salvaged.lostTo },
+      lost: salvaged === null ? null : { from: salvaged.end, to: salvaged.end },
       damage: salvaged === null || salvaged.damage === null ? null : describeFailure(salvaged.damage),
       aside: salvaged?.aside ?? [],
-      gaps:
-        salvaged === null || salvaged.end === salvaged.lostTo
-          ? []
-          : [{ firstOffset: salvaged.end, endOffset: salvaged.lostTo }],
+      gaps: [],
       withheld: [],
       unasked: record?.replicas.filter((node) => this.#ports.image().brokers.get(node)?.fenced !== false) ?? [],
     };

@@ -14,6 +14,7 @@ import {
   decodeRecord,
   encodeImage,
   encodeRecord,
+  isOfflineReplica,
   minInsyncReplicas,
 } from '../../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition } from '../../../src/cluster/metadata/index.ts';
@@ -46,6 +47,13 @@ type Act =
   | { readonly kind: 'unclean'; readonly on: boolean }
   | { readonly kind: 'fail'; readonly node: number; readonly at: number; readonly late: boolean }
   | { readonly kind: 'elect'; readonly how: 'preferred' | 'unclean' | 'balance' | 'lossy' };
+
+/** Blocked, back, and back after a loss. */
+const REPORTS = [
+  { lastTerm: 0, end: 0, lossy: false, failed: true },
+  { lastTerm: 1, end: 5, lossy: false, failed: false },
+  { lastTerm: 1, end: 5, lossy: true, failed: false },
+];
 
 const act: fc.Arbitrary<Act> = fc.oneof(
   {
@@ -92,7 +100,16 @@ const act: fc.Arbitrary<Act> = fc.oneof(
       value: fc.integer({ min: 1, max: 4 }),
     }),
   },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant('fail' as const), node, at: pick, late: fc.boolean() }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      kind: fc.constant('fail' as const),
+      node,
+      at: pick,
+      late: fc.boolean(),
+      log: fc.constantFrom(undefined, ...REPORTS),
+    }),
+  },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('unclean' as const), on: fc.boolean() }) },
   {
     weight: 2,
@@ -125,13 +142,7 @@ class History {
     const name = 'name' in each ? `topic-${each.name}` : '';
     switch (each.kind) {
       case 'restart':
-        this.#lives += 1;
-        return scene.register(
-          each.node,
-          `life-${each.node}-${this.#lives}`,
-          this.#found(each.node, each.lossy),
-          each.foreign ? { knownIncarnations: [] } : {},
-        );
+        return this.#restart(each);
       case 'beat':
       case 'leave':
         if (scene.image.brokers.has(nodeId(each.node)))
@@ -168,6 +179,14 @@ class History {
     }
   }
 
+  #restart({ node, lossy, foreign }: Extract<Act, { readonly kind: 'restart' }>): void {
+    this.#lives += 1;
+    const found = this.#found(node, lossy);
+    this.scene.register(node, `life-${node}-${this.#lives}`, found, foreign ? { knownIncarnations: [] } : {});
+    for (const { topicId, partition } of found.filter((log) => log.lossy))
+      expect(this.scene.image.topicsById.get(topicId)?.partitions[partition]?.elr).not.toContain(node);
+  }
+
   #found(owner: number, bits: number): readonly FoundReplica[] {
     return partitions(this.scene.image)
       .filter((partition) => partition.replicas.includes(nodeId(owner)))
@@ -177,7 +196,7 @@ class History {
         lastTerm: term(partition.leaderTerm),
         end: offset(bits + index),
         lossy: ((bits >> (index % 8)) & 1) === 1,
-        failed: ((bits >> (index % 8)) & 9) === 9,
+        failed: ((bits >> (index % 8)) & 10) === 10,
       }));
   }
 
@@ -190,13 +209,14 @@ class History {
     if (life === undefined || partition === undefined) return;
     const { topicId, index, version, leaderTerm, replication } = partition;
     const { node, incarnation } = life;
-    const replicas = [{ topicId, partition: index, version: version - (each.late ? 1 : 0) }];
+    const replicas = [{ topicId, partition: index, version: version - (each.late ? 1 : 0), log: each.log }];
     const [answer] = this.scene.run({ kind: 'report-failed-replicas', node, incarnation, replicas });
     const after = this.scene.image.topicsById.get(topicId)?.partitions[index];
     expect(answer?.kind).toBe(each.late ? 'refused' : 'done');
-    if (each.late || replication === 'quorum') return;
+    if (each.late || replication === 'quorum' || each.log?.failed === false) return;
     expect(after?.leaderTerm).toBe(leaderTerm + 1);
-    expect([after?.leader, ...(after?.isr ?? []), ...(after?.elr ?? [])]).not.toContain(node);
+    expect([after?.leader, ...(after?.isr ?? [])]).not.toContain(node);
+    if (each.log === undefined) expect(after?.elr).not.toContain(node);
   }
 
   #propose(each: Extract<Act, { readonly kind: 'isr' }>): void {
@@ -254,6 +274,11 @@ function brokenStep(before: Partition, after: Partition, by: Act['kind']): strin
     return 'a change without a version';
   if (after.replication === 'quorum') return null;
   if (leaderMoved && after.leaderTerm === before.leaderTerm) return 'another leader in the same term';
+  if (isOfflineReplica(after, after.leader)) return 'an offline replica leads';
+  // A sole replica that reports its failed log as whole has missed nothing.
+  const isSoleAndBack =
+    after.replicas.length === 1 && isOfflineReplica(before, after.replicas[0]) && after.lossy.length === 0;
+  if (isSoleAndBack && (by === 'restart' || by === 'fail')) return null;
   const elected = leaderMoved && after.unclean && after.leaderTerm > before.leaderTerm;
   const joined = after.isr.filter((member) => !before.isr.includes(member));
   if (
@@ -277,10 +302,16 @@ function check(history: History, before: MetadataImage, each: Act): void {
   }
 }
 
+function isBehindReport({ lastTerm, end }: Partition['lossy'][number]): boolean {
+  return lastTerm < REPORTS[1].lastTerm || (lastTerm === REPORTS[1].lastTerm && end < REPORTS[1].end);
+}
+
 /** It was elected because its log is ahead of that of a restarted ELR member. */
 function outranksElr(before: Partition, after: Partition, member: number): boolean {
   const own = before.lossy.find((each) => each.node === member);
   if (own === undefined || after.leader !== member) return false;
+  if (own.failed)
+    return after.lossy.some((each) => before.elr.includes(each.node) && !each.failed && isBehindReport(each));
   const eligible = after.lossy.filter((each) => before.elr.includes(each.node));
   return eligible.some(({ lastTerm, end }) => (own.lastTerm === lastTerm ? own.end > end : own.lastTerm > lastTerm));
 }
@@ -308,8 +339,7 @@ describe('random histories of the cluster', () => {
         expect(decodeImage(encodeImage(image))).toEqual({ kind: 'image', image });
         for (const record of records) expect(decodeRecord(encodeRecord(record))).toEqual({ kind: 'record', record });
       }),
-      // Some seeds, such as 1, restart a sole replica whose log had failed. It becomes eligible again, which `brokenStep` rejects.
-      { seed: SEED + 2, numRuns: 120 },
+      { seed: SEED, numRuns: 120 },
     );
     for (const times of Object.values(reached)) expect(times).toBeGreaterThan(20);
   });

@@ -201,8 +201,7 @@ function brokenPartition(image: MetadataImage, partition: Partition, min: number
   if (replication === 'quorum') return null;
   if (isr.some((node) => elr.includes(node))) return 'a member of both ISR and ELR';
   if (isr.length >= min && elr.length > 0) return 'an ELR beside a full ISR';
-  if (lossy.some((each) => isr.includes(each.node) || (each.failed && elr.includes(each.node))))
-    return 'a restarted member of the ISR, or a failed one of the ELR';
+  if (lossy.some((each) => isr.includes(each.node))) return 'a restarted member of the ISR';
   if (![...isr, ...elr].every((node) => replicas.includes(node))) return 'a stranger in ISR or ELR';
   if (isr.some((node) => image.brokers.get(node)?.fenced !== false)) return 'a fenced member of the ISR';
   if (leader === null) return leaderIncarnation === null ? null : 'an incarnation without a leader';
