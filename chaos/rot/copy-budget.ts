@@ -37,6 +37,7 @@ export class CopyBudget extends Budget {
   readonly ledger: RecordLedger;
   readonly #cluster: SimCluster;
   readonly #options: BudgetOptions;
+  readonly #sparedFiles = new Set<object | null>();
 
   constructor(cluster: SimCluster, ledger: RecordLedger, options: BudgetOptions) {
     super(cluster, options);
@@ -55,7 +56,13 @@ export class CopyBudget extends Budget {
     return false;
   }
 
+  /** Until the file is replaced. */
+  spare(node: number, path: string): void {
+    this.#sparedFiles.add(this.#cluster.machine(node).disk.find(path));
+  }
+
   mayDamage(node: number, partition: PartitionLedger, range: ByteRange): boolean {
+    if (this.#sparedFiles.has(this.#cluster.machine(node).disk.find(range.path))) return false;
     if (!this.isDetectable(node, partition, range)) return false;
     const others = this.#stayingReplicas(partition).filter((other) => other !== node);
     const stored = copiesInLog(this.#cluster.machine(node).disk, partition);

@@ -8,7 +8,7 @@ import type { FaultContext } from '../nemesis/index.ts';
 import type { Deed } from '../schedule/index.ts';
 import type { ByteRange, CopyBudget } from './copy-budget.ts';
 import { GAP_TOPICS } from './gaps.ts';
-import { movesWithinGap, passesForOwn } from './undetectable.ts';
+import { movesWithinGap, passesForOwn, shiftsBatch } from './undetectable.ts';
 
 interface RotContext extends FaultContext {
   readonly budget: CopyBudget;
@@ -16,6 +16,8 @@ interface RotContext extends FaultContext {
 
 interface Damage extends ByteRange {
   readonly deed: Deed;
+  /** Further damage in the file could make this one undetectable. */
+  readonly isLastInFile?: boolean;
 }
 
 /** Draws damage that hits this copy, and perhaps its neighbours. */
@@ -44,7 +46,8 @@ function flip(node: number, { path, from, to }: ByteRange, bitOfBatch: number): 
 
 const headerBit: DrawDamage = ({ cluster, random }, node, copy, partition) => {
   const bit = random.below(8 * (random.below(2) === 0 ? UNCOVERED_BYTES : BATCH_HEADER_SIZE));
-  return movesWithinGap(cluster.machine(node).disk, partition, copy, bit) ? null : flip(node, copy, bit);
+  if (movesWithinGap(cluster.machine(node).disk, partition, copy, bit)) return null;
+  return { ...flip(node, copy, bit), isLastInFile: shiftsBatch(partition, bit) };
 };
 
 const bodyBit: DrawDamage = ({ random }, node, copy) => {
@@ -74,7 +77,7 @@ const misplacedBlock: DrawDamage = (context, node, copy, partition) => {
 
 const unreadableBlock: DrawDamage = (context, node, copy) => {
   const { path, from, to } = blockOf(context, node, copy, PAGE);
-  return { path, from, to, deed: { kind: 'bad-sector', node, path, from, length: to - from } };
+  return { path, from, to, deed: { kind: 'bad-sector', node, path, from, length: PAGE } };
 };
 
 const missingFile: DrawDamage = (context, node, { path }) => ({
@@ -108,7 +111,7 @@ function damageReplica(context: RotContext, node: number, partition: PartitionLe
     // A write or a rename that was in flight may have completed.
     if (disk.find(path) !== before || sizeOf(context, node, path) !== damage.to) return;
   }
-  act(deed);
+  if (act(deed) && damage.isLastInFile === true) budget.spare(node, path);
 }
 
 function onAllReplicas(draw: DrawDamage, partitions = PARTITIONS_PER_FAULT): RotFault {

@@ -2,15 +2,20 @@
  * Damage that Kafka's batch format cannot show to a reader: its CRC covers neither the base offset nor the partition. See
  * docs/internals/formats.md.
  */
-import { batchBaseOffset, nextBatch } from '../../storage/batch/index.ts';
+import { nextBatch } from '../../storage/batch/index.ts';
 import { copiesInLog } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
 import type { SimDisk } from '../sim/index.ts';
 import type { ByteRange } from './copy-budget.ts';
 
+/** Whether this bit is a low one of a base offset that only the batch's neighbours can contradict. */
+export function shiftsBatch({ isCompacted }: PartitionLedger, bit: number): boolean {
+  return isCompacted && bit >= 48 && bit < 64;
+}
+
 /** Whether flipping this bit of the batch gives it offsets that still lie between its intact neighbours. */
 export function movesWithinGap(disk: SimDisk, partition: PartitionLedger, { batch }: StoredCopy, bit: number): boolean {
-  if (!partition.isCompacted || bit >= 64) return false;
+  if (!shiftsBatch(partition, bit)) return false;
   const base = Number(BigInt(batch.base) ^ (1n << BigInt(56 - 8 * (bit >> 3) + (bit & 7))));
   const batches = copiesInLog(disk, partition).map((copy) => copy.batch);
   const at = batches.indexOf(batch);
@@ -23,7 +28,7 @@ export function passesForOwn(disk: SimDisk, partition: PartitionLedger, range: B
   const fits = (position: number, base: number): boolean => {
     const at = position - range.from;
     if (at < 0 || nextBatch(block, at).kind !== 'batch') return false;
-    return partition.isCompacted || batchBaseOffset(block.subarray(at)) === base;
+    return partition.isCompacted || Buffer.from(block).readBigInt64BE(at) === BigInt(base);
   };
   return copiesInLog(disk, partition).some(
     ({ path, from, to, batch }) => path === range.path && (fits(from, batch.base) || fits(to, batch.end)),
