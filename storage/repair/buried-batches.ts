@@ -6,7 +6,7 @@
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
-import type { OffsetRange } from '../log-integrity.ts';
+import type { Donor, OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
@@ -14,26 +14,48 @@ import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
+import { donate } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
+import { chainsOf, compareChain } from './witnesses.ts';
 
 export class BuriedBatches implements PieceSource {
   readonly compactedEnd: Offset = offset(0);
   readonly isOwn = true;
+  /** False if some batch could be another log's. */
+  areConfirmed = true;
   readonly #log: RepairedLog['log'];
   readonly #segment: Segment;
-  #found: readonly FoundBatch[] | null = null;
+  readonly #found: FoundBatch[] = [];
 
-  constructor({ log }: RepairedLog, segment: Segment) {
+  private constructor({ log }: RepairedLog, segment: Segment) {
     this.#log = log;
     this.#segment = segment;
+  }
+
+  static async find(target: RepairedLog, segment: Segment, donors: readonly Donor[]): Promise<BuriedBatches> {
+    const buried = new BuriedBatches(target, segment);
+    const window = await FileWindow.open(target.log.set.ports, segment.path);
+    const witnesses: readonly Donor[] = [(request) => donate(target, request), ...donors];
+    const isNeeded = ({ header }: FoundBatch): boolean =>
+      header.end > target.log.facts.logStart &&
+      segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
+    for (const chain of chainsOf(await window.use(() => buried.#search(window)))) {
+      if (!chain.some(isNeeded)) continue;
+      const { isConfirmed, usable } = await compareChain(target.log, chain, witnesses);
+      for (const batch of usable.filter(isNeeded)) {
+        buried.#found.push(batch);
+        buried.areConfirmed &&= isConfirmed;
+      }
+    }
+    buried.#found.sort((left, right) => left.header.base - right.header.base);
+    return buried;
   }
 
   async *read(range: OffsetRange): AsyncGenerator<Piece> {
     const { set, facts } = this.#log;
     const window = await FileWindow.open(set.ports, this.#segment.path);
     try {
-      this.#found ??= await this.#search(window);
       let [at, previousTo] = [range.base, -1];
       for (const { header, position } of this.#found) {
         if (header.base < at || header.end > range.end || header.end <= facts.logStart) continue;
@@ -60,7 +82,7 @@ export class BuriedBatches implements PieceSource {
     const found: FoundBatch[] = [];
     for (const hole of this.#segment.isDoubted ? [] : this.#segment.holes)
       for await (const batch of this.#searchHole(window, hole)) found.push(batch);
-    return found.sort((left, right) => left.header.base - right.header.base);
+    return found;
   }
 
   async *#searchHole(window: FileWindow, hole: SegmentHole): AsyncGenerator<FoundBatch> {

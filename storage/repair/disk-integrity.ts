@@ -20,10 +20,19 @@ import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
 
+/** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
+export const ATTEMPTS_BEFORE_GUESS = 3;
+
 export class DiskIntegrity implements LogIntegrity {
   readonly #target: RepairedLog;
   readonly #verifier: LogVerifier;
   readonly #changes = new InTurn();
+  /** The attempts in a row that asked every donor, and how many damaged offsets the last one left. */
+  #failures = { count: 0, offsets: 0 };
+  /** The next attempt may be the last before a loss. */
+  #isLossNear = false;
+  /** Those of the last attempt, if it put off a guess. */
+  #witnesses: readonly Donor[] | null = null;
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -47,7 +56,7 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   narrow(): Promise<void> {
-    return this.#changes.run(() => this.#guarded(() => this.#narrow()));
+    return this.#changes.run(() => this.#guarded(() => this.#prepareForLoss()));
   }
 
   replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void> {
@@ -73,26 +82,42 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#target.log.set.segments.filter(({ holes, removed }) => holes.length > 0 && !removed);
   }
 
+  #damagedOffsets(): number {
+    return this.holes.reduce((sum, { base, end }) => sum + end - base, 0);
+  }
+
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
+    const isLossNear = this.#isLossNear;
+    this.#isLossNear = false;
+    this.#witnesses = null;
     const reached = new Set<Donor>();
-    const donors = given.map((donor): Donor => async (request) => {
-      const response = await donor(request);
-      if (response !== null) reached.add(donor);
-      return response;
+    const missed = new Set<Donor>();
+    const donors = given.map((ask) => {
+      const donor: Donor = async (request) => {
+        const response = await ask(request);
+        (response === null ? missed : reached).add(donor);
+        return response;
+      };
+      return donor;
     });
     // Hole marks may still be on their way to the files.
     await log.pipeline.barrier(() => undefined);
     const damaged = this.#damagedSegments();
     await this.#fillInPlace(donors);
     await this.#recheck();
-    await this.#fillByRewrite(donors, 'whole');
+    for (const { base } of this.#damagedSegments())
+      for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
+    const failures = this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count;
+    const mayGuess = (): boolean => isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
     if (reached.size > 0) {
       await this.#narrow();
       await this.#fillInPlace(donors);
-      await this.#fillByRewrite(donors, 'partial');
-      if (reached.size === given.length && log.set.hasGaps) await this.#fillByRewrite(donors, 'last-resort');
+      await this.#fillPartly(donors, 'partial', mayGuess);
+      const answering = donors.filter((donor) => !missed.has(donor));
+      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort', mayGuess);
     }
+    this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
         await rebuildIndex(log.set.ports, segment, log.set.shape.indexIntervalBytes);
@@ -101,9 +126,8 @@ export class DiskIntegrity implements LogIntegrity {
   /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */
   async #fillInPlace(donors: readonly Donor[]): Promise<void> {
     const { log, holes } = this.#target;
-    const damagedOffsets = (): number => this.holes.reduce((sum, { base, end }) => sum + end - base, 0);
-    for (let before = Infinity; damagedOffsets() < before;) {
-      before = damagedOffsets();
+    for (let before = Infinity; this.#damagedOffsets() < before;) {
+      before = this.#damagedOffsets();
       for (const donor of donors)
         for (const segment of this.#damagedSegments())
           for (const { from } of segment.holes) {
@@ -115,21 +139,39 @@ export class DiskIntegrity implements LogIntegrity {
     }
   }
 
-  async #fillByRewrite(donors: readonly Donor[], effort: Effort): Promise<void> {
-    const isOneAtATime = this.#target.log.set.hasGaps && donors.length > 0;
+  /** The sets of donors whose batches one rewrite may mix. */
+  #sources(donors: readonly Donor[]): readonly (readonly Donor[])[] {
+    return this.#target.log.set.hasGaps && donors.length > 0 ? donors.map((donor) => [donor]) : [donors];
+  }
+
+  async #fillPartly(donors: readonly Donor[], effort: Effort, mayGuess: () => boolean): Promise<void> {
+    const target = this.#target;
+    const asked = effort === 'last-resort' ? donors.map(mustAnswer) : donors;
     for (const { base } of this.#damagedSegments())
-      for (const some of isOneAtATime ? donors.map((donor) => [donor]) : [donors]) {
+      for (const some of this.#sources(asked)) {
         // A partial rewrite may drop the bytes in which a batch is buried.
-        if (effort !== 'whole')
-          await this.#rewrite(base, effort, (segment) => new BuriedBatches(this.#target, segment));
-        await this.#rewrite(base, effort, () => new Donations(this.#target, some));
+        if (!(await this.#useBuried(base, donors, mayGuess))) break;
+        const others = asked.filter((donor) => !some.includes(donor));
+        await this.#rewrite(base, new Donations(target, some), effort, new Donations(target, others));
       }
   }
 
-  async #rewrite(base: number, effort: Effort, sourceOf: (segment: Segment) => PieceSource): Promise<void> {
+  /** False if batches remain buried in the segment. */
+  async #useBuried(base: number, donors: readonly Donor[], mayGuess: () => boolean): Promise<boolean> {
+    const segment = this.#damagedSegments().find((each) => each.base === base);
+    if (segment === undefined) return true;
+    const buried = await BuriedBatches.find(this.#target, segment, donors);
+    if (!buried.areConfirmed && !mayGuess()) {
+      this.#witnesses = donors;
+      return false;
+    }
+    return unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run());
+  }
+
+  async #rewrite(base: number, source: PieceSource, effort: Effort, fallback?: PieceSource): Promise<void> {
     const segment = this.#damagedSegments().find((each) => each.base === base);
     if (segment !== undefined)
-      await unlessAbandoned(new RewritingFill(this.#target, segment, sourceOf(segment), effort).run());
+      await unlessAbandoned(new RewritingFill(this.#target, segment, source, effort, fallback).run());
   }
 
   /** A read error may have passed, or an operator may have restored the file. */
@@ -140,6 +182,14 @@ export class DiskIntegrity implements LogIntegrity {
       for (const hole of segment.holes) await this.#resurvey(segment, hole);
       if (holes.version !== version) await holes.withoutHandle(segment, () => Promise.resolve());
     }
+  }
+
+  async #prepareForLoss(): Promise<void> {
+    this.#isLossNear = true;
+    await this.#narrow();
+    const witnesses = this.#witnesses;
+    if (witnesses !== null)
+      for (const { base } of this.#damagedSegments()) await this.#useBuried(base, witnesses, () => true);
   }
 
   async #narrow(): Promise<void> {
@@ -171,11 +221,22 @@ export class DiskIntegrity implements LogIntegrity {
   }
 }
 
-/** The holes remain, for the next donor or the next attempt. */
-async function unlessAbandoned(step: Promise<void>): Promise<void> {
+/** A timeout does not show that the donor lacks a range. */
+function mustAnswer(donor: Donor): Donor {
+  return async (request) => {
+    const response = await donor(request);
+    if (response === null) throw new RepairAbandoned('a donor did not answer');
+    return response;
+  };
+}
+
+/** False: the holes remain, for the next donor or the next attempt. */
+async function unlessAbandoned(step: Promise<void>): Promise<boolean> {
   try {
     await step;
+    return true;
   } catch (error) {
     if (!(error instanceof RepairAbandoned)) throw error;
+    return false;
   }
 }

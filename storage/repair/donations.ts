@@ -84,11 +84,12 @@ export class Donations implements PieceSource {
 
   /** Each piece is from the first donor that has it. */
   async *read(range: OffsetRange): AsyncGenerator<Piece> {
-    for (let at = offset(Math.max(range.base, this.#log.facts.logStart)); at < range.end;) {
+    const first = offset(Math.max(range.base, this.#log.facts.logStart));
+    for (let at = first; at < range.end;) {
       const request = firstTermOf(this.#log.facts, { base: at, end: range.end });
       if (request.end <= at) throw new RepairAbandoned('the log was truncated');
       // The log may begin inside a batch.
-      const lowest = at === this.#log.facts.logStart ? range.base : at;
+      const lowest = at === first ? range.base : at;
       const { pieces, end } = await this.#ask(request, lowest);
       yield* pieces;
       at = end;
@@ -103,6 +104,9 @@ export class Donations implements PieceSource {
       if (!(response.end > request.base && response.end <= request.end)) continue;
       const pieces = response.kind === 'batches' ? this.#checked(donor, request, lowest, response) : null;
       if (pieces !== null) return { pieces, end: response.end };
+      // A batch that begins too early cannot be stored, but the next one can.
+      const first = response.kind === 'batches' ? scanSegmentBytes(asBuffer(response.bytes)).batches[0]?.header : null;
+      if (first != null && first.base < lowest && first.end > request.base) end = offset(Math.min(end, first.end));
       end = offset(Math.min(end, response.end));
     }
     return { pieces: [{ base: request.base, end, bytes: null }], end };

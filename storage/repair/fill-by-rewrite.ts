@@ -11,11 +11,13 @@
  * In that order, every step leaves the log as an interrupted compaction would. The cleaner's next round removes the additions again.
  */
 import { offset } from '../../raft/index.ts';
-import { isEmptyBatch, isGapBatch, readBatchHeader } from '../batch/index.ts';
+import { isEmptyBatch, isGapBatch, readBatchHeader, storedRecords, walkRawRecords } from '../batch/index.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import type { Compactable } from '../log/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { Steps } from '../steps.ts';
+import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -26,8 +28,8 @@ import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor whose own damage may hide a
- * tombstone that this log has dropped.
+ * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor that is damaged where the
+ * two logs must be compared. The other donors stand in there.
  */
 export type Effort = 'whole' | 'partial' | 'last-resort';
 
@@ -36,6 +38,9 @@ export class RewritingFill {
   readonly #segment: Segment;
   readonly #donations: PieceSource;
   readonly #effort: Effort;
+  readonly #fallback: PieceSource | undefined;
+  /** From here on, a value may stay that the donor has dropped. */
+  #keepsTombstonesFrom = Infinity;
   /** Good batches that end by here, or begin from here, are adjusted. */
   #dropsUntil = -Infinity;
   #addsFrom = Infinity;
@@ -44,7 +49,8 @@ export class RewritingFill {
   #hasGapBatches = false;
 
   /** In a log with gaps, `donations` must come from one donor. */
-  constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort) {
+  constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
+    this.#fallback = fallback;
     this.#target = target;
     this.#segment = segment;
     this.#donations = donations;
@@ -55,6 +61,8 @@ export class RewritingFill {
     if (!(await this.#canShrinkAHole())) return;
     const { log, cleaner } = this.#target;
     const segment = this.#segment;
+    // Before the survey, which would read the whole segment at every retry.
+    await this.#target.environment.quarantine.requireSpace(segment.bytes);
     await cleaner.exclusively(async (files) => {
       await surveyWhole(this.#target, segment);
       this.#holes = segment.holes;
@@ -111,7 +119,7 @@ export class RewritingFill {
   #rewrite(files: Compactable, segment: Segment): Promise<void> {
     const isChanged = (): boolean => this.#hasGapBatches || segment.end >= this.#addsFrom;
     return rewriteSegment(this.#target, files, segment, this.#contents(segment), () => ({
-      compactedEnd: this.#donations.compactedEnd,
+      compactedEnd: offset(Math.max(this.#donations.compactedEnd, this.#fallback?.compactedEnd ?? 0)),
       changedFrom: isChanged() ? offset(Math.max(segment.base, this.#holes[0]?.base ?? 0)) : null,
     }));
   }
@@ -146,7 +154,7 @@ export class RewritingFill {
   async *#adjusted(segment: Segment, stretch: Stretch): AsyncGenerator<Piece> {
     const [drops, adds] = [stretch.end <= this.#dropsUntil, stretch.base >= this.#addsFrom];
     const { logStart } = this.#target.log.facts;
-    const theirs = new PieceCursor((base) => this.#donations.read({ base, end: stretch.end }));
+    const theirs = new PieceCursor((base) => this.#theirs({ base, end: stretch.end }));
     let previousEnd = stretch.base;
     for await (const own of ownBatches(this.#target, segment, stretch)) {
       const range = { base: previousEnd, end: own.end };
@@ -157,13 +165,24 @@ export class RewritingFill {
     }
   }
 
+  async *#theirs(range: OffsetRange): AsyncGenerator<Piece> {
+    for await (const piece of this.#donations.read(range)) {
+      if (piece.bytes !== null || this.#effort !== 'last-resort') yield piece;
+      else {
+        this.#keepsTombstonesFrom = Math.min(this.#keepsTombstonesFrom, piece.base);
+        yield* this.#fallback?.read(piece) ?? [piece];
+      }
+    }
+  }
+
   /** `theirs` covers `own` and the gap before it. */
   async *#merged(own: OwnBatch, theirs: AsyncIterable<Piece>, drops: boolean, adds: boolean): AsyncGenerator<Piece> {
     let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
     for await (const piece of theirs) {
       if (piece.bytes === null) {
-        if ((drops && piece.end > own.base) || (adds && this.#effort !== 'last-resort'))
+        if (((drops && piece.end > own.base) || adds) && this.#effort !== 'last-resort')
           throw new RepairAbandoned('the donor is damaged where the two logs differ');
+        if (piece.end > own.base) kept = own;
       } else if (isGapBatch(piece.bytes) || isGapBatch(own.bytes)) {
         // An accepted loss is no result of compaction.
         if (piece.end > own.base) kept = own;
@@ -175,9 +194,25 @@ export class RewritingFill {
         yield piece;
       }
     }
+    const isReduced = kept === null || (kept.bytes !== null && weightOf(kept.bytes) < weightOf(own.bytes));
+    if (isReduced && own.end > this.#keepsTombstonesFrom) {
+      const budget = WorkBudget.of(this.#target.environment.clock);
+      if (await budget.run(hasTombstoneOrMarker(own.bytes))) kept = own;
+    }
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
   }
+}
+
+function* hasTombstoneOrMarker(batch: Buffer): Steps<boolean> {
+  const header = readBatchHeader(batch);
+  const records = header.control ? null : yield* storedRecords(batch, header);
+  if (records === null) return true;
+  let found = false;
+  yield* walkRawRecords(records, header.recordCount, ({ isTombstone }) => {
+    found ||= isTombstone;
+  });
+  return found;
 }
 
 /** A batch without records may still hold its producer's sequence. */

@@ -30,7 +30,13 @@ export async function fillInPlace(
     const reached: Boundary = await writeStep(target, segment, hole, donations, bytesMax);
     if (reached.position === hole.from) return;
     const from = { position: hole.from, offset: hole.base };
-    await target.holes.survey(segment, { from, isUncached: true, anchors: [reached], visit: () => false });
+    const survey = await target.holes.survey(segment, {
+      from,
+      isUncached: true,
+      anchors: [reached],
+      visit: () => false,
+    });
+    if (survey === null) return;
     hole = segment.holes.find((each) => each.from >= reached.position && each.from < first.to);
   }
 }

@@ -4,6 +4,7 @@ import { batchBaseOffset, batchEndOffset, clipEmptyBatch, isEmptyBatch } from '.
 import { DiskError } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
 import type { OffsetRange } from '../log-integrity.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { salvageInto } from '../segment/file-window.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -33,13 +34,17 @@ export async function replaceRange(
       const givenUp = await differingBytes(target, segment, part, wanted);
       if (givenUp.length === 0) continue;
       // The other holes lose their damaged bytes in the rewrite too.
-      const others = stretchesOf(segment).filter((each) => each.hole?.kind === 'bytes' && !overlaps(each, part));
+      const others = stretchesOf(segment).filter((each) => hasDamagedBytes(each) && !overlaps(each, part));
       await target.environment.quarantine.requireSpace(segment.bytes);
       await quarantine(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
       const effects = { compactedEnd: offset(0), changedFrom: part.base };
       await rewriteSegment(target, files, segment, contents(target, segment, part, wanted), () => effects);
     }
   });
+}
+
+function hasDamagedBytes({ hole, from, to }: Stretch): boolean {
+  return hole !== null && (hole.kind !== 'mark' || to - from > BATCH_HEADER_BYTES);
 }
 
 function overlaps(left: OffsetRange, right: OffsetRange): boolean {

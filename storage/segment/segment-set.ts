@@ -230,6 +230,8 @@ export class SegmentSet {
   replace(group: readonly Segment[], segment: Segment): void {
     const at = this.#segments.findIndex((other) => other === group[0]);
     assert(at >= 0 && group[0]?.base === segment.base, () => `no segment at ${segment.base} to replace`);
+    // A read that was under way may have opened an old file again, just before the rename.
+    for (const { path } of group) this.ports.files.forget(path);
     const replaced = this.#segments.splice(at, group.length, segment);
     assert(
       replaced.every((other, index) => other === group[index]),

@@ -1,6 +1,7 @@
 /** Replicas of one log on simulated machines, which repair each other. */
 import { offset, present } from '../../raft/index.ts';
 import type { Donor, LogSettings, ReplicaLog, Store, StoredBatch } from '../../storage/index.ts';
+import { ATTEMPTS_BEFORE_GUESS } from '../../storage/repair/disk-integrity.ts';
 import { StoreRig } from './store-rig.ts';
 
 export class Copy extends StoreRig {
@@ -89,12 +90,13 @@ export function hex(batches: readonly Pick<StoredBatch, 'bytes'>[]): string[] {
   return batches.map(({ bytes }) => Buffer.from(bytes).toString('hex'));
 }
 
-/** Until a round changes no hole. */
+/** Until no hole is left, or further rounds would change none. */
 export async function healAll(copies: readonly Copy[]): Promise<void> {
   const state = () => JSON.stringify(copies.map(({ holes }) => holes));
   for (const copy of copies) await copy.verify();
-  for (let before = ''; before !== state();) {
-    before = state();
+  for (let idle = 0; idle <= ATTEMPTS_BEFORE_GUESS && copies.some(({ holes }) => holes.length > 0);) {
+    const before = state();
     for (const copy of copies) await copy.heal(copies);
+    idle = before === state() ? idle + 1 : 0;
   }
 }

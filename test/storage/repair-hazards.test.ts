@@ -1,0 +1,233 @@
+/** Repairs whose sources mislead, and repairs that meet other work on the log. */
+import { describe, expect, it } from 'vitest';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
+import { byteCount, millis, offset, present } from '../../raft/index.ts';
+import { emptyBatch, holeMark } from '../../storage/batch/index.ts';
+import { positionOf } from '../../src/replication/replica/batch-bytes.ts';
+import { LogFailed } from '../../storage/index.ts';
+import type { Donor, ReplicaLog } from '../../storage/index.ts';
+import type { DiskLog } from '../../storage/log/disk-log.ts';
+import { keyed, records } from './keyed-batches.ts';
+import { Copy, healAll, hex } from './repair-rig.ts';
+import { change, GROUP, makeBatch } from './store-rig.ts';
+
+const BATCHES = Array.from({ length: 30 }, (_, index) => makeBatch(index * 2, 1, { records: 2, bytes: 200 }));
+const NO_INDEX = { indexIntervalBytes: 1e6 };
+const down: Donor = () => Promise.resolve(null);
+const pathOf = (copy: Copy) => present(copy.segments[0], 'a segment');
+const donorOf = (copy: Copy, other: Copy) => present(copy.donors([other])[0], 'a donor');
+const read = async (log: ReplicaLog, from: number) =>
+  log.read(offset(from), { end: log.logEnd, bytesMax: byteCount(200), atLeastOne: true, failsAtHole: true });
+
+async function retry(copy: Copy, donors: () => readonly Donor[]): Promise<void> {
+  await copy.verify();
+  for (let attempt = 0; attempt < 6; attempt += 1) await copy.run(copy.log.integrity.repair(donors()));
+}
+
+describe.each([false, true])("another log's batches inside a hole (compact: %s)", (compact) => {
+  async function misplace() {
+    const copies = await Copy.many(3, BATCHES, { ...NO_INDEX, compact });
+    const foreign = [10, 12].map((base) => makeBatch(base, 1, { records: 2, bytes: 150, fill: 255 }).bytes);
+    const block = Buffer.concat([Buffer.alloc(250), ...foreign, Buffer.alloc(250)]);
+    overwriteAtRest(copies[0].disk, pathOf(copies[0]), 800, block);
+    return copies;
+  }
+
+  it('are not used if a peer contradicts one of them', async () => {
+    const [copy, donor] = await misplace();
+    for (const index of [4, 5]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect(copy.holes).toEqual([[8, 12]]);
+    expect(await copy.contents(12)).toEqual(hex(BATCHES.slice(6)));
+  });
+
+  it('are not used while a peer is down', async () => {
+    const [copy, donor, whole] = await misplace();
+    for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
+    await retry(copy, () => [donorOf(copy, donor), down]);
+    await copy.heal([whole]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
+  it('are not used before a peer has narrowed its own hole', async () => {
+    const [copy, donor] = await misplace();
+    overwriteAtRest(donor.disk, pathOf(donor), 400, Buffer.alloc(100));
+    await healAll([copy, donor]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+});
+
+describe('a compacted log whose donors are damaged too', () => {
+  const pairs = ['gone=1', 'a=1', 'b=1', 'c=1', 'gone=', 'd=1', 'e=1', 'f=1', 'e=2', 'g=1', 'h=1'];
+  const batches = pairs.map((pair, index) => keyed(index, pair));
+  const live = pairs.map((pair, index) => `${index}:${pair}`).filter((record) => !/gone|e=1/.test(record));
+  const three = () => Copy.many(3, batches, { compact: true, segmentBytesMax: 150 });
+  const compacted = async (copy: Copy) => {
+    for (const now of [1e4, 2e4]) await copy.run(copy.log.compact(now, copy.log.logEnd, []));
+    return records(copy, copy.log);
+  };
+
+  it('takes a value from one and its tombstone from another', async () => {
+    const [copy, first, second] = await three();
+    await compacted(copy);
+    for (const each of [copy, second]) each.flip(batches[1]);
+    second.flip(batches[0]);
+    first.flip(batches[4]);
+    await retry(copy, () => copy.donors([first, second]));
+    expect(await compacted(copy)).toEqual(live);
+  });
+
+  it('does not take a timeout for a lost tombstone', async () => {
+    const [copy, other] = await three();
+    await compacted(copy);
+    copy.flip(batches[1]);
+    await retry(copy, () => [(request) => (request.base < 2 ? donorOf(copy, other) : down)(request)]);
+    await copy.heal([other]);
+    expect(await compacted(copy)).toEqual(live);
+  });
+
+  it('is repaired although the donor has an earlier hole, and keeps the tombstones of that range', async () => {
+    const [copy, donor] = await three();
+    await compacted(donor);
+    donor.flip(batches[1]);
+    copy.flip(batches[6]);
+    await retry(copy, () => copy.donors([donor]));
+    expect(copy.holes).toEqual([]);
+    expect(await compacted(copy)).toEqual(live);
+  });
+});
+
+describe('a rewrite', () => {
+  it('uses an unconfirmed buried batch before a loss, although a peer is down', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
+    for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
+    for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
+    await retry(copy, () => [donorOf(copy, donor), down]);
+    expect(copy.holes).toEqual([[8, 14]]);
+    await copy.run(copy.log.integrity.narrow());
+    expect(copy.holes.flat()).toEqual([8, 10, 12, 14]);
+  });
+
+  it('fills the whole batches of a mark that begins inside one', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, {});
+    await donor.persist(donor.log, { logStart: 9 });
+    const mark = holeMark({ base: 9, end: 14 }, 1, -1);
+    await copy.persist(copy.log, {
+      reset: { end: 9, term: 1 },
+      append: [{ position: positionOf(mark), bytes: mark }, ...BATCHES.slice(7)],
+    });
+    await retry(copy, () => copy.donors([donor]));
+    expect(await copy.contents(10)).toEqual(hex(BATCHES.slice(5)));
+  });
+
+  it('is not repeated without progress', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { compact: true });
+    for (const index of [2, 3, 6, 9]) copy.flip(BATCHES[index]);
+    for (const index of [2, 9]) donor.flip(BATCHES[index]);
+    await copy.persist(copy.log, { logStart: 5 });
+    await retry(copy, () => copy.donors([donor]));
+    const synced: string[] = [];
+    copy.disk.onSync = (path) => synced.push(path);
+    await retry(copy, () => copy.donors([donor]));
+    expect(synced).toEqual([]);
+  });
+
+  it('survives a log start that moves into a batch at any request', async () => {
+    for (let moment = 0; moment < 16; moment += 1) {
+      const [copy, other] = await Copy.many(2, BATCHES, {});
+      await copy.restart(() => removeAtRest(copy.disk, pathOf(copy)));
+      await other.persist(other.log, { logStart: 9 });
+      other.flip(BATCHES[6]);
+      let requests = 0;
+      const donor: Donor = (request) => {
+        if (requests++ === moment) copy.log.persist(change({ logStart: 9 }), () => undefined);
+        return other.log.integrity.copy(request);
+      };
+      await retry(copy, () => [donor]);
+      expect(copy.holes).toEqual([[12, 14]]);
+    }
+  });
+
+  it("for a loss quarantines the damaged bytes in another hole's mark", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { compact: true });
+    for (const index of [2, 6, 9]) copy.flip(BATCHES[index]);
+    for (const index of [2, 9]) donor.flip(BATCHES[index]);
+    await copy.heal([donor]);
+    const lost = { base: offset(18), end: offset(20) };
+    await copy.run(copy.log.integrity.replace(lost, [emptyBatch(lost, 1, 5)]));
+    expect(copy.store.status().quarantine.map(({ bytes }) => bytes)).toEqual([2 * 261]);
+  });
+});
+
+describe.each([false, true])('a repair under reads and verification (compact: %s)', (compact) => {
+  it.each(['truncation', 'trim', 'reset', 'deletion', 'full disk', 'close'])('meets a %s', async (event) => {
+    for (const seed of [1, 4, 8, 17, 25]) {
+      const [copy, donor] = await Copy.many(
+        2,
+        BATCHES,
+        { compact, segmentBytesMax: 3000, indexIntervalBytes: 300 },
+        seed,
+      );
+      await copy.restart(() =>
+        copy.segments.forEach((path) => overwriteAtRest(copy.disk, path, 800, Buffer.alloc(900))),
+      );
+      donor.flip(BATCHES[20]);
+      await copy.verify();
+      const { log } = copy;
+      let isOver = false;
+      const quietly = (work: Promise<unknown>) =>
+        work.then(
+          () => true,
+          (error: unknown) => {
+            if (!(error instanceof LogFailed)) throw error;
+            return false;
+          },
+        );
+      const loop = async (step: () => Promise<unknown>) => {
+        for (let count = 0; count < 300 && !isOver; count += 1) await quietly(step());
+      };
+      const work = Promise.all([
+        quietly(log.integrity.repair(copy.donors([donor]))).finally(() => (isOver = true)),
+        loop(() => log.integrity.verify({ base: offset(54), end: log.logEnd }, 200)),
+        ...[26, 56].map((from) => loop(() => read(log, from))),
+      ]);
+      await copy.world.runFor(millis(seed * 3));
+      let expected = BATCHES;
+      if (event === 'truncation') {
+        const to = [10, 14, 42, 44, 52][seed % 5] ?? 0;
+        const append = [0, 1, 2, 3].map((index) => makeBatch(to + index, 2));
+        await copy.persist(log, { truncateTo: to, append });
+        expected = [...BATCHES.slice(0, to / 2), ...append];
+      } else if (event === 'trim') {
+        await copy.persist(log, { logStart: [11, 30, 41, 45, 50][seed % 5] ?? 0 });
+        expected = BATCHES.slice(log.logStart >> 1);
+      } else if (event === 'reset') {
+        expected = [makeBatch(30, 2)];
+        await copy.persist(log, { reset: { end: 30, term: 2 }, append: expected });
+      } else if (event === 'deletion') {
+        await copy.run(copy.store.deleteLog(GROUP));
+        copy.log = await copy.openLog(copy.store, copy.settings);
+        expected = [makeBatch(0, 2)];
+        await copy.persist(copy.log, { append: expected });
+      } else if (event === 'full disk') {
+        copy.disk.capacityBytes = copy.disk.usedBytes();
+        await copy.world.runFor(millis(200));
+        copy.disk.capacityBytes = Infinity;
+      } else await copy.run(copy.store.close());
+      await copy.run(work);
+      if (event === 'close') {
+        copy.kill();
+        await copy.start();
+      }
+      donor.disk.flipBit(present(donor.segments[1], 'a segment'), 1062 * 8);
+      await donor.heal([]);
+      await copy.heal([donor]);
+      expect(await copy.contents(), `seed ${seed}`).toEqual(hex(expected));
+      // A handle of a replaced file would have caused such errors.
+      expect((copy.log as DiskLog).set.segments.filter(({ unconfirmedErrors }) => unconfirmedErrors > 0)).toEqual([]);
+      copy.powerLoss();
+      await copy.start();
+      expect(await copy.contents(), `seed ${seed}`).toEqual(hex(expected));
+    }
+  });
+});
