@@ -35,6 +35,7 @@ import type { Leading } from './partition-writes.ts';
 import type { ProducerPeers } from './producer-replay.ts';
 import { ProducerTracker } from './producer-tracker.ts';
 import type { QueueHooks } from './queue-hooks.ts';
+import { readPastEmpty } from './read-past-empty.ts';
 import type { AbortedTransaction } from './aborted-transaction.ts';
 import type { MarkerOutcome, TransactionMarker } from './transaction-marker.ts';
 import { TopicTraffic } from './traffic.ts';
@@ -349,7 +350,10 @@ export class Partition {
       const aborted = committed ? abortedIn(entries, from, run.positions) : null;
       return { ...nothing, run, aborted };
     };
-    const read = log.read(toOffset(from), { end, bytesMax, atLeastOne, failsAtHole: true });
+    const limit = { end, bytesMax, atLeastOne, failsAtHole: true };
+    const found = log.read(toOffset(from), limit);
+    const read =
+      found instanceof Promise ? found.then((run) => readPastEmpty(log, run, limit)) : readPastEmpty(log, found, limit);
     if (!(read instanceof Promise)) return filled(read);
     const onRead = (run: BatchRun): PartitionRead | PartitionRefusal => {
       const first = run.positions[0]?.base ?? Infinity;

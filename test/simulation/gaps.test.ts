@@ -3,8 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { GroupAdmin, Producer, TransactionalProducer } from '../../src/client/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
+import { MirrorRig } from '../mirror/mirror-rig.ts';
 import { accept, flip, inRanges, leaderOf, ONE, spoil, startAgain, storedBatches, UNCACHED } from './gap-rig.ts';
 import { clientOf, committedRecords, offsetsOf } from './restore-rig.ts';
+import { ShareMember } from './share-member.ts';
 import { tell } from './story.ts';
 
 const record = (value: string) => ({ topic: 't', partition: 0, key: Buffer.from(value), value: Buffer.from(value) });
@@ -104,6 +106,80 @@ it('writes a lost change of voters again, and a gap that is damaged in turn', ()
     expect(listed(stage)[0]).toMatchObject({ base, voters });
     expect(decodeImage(encodeImage(stage.cluster.image())).image.topicsByName.get('t').gaps).toEqual(listed(stage));
     expect(await values(stage)).toBe('b');
+  }));
+
+it('serves a gap together with the next record, however little is asked for', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await write(stage, 'abc');
+    await spoil(stage, 't', [1]);
+    await accept(stage, 't');
+    const read = stage.cluster.replica(1, 't', 0).read(1, 1, true, { term: null, lastFetchedTerm: null });
+    expect((await stage.wait(read)).run.positions.map(({ base }) => base)).toEqual([1, 2]);
+  }));
+
+it('holds a share group at a hole until it is repaired or given up', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await stage.wait(
+      stage.admin.alterConfigs({ kind: 'group', name: 'g' }, [{ key: 'share.auto.offset.reset', value: 'earliest' }]),
+    );
+    await write(stage, 'abcd');
+    await spoil(stage, 't', [1, 2]);
+    const host = {
+      client: () => clientOf(stage),
+      until: (work) => stage.wait(work),
+      pass: (ms) => stage.cluster.run(ms),
+      leader: () => 1,
+    };
+    const member = await new ShareMember(host, 'one').join();
+    const delivered = async () => [...(await member.take(1)), ...(await member.fetch())].map(({ value }) => value);
+    expect(await delivered()).toEqual(['a']);
+    flip(stage, 1, 't', 1);
+    await stage.wait(leaderOf(stage, 't').losses.assess('t', 0));
+    expect(await delivered()).toEqual(['b']);
+    await accept(stage, 't');
+    expect(await delivered()).toEqual(['d']);
+  }));
+
+it('holds a mirror at a hole of its source, and then copies the gap', async () => {
+  const rig = await MirrorRig.start(ONE, ONE);
+  const [source, target] = [rig.source, rig.target].map(({ cluster }) => ({
+    cluster,
+    wait: (work) => cluster.wait(work),
+  }));
+  await rig.source.topic('t');
+  await write(source, 'abc');
+  await spoil(source, 't', [1]);
+  await rig.create();
+  await rig.run(5000);
+  expect(await values(target)).toBe('a');
+  await accept(source, 't');
+  await rig.until(({ lag }) => lag === 0);
+  expect(await committedRecords(target, 't')).toEqual(['0:a', '2:c']);
+});
+
+it('compacts across a gap, and does not write it again after a restart', () =>
+  tell(UNCACHED, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', {
+      configs: { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.cleanable.dirty.ratio': '0' },
+    });
+    const compact = async (letters: string): Promise<void> => {
+      await write(stage, letters);
+      for (let round = 0; round < 3; round += 1) {
+        await cluster.run(1500);
+        for (const { node } of cluster.nodes()) node.maintenance.checkNow();
+      }
+    };
+    await compact('abbcd');
+    await spoil(stage, 't', [2]);
+    await accept(stage, 't');
+    await compact('ae');
+    await spoil(stage, 't', [], true);
+    await expectSameBatches(stage);
+    expect(await values(stage)).toBe('cdae');
+    expect(cluster.nodes().map(({ store }) => store.status().quarantine.length)).toEqual([1, 1, 1]);
   }));
 
 describe.each([

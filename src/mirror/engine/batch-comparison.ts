@@ -3,15 +3,16 @@
  *
  * A copy carries this cluster's terms, so the source's epochs cannot show whether the logs have diverged. The content can.
  */
-import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, isGapMark, readBatchHeader } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 
 const isComplete = ({ recordCount, lastOffsetDelta, hasDeleteHorizon }: BatchHeader): boolean =>
   recordCount === lastOffsetDelta + 1 && !hasDeleteHorizon;
 
-/** False where compaction, on either side, has left nothing to compare. It keeps the offset range of a batch that has records. */
+/** False where compaction or a loss, on either side, has left nothing to compare. A batch that keeps records keeps its offset range. */
 export function batchesDiffer(ours: Buffer, theirs: Buffer): boolean {
   const [own, source] = [readBatchHeader(ours), readBatchHeader(theirs)];
+  if (isGapMark(own) || isGapMark(source)) return false;
   if (own.recordCount === 0 || source.recordCount === 0 || source.baseOffset > own.baseOffset + own.lastOffsetDelta)
     return false;
   if (

@@ -4,7 +4,7 @@
  * The source keeps both for `delete.retention.ms`, so a gap is harmless for that long after the copy last had all that the source
  * had (docs/internals/mirroring.md).
  */
-import { BATCH_HEADER_SIZE, BATCH_MAGIC, nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, BATCH_MAGIC, isGapMark, nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { retainedUntil } from '../../cluster/metadata/index.ts';
 
@@ -51,7 +51,7 @@ export class CompactionGuard {
       const { baseOffset, lastOffsetDelta, recordCount } = header;
       const batchEnd = baseOffset + lastOffsetDelta + 1;
       if (batchEnd <= end) continue;
-      if (baseOffset > end || (recordCount <= lastOffsetDelta && !isFiller(header)))
+      if (baseOffset > end || (recordCount <= lastOffsetDelta && !isFiller(header) && !isGapMark(header)))
         return (
           `the source compacted records from offset ${end} on while the copy was behind for longer than delete.retention.ms, ` +
           'so tombstones or transaction markers may be missing; delete the copy to mirror the topic again'

@@ -82,6 +82,8 @@ export async function verifyFaultSample(root: string): Promise<void> {
     const member = await memberIn(root, name);
     if (name === 'new') await restoreLog({ ...member, from: join(root, 'backup') });
     const log = await openLog({ ...member, machine, relocated: true });
-    assert.deepEqual(await log.query((state) => state).finally(() => log.close()), ['a1', 'migrated', 'b2']);
+    const found = await log.query((state) => state);
+    await log.close();
+    assert.deepEqual(found, ['a1', 'migrated', 'b2']);
   }
 }
