@@ -8529,7 +8529,7 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.overridesSet != null && $Object.hasOwnProperty.call(message, "overridesSet"))
                     $root.flotilla.metadata.OverridesSet.encode(message.overridesSet, writer.uint32(/* id 52, wireType 2 =*/418).fork(), _depth + 1).ldelim();
                 if (message.gapsSet != null && $Object.hasOwnProperty.call(message, "gapsSet"))
-                    $root.flotilla.metadata.GapsSet.encode(message.gapsSet, writer.uint32(/* id 60, wireType 2 =*/482).fork(), _depth + 1).ldelim();
+                    $root.flotilla.metadata.GapsSet.encode(message.gapsSet, writer.uint32(/* id 53, wireType 2 =*/426).fork(), _depth + 1).ldelim();
                 if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
                     $root.flotilla.metadata.Backups.encode(message.backupsSet, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.mirror != null && $Object.hasOwnProperty.call(message, "mirror"))
@@ -8718,7 +8718,7 @@ export const flotilla = $root.flotilla = (() => {
                             message.overridesSet = $root.flotilla.metadata.OverridesSet.decode(reader, reader.size(), $undefined, _depth + 1, message.overridesSet);
                             continue;
                         }
-                    case 60: {
+                    case 53: {
                             if (wireType !== 2)
                                 break;
                             message.gapsSet = $root.flotilla.metadata.GapsSet.decode(reader, reader.size(), $undefined, _depth + 1, message.gapsSet);

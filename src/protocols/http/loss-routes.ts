@@ -1,4 +1,4 @@
-/** The routes of `partition recover`. */
+/** The routes of `partition recover`: one assesses a loss, and the other accepts it. */
 import type { LossOptions } from '../../partition/index.ts';
 import type { AdminActions } from './admin-view.ts';
 import { failure, json, onCluster } from './route.ts';
