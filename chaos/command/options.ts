@@ -216,6 +216,7 @@ function checkLogShape(shape: Partial<LogShape>): void {
       'recoveries',
       'stallMs',
       'blockMs',
+      'rotEveryMs',
       'clients',
       'tailBytes',
     ].includes(name)

@@ -4,10 +4,11 @@ import type { Random } from '../../raft/index.ts';
 import type { Sizes } from '../../src/log/contract.ts';
 import type { RunResult } from '../nemesis/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
-import type { Decision } from '../schedule/index.ts';
+import type { Decision, Schedule } from '../schedule/index.ts';
 import { DivergedReplica } from './diverged-replica.ts';
 import { KeyValueWorkload } from './key-value-workload.ts';
 import type { KeyValueShape } from './key-value-workload.ts';
+import { checkHealed, ROT_SCRUB_MS, startRot } from './log-rot.ts';
 import { LOG_FAULT_NAMES } from './log-faults.ts';
 import type { LogFaultName } from './log-faults.ts';
 import { reachedMarkers } from './log-markers.ts';
@@ -43,6 +44,8 @@ export interface LogShape extends FaultPlan, KeyValueShape {
   readonly maxPendingCalls: number;
   /** Milliseconds that go by with each look at a node's clock. */
   readonly creepMs: number;
+  /** Interval at which segments are damaged on all members; 0: never. No node then loses its directory. */
+  readonly rotEveryMs: number;
   readonly sizes: Partial<Sizes>;
 }
 
@@ -62,6 +65,7 @@ export const SMALL_LOG_SIZES: Sizes = {
   batchBytes: 128,
   snapshotChunkBytes: 128,
 };
+const NO_NODE = 0;
 /** Each run draws one of these, besides its share of all faults. */
 const SPECIFIC_FAULTS: readonly LogFaultName[] = LOG_FAULT_NAMES.filter((name) =>
   /leader|transfer|voter|learner|damage|rollback|full-disk|replace|wrong-clock/.test(name),
@@ -103,6 +107,7 @@ export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): Log
     recoveries: oneOf(random, 0, 0, 1),
     clients: oneOf(random, 0, 2, 2, 3),
     blockMs: oneOf(random, 0, 0, 0, 1500),
+    rotEveryMs: fixed.faults === undefined ? oneOf(random, 0, 0, 0, 0, 900, 1700) : 0,
     ...fixed,
   };
 }
@@ -143,6 +148,18 @@ function startBursts(
   world.after(0, burst);
 }
 
+function nodesOf(seed: string, shape: LogShape, hasRot: boolean): LogNodes {
+  const { voters, sizes, timeoutMs, maxPendingCalls } = shape;
+  return new LogNodes({
+    seed,
+    nodes: shape.nodes,
+    voters,
+    // Until a checkpoint, the journal would undo the damage.
+    sizes: hasRot ? { checkpointBytes: SMALL_LOG_SIZES.checkpointBytes, ...sizes } : sizes,
+    settings: { timeoutMs, maxPendingCalls, ...(hasRot && { scrubIntervalMs: ROT_SCRUB_MS }) },
+  });
+}
+
 export async function logCampaign({
   seed,
   shape: fixed,
@@ -150,8 +167,9 @@ export async function logCampaign({
   onRecorder,
 }: LogCampaignOptions): Promise<RunResult<LogShape>> {
   const shape = drawLogShape(seededRandom(seed).fork('shape'), fixed);
-  const { voters, sizes, timeoutMs, maxPendingCalls, snapshotEveryBytes, sessionTimeoutMs, padding } = shape;
-  const nodes = new LogNodes({ seed, nodes: shape.nodes, voters, sizes, settings: { timeoutMs, maxPendingCalls } });
+  const { voters, timeoutMs, snapshotEveryBytes, sessionTimeoutMs, padding } = shape;
+  const hasRot = shape.rotEveryMs > 0 && shape.divergences === 0;
+  const nodes = nodesOf(seed, shape, hasRot);
   const { world } = nodes;
   for (const node of nodes.numbers()) nodes.machine(node).clock.creep = shape.creepMs;
   const settings = {
@@ -179,6 +197,7 @@ export async function logCampaign({
   };
   const finish = async (): Promise<void> => {
     await closeClients(nodes);
+    if (hasRot) await checkHealed(nodes);
     await diverged?.check();
     if (shape.recoveries > 0) await checkRecovery(nodes, workloads);
     for (const workload of workloads) await checkRestore(nodes, workload);
@@ -187,9 +206,10 @@ export async function logCampaign({
     await diverged?.prepare();
     await connectClients(nodes, workloads, shape.clients, timeoutMs);
   };
+  const rot = { victim: NO_NODE, moreFaults: (schedule: Schedule) => startRot(nodes, schedule, shape) };
   const run = { nodes, workloads, shape, decisions, prepare, begin, finish, victim: diverged?.node };
   onRecorder?.(recorderOf(run));
-  const result = await runLogs(run);
+  const result = await runLogs(hasRot ? { ...run, ...rot } : run);
   const histories = workloads.flatMap((workload) => ('history' in workload ? [workload.history] : []));
   return {
     ...result,

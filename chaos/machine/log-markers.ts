@@ -13,6 +13,11 @@ const returned =
   ({ calls }: Seen): boolean =>
     calls.some((call) => call.output === output);
 
+const logged =
+  (message: string) =>
+  ({ nodes }: Seen): boolean =>
+    nodes.numbers().some((node) => nodes.machine(node).log.lines.some((line) => line.includes(message)));
+
 export const LOG_MARKERS: Readonly<Record<string, (seen: Seen) => boolean>> = {
   'snapshot-restored': ({ histories }) => histories.some(({ restores, installs }) => restores > installs),
   'snapshot-installed': ({ histories }) => histories.some(({ installs }) => installs > 0),
@@ -27,6 +32,8 @@ export const LOG_MARKERS: Readonly<Record<string, (seen: Seen) => boolean>> = {
   'survivor-recovered': ({ nodes }) => nodes.granted.has('recovery'),
   'replica-diverged': ({ nodes }) => nodes.granted.has('divergence'),
   'wrong-clock-outvoted': ({ nodes }) => nodes.granted.has('wrong clock'),
+  'damage-repaired': logged('damaged range repaired'),
+  'damage-replaced-by-snapshot': logged('a snapshot replaces damaged entries'),
   'stopped-by-disk': ({ nodes }) => nodes.ends.some(({ isData }) => isData),
   'directory-replaced': ({ nodes }) => nodes.numbers().some((node) => nodes.machine(node).disk.wipes > 0),
   'call-timed-out': returned('timeout'),

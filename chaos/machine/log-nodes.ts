@@ -41,7 +41,7 @@ export interface LogNodesOptions {
   readonly nodes: number;
   /** The first ones found the group. The others start as learners. */
   readonly voters: number;
-  readonly settings: Pick<LogOptions, 'timeoutMs' | 'maxPendingCalls'>;
+  readonly settings: Pick<LogOptions, 'timeoutMs' | 'maxPendingCalls' | 'scrubIntervalMs'>;
   readonly sizes: Partial<Sizes>;
 }
 
@@ -101,6 +101,11 @@ export class LogNodes extends SimNodes {
   /** Every group has had three voters or more, whose clocks can outvote one. */
   get keptThreeVoters(): boolean {
     return this.#options.voters - this.#removed.size >= 3;
+  }
+
+  /** Every node lists its address, even after it has lost its vote. */
+  isFounder(node: number): boolean {
+    return node <= this.#options.voters;
   }
 
   launch(node: number): void {

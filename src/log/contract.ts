@@ -12,6 +12,7 @@ import type {
   TlsPolicy,
 } from '../platform/ports/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
+import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { AppliedFile } from './applied-file.ts';
@@ -19,7 +20,7 @@ import type { LogError } from './errors.ts';
 import type { Guard } from './guard.ts';
 import type { MachineReport } from './protocol.ts';
 
-/** Logs that one process opens in the same `directory` share its port and journal, and need the same `id`, `listen` and `tls`. */
+/** Logs in the same `directory` share its port and journal, and need the same `id`, `listen`, `tls` and scrub options. */
 export interface LogOptions {
   readonly id: number;
   readonly directory: string;
@@ -47,6 +48,10 @@ export interface LogOptions {
   readonly electionTimeoutMs?: number;
   /** How long a restarted majority waits to compare logs with the absent voters. Default: 8,000. */
   readonly compareWaitMs?: number;
+  /** How often all stored entries are read and checked. 0: never. Default: 7 days. */
+  readonly scrubIntervalMs?: number;
+  /** Default: 16 MiB. */
+  readonly scrubBytesPerSecond?: number;
   /** Requires mutual TLS on this node's port and for its connections. */
   readonly tls?: TlsOptions;
   /** Default: nothing is logged. */
@@ -120,6 +125,8 @@ export interface Host {
   readonly transport: PeerTransport;
   /** Serve each method once per host, and name the log in its request. */
   readonly rpc: Rpc;
+  readonly repairs: LogRepairs;
+  readonly scrub: Scrubber;
   /** Runs work that may block the event loop, and keeps sending heartbeats meanwhile. */
   readonly stalls: { readonly isRunning: boolean; during<T>(work: () => Promise<T>): Promise<T> };
   /** The open logs, by name. */
@@ -161,6 +168,17 @@ export type GroupEvent =
   /** The last event. `error.code` is `closed` after `close`. */
   | { readonly kind: 'stopped'; readonly error: LogError };
 
+/** A machine whose snapshot can replace the damaged entries that it has applied. */
+export interface SnapshotSource {
+  applied(): number;
+  snapshot(): Promise<unknown>;
+}
+
+export interface Repair {
+  machine: SnapshotSource | null;
+  problems(): readonly string[];
+}
+
 /** This node's replica of one log. Every promise rejects with a {@link LogError}. */
 export interface Group {
   readonly host: Host;
@@ -174,6 +192,11 @@ export interface Group {
   readonly pendingCalls: number;
   /** The highest high watermark that this replica has heard of. */
   readonly knownCommitted: number;
+  /** The high watermark, unless the recovery of this replica waits at a hole below it. */
+  readonly committed: number;
+  readonly repair: Repair;
+  /** As given to `setAddresses`. */
+  readonly addresses: ReadonlyMap<NodeId, Endpoint>;
   readonly appliedFile: Pick<AppliedFile, 'record' | 'write'>;
 
   /**
@@ -187,6 +210,7 @@ export interface Group {
   /**
    * The next committed batches, about 1 MiB at most, beginning with the one that holds `from`. Waits, without a timeout, until there
    * is one. Null: the log starts above `from`, so continue from the snapshot.
+   * At a hole it rejects as `timeout`, or as `damaged` if no member has a copy. Neither stops the group.
    */
   read(from: number, options?: CallOptions): Promise<readonly CommittedBatch[] | null>;
 

@@ -71,6 +71,8 @@ export async function openStoreIn(
     },
     // Nothing rebuilds a log here, and `damaged` tells the user to give up the directory.
     ioErrorIsDamage: false,
+    // Also offline: `recoverLog` must not fail on damage in batches that it does not copy.
+    isRepairable: () => true,
     warn: (message, fields) => ports.log.log('warn', message, fields),
     fatal,
   });

@@ -7,6 +7,7 @@ import type { Call } from './pending-calls.ts';
 
 interface Lookup extends Call<CommittedBatch | null> {
   readonly offset: number;
+  isStarted?: boolean;
 }
 
 export class EntryLookups {
@@ -16,7 +17,10 @@ export class EntryLookups {
   #isRunning = false;
 
   constructor(group: ReplicatedGroup) {
-    const timeout = { ms: group.settings.timeoutMs, diagnosis: () => 'the disk is slow to read' };
+    const timeout = {
+      ms: group.settings.timeoutMs,
+      diagnosis: () => group.repair.problems()[0] ?? 'the disk is slow to read',
+    };
     this.#group = group;
     this.#calls = new PendingCalls({ clock: group.host.ports.clock, timeout });
   }
@@ -37,14 +41,20 @@ export class EntryLookups {
   async #run(): Promise<void> {
     this.#isRunning = true;
     for (const call of this.#calls) {
+      if (call.isStarted === true) continue;
       const last = this.#last;
       if (last !== null && last.base <= call.offset && call.offset < last.end) this.#calls.resolve(call, last);
-      else
-        await this.#group.read(call.offset, {}, 0).then(
-          (batches) => this.#calls.resolve(call, (this.#last = batches?.[0] ?? null)),
-          (error: unknown) => this.#calls.reject(call, error),
-        );
+      // A lookup that waits for a repair must not hold up the others.
+      else await this.#group.repair.untilHole(call.offset, this.#read(call));
     }
     this.#isRunning = false;
+  }
+
+  #read(call: Lookup): Promise<void> {
+    call.isStarted = true;
+    return this.#group.read(call.offset, {}, 0).then(
+      (batches) => this.#calls.resolve(call, (this.#last = batches?.[0] ?? null)),
+      (error: unknown) => this.#calls.reject(call, error),
+    );
   }
 }

@@ -1,6 +1,7 @@
 /** This node's replica of one embedded log: it connects the Raft replica to the ledger, the pending calls and the snapshots. */
 import { byteCount, millis, offset as toOffset, present, termBefore } from '../../raft/index.ts';
 import type { ByteCount, GroupConfig, NodeId, SnapshotMeta, Voter } from '../../raft/index.ts';
+import { RangeDamaged } from '../../storage/index.ts';
 import type { SnapshotFiles } from '../../storage/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
 import { readSnapshotChunk, Replica, resetLog } from '../replication/replica/index.ts';
@@ -24,8 +25,10 @@ import type {
 import type { DuplicateIds } from './duplicate-ids.ts';
 import { EmptyAppends } from './empty-appends.ts';
 import { LogError, storageError } from './errors.ts';
+import { GroupRepair } from './group-repair.ts';
 import { Guard } from './guard.ts';
 import type { Ledger } from './ledger.ts';
+import { LedgerReplay } from './ledger-replay.ts';
 import { linger } from './linger.ts';
 import { Peers } from './peers.ts';
 import { abortError, PendingCalls } from './pending-calls.ts';
@@ -86,6 +89,7 @@ export class ReplicatedGroup implements Group {
   readonly members: Peers;
   readonly appender: Appender;
   readonly barriers: ReadBarrier;
+  readonly repair: GroupRepair;
   /** Resolves when the group has stopped and released its files. */
   readonly closed: Promise<LogError>;
   leader: NodeId | null = null;
@@ -95,6 +99,7 @@ export class ReplicatedGroup implements Group {
   isServing = true;
   addresses: ReadonlyMap<NodeId, Endpoint> = new Map();
   readonly #files: SnapshotFiles;
+  readonly #replay: LedgerReplay;
   readonly #proposer: Proposer;
   /** Readers at the end of the log. */
   readonly #readers: PendingCalls<Call<void>>;
@@ -117,7 +122,7 @@ export class ReplicatedGroup implements Group {
     host: GroupHost,
     settings: Settings,
     sink: LogSink,
-    { log, recovered, files, ledger, appliedFile, identity }: RecoveredGroup,
+    { log, recovered, files, ledger, ledgerEnd, appliedFile, identity }: RecoveredGroup,
     release: (group: ReplicatedGroup) => Promise<void>,
   ) {
     const { clock } = host.ports;
@@ -145,17 +150,19 @@ export class ReplicatedGroup implements Group {
       onDue: (due, replica) => host.replicas.noteDue(due, replica),
     });
     const { replica } = this;
-    this.#committed = replica.highWatermark;
+    this.#replay = new LedgerReplay(log, ledger, ledgerEnd);
+    this.repair = this.#makeRepair();
+    this.#committed = Math.min(replica.highWatermark, ledgerEnd);
     this.knownCommitted = replica.highWatermark;
     this.members = new Peers(this, identity);
     this.appender = new Appender({
       clock: host.time,
       replica,
       ledger,
-      isReady: () => this.isServing && !host.replicas.isBacklogged(),
+      isReady: () => this.isServing && this.#replay.isDone && !host.replicas.isBacklogged(),
     });
     this.barriers = new ReadBarrier(this);
-    const term = termBefore(replica.core, replica.highWatermark) ?? 0;
+    const term = termBefore(replica.core, toOffset(this.#committed)) ?? 0;
     this.#proposer = new Proposer(this, this.appender, this.members, host.sizes.batchBytes, term);
     this.closed = new Promise<LogError>((resolve) => (this.#onStopped = resolve)).then(async (error) => {
       try {
@@ -165,6 +172,21 @@ export class ReplicatedGroup implements Group {
       }
       return error;
     });
+  }
+
+  #makeRepair(): GroupRepair {
+    return new GroupRepair(this, {
+      files: this.#files,
+      replay: this.#replay,
+      readChunk: (meta, position, bytesMax) => this.#readChunk(meta, position, bytesMax),
+      track: (work) => this.#track(work),
+      skipTo: (end) => this.#skipTo(end),
+      emptyState: () => encodeFacts(this.ledger.facts()),
+    });
+  }
+
+  get committed(): number {
+    return this.#committed;
   }
 
   get pendingCalls(): number {
@@ -182,6 +204,13 @@ export class ReplicatedGroup implements Group {
   start(connected: Iterable<NodeId>): void {
     this.barriers.onCommit(this.#committed);
     this.members.start(connected);
+    this.#replay
+      .run(this.#guard, () => this.#onCommit(this.replica.highWatermark))
+      .then(undefined, (error: unknown) => {
+        const known = storageError(error);
+        if (!(known instanceof LogError)) throw known;
+        if (this.stopped === null) this.fail(known);
+      });
   }
 
   resume(): void {
@@ -223,13 +252,11 @@ export class ReplicatedGroup implements Group {
         continue;
       }
       const limit = { end: toOffset(this.#committed), bytesMax: byteCount(bytesMax), atLeastOne: true };
-      const reading = log.read(toOffset(from), limit);
+      const reading = this.repair.read(toOffset(from), limit, options.signal);
       // The log may be trimmed or reset under a read from disk.
       const run =
         reading instanceof Promise
-          ? await this.#guard
-              .wait(reading)
-              .then(undefined, (error: unknown) => (from < log.logStart ? null : this.#stopOn(error)))
+          ? await this.#guard.wait(reading).then(undefined, (error: unknown) => this.#onReadError(from, error))
           : reading;
       if (run === null || from < log.logStart) continue;
       const bytes = Buffer.concat(run.buffers);
@@ -238,6 +265,26 @@ export class ReplicatedGroup implements Group {
       let at = 0;
       return run.positions.map((position) => decodeBatch(bytes.subarray(at, (at += position.bytes))));
     }
+  }
+
+  /** Where the committed batch or the hole that holds `offset` begins. Null: the log starts above it. */
+  async batchStart(offset: number): Promise<number | null> {
+    const { log } = this.replica;
+    if (offset >= this.#committed) return (await this.read(offset, {}, 0))?.[0]?.base ?? null;
+    this.#admit({}, false);
+    if (offset < log.logStart) return null;
+    const limit = { end: toOffset(this.#committed), bytesMax: byteCount(0), atLeastOne: true, failsAtHole: true };
+    const base = await this.#guard.wait(log.read(toOffset(offset), limit)).then(
+      (run) => (run.release(), run.positions[0]?.base ?? null),
+      (error: unknown) => (error instanceof RangeDamaged ? error.hole.base : this.#onReadError(offset, error)),
+    );
+    return offset < log.logStart ? null : base;
+  }
+
+  #onReadError(from: number, error: unknown): null {
+    if (from < this.replica.log.logStart) return null;
+    if (error instanceof LogError) throw error;
+    return this.#stopOn(error);
   }
 
   async openSnapshot(): Promise<StoredSnapshot | null> {
@@ -271,10 +318,31 @@ export class ReplicatedGroup implements Group {
 
   async discardBefore(offset: number): Promise<void> {
     const end = this.#files.newest()?.last.end ?? 0;
-    const to = offset >= end ? end : (await this.read(Math.max(0, offset), {}, 0))?.[0]?.base;
+    const to = offset >= end ? end : await this.batchStart(Math.max(0, offset));
     // A snapshot that is being installed may be ahead of the core.
-    if (to !== undefined && to <= this.#committed) this.#wantedStart = Math.max(this.#wantedStart, to);
+    if (to !== null && to <= this.#committed) this.#wantedStart = Math.max(this.#wantedStart, to);
     this.#trim();
+  }
+
+  async #skipTo(end: number): Promise<void> {
+    const meta = present(this.#files.newest(), 'the snapshot that covers a hole');
+    const facts = await this.#track(readFacts(this.#files, meta));
+    if (this.stopped !== null || meta.last.end > this.replica.highWatermark) return;
+    const skipsReplay = this.#replay.end < meta.last.end;
+    if (skipsReplay) this.#continueAfter(meta);
+    this.ledger.merge(facts);
+    this.#wantedStart = Math.max(this.#wantedStart, skipsReplay ? meta.last.end : Math.min(end, meta.last.end));
+    this.sink.log('warn', 'a snapshot replaces damaged entries', { end: this.#wantedStart });
+    this.#trim();
+    this.#onCommit(this.replica.highWatermark);
+    this.#emit({ kind: 'attributes' });
+  }
+
+  /** The ledger and the proposer will never see the batches of this snapshot. */
+  #continueAfter({ last }: SnapshotMeta): void {
+    this.ledger.truncate(0);
+    this.#replay.continueAt(last.end);
+    this.#proposer.onSnapshot(last.term);
   }
 
   /** Returns the function that ends the hold. */
@@ -333,6 +401,7 @@ export class ReplicatedGroup implements Group {
       leader,
       ...(failure?.kind === 'full' ? ['the disk is full'] : []),
       ...(health === 'ok' ? [] : [`the machine of this node is ${health}`]),
+      ...this.repair.problems(),
       ...this.members.problems(),
       ...this.host.duplicateIds.problems(),
     ].join('; ');
@@ -379,6 +448,7 @@ export class ReplicatedGroup implements Group {
     this.#proposer.stop(error);
     this.barriers.stop(error);
     this.#readers.rejectAll(error);
+    this.repair.stop(error);
     this.#guard.stop(error);
     this.#emit({ kind: 'stopped', error });
   }
@@ -399,6 +469,7 @@ export class ReplicatedGroup implements Group {
     if (!this.isServing) return;
     switch (notice.kind) {
       case 'log-grew':
+        if (!this.#replay.isDone) return;
         try {
           for (const batch of notice.batches) this.ledger.append(batch);
         } catch (error) {
@@ -407,9 +478,10 @@ export class ReplicatedGroup implements Group {
         }
         return;
       case 'log-cut':
+        this.#replay.continueAt(Math.min(this.#replay.end, notice.end));
         return this.ledger.truncate(notice.end);
       case 'commit':
-        return this.#onCommit(notice);
+        return this.#onCommit(notice.highWatermark);
       case 'role':
         if (this.stopped === null) this.leader = notice.leader;
         this.barriers.onRoleChange();
@@ -431,10 +503,10 @@ export class ReplicatedGroup implements Group {
     }
   }
 
-  #onCommit(notice: Extract<Notice, { kind: 'commit' }>): void {
-    const end = notice.highWatermark;
+  #onCommit(highWatermark: number): void {
+    const end = toOffset(Math.min(highWatermark, this.#replay.end));
     this.#committed = end;
-    this.noteCommitted(end);
+    this.noteCommitted(highWatermark);
     let hasAttribute = false;
     for (const batch of this.ledger.commit(end)) {
       this.#proposer.onCommitted(batch);
@@ -449,7 +521,7 @@ export class ReplicatedGroup implements Group {
     for (const reader of this.#readers) this.#readers.resolve(reader, undefined);
     this.resume();
     if (hasAttribute) this.#emit({ kind: 'attributes' });
-    this.#emit(notice);
+    this.#emit({ kind: 'commit', highWatermark: end });
   }
 
   async #readChunk(
@@ -475,9 +547,8 @@ export class ReplicatedGroup implements Group {
     if (meta.last.end <= this.replica.highWatermark) return wanted;
     // The core hears of it in this turn. After a crash before the reset is durable, recovery repeats it.
     resetLog(this.replica.log, meta, () => undefined);
-    this.ledger.truncate(0);
     this.ledger.merge(facts);
-    this.#proposer.onSnapshot(meta.last.term);
+    this.#continueAfter(meta);
     this.sink.log('info', 'snapshot installed', { end: meta.last.end, bytes: meta.bytes });
     this.host.ports.clock.defer(() => this.#emit({ kind: 'attributes' }));
     return wanted;

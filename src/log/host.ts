@@ -7,6 +7,7 @@ import { ListenError } from '../platform/ports/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
 import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
+import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { Replicas, TurnQueue } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
 import { ClusterClock } from '../replication/time/index.ts';
@@ -19,6 +20,7 @@ import { Fuse } from './fuse.ts';
 import { ReplicatedGroup } from './group.ts';
 import type { GroupHost } from './group.ts';
 import { HeartbeatReceiver } from './heartbeat-receiver.ts';
+import { makeRepairs, makeScrubber } from './host-repairs.ts';
 import { DEFAULT_SIZES, securedNetwork } from './options.ts';
 import { FORWARD, HELLO, MACHINE, READ_INDEX, RETRY } from './protocol.ts';
 import { groupIdOf, recoverGroup } from './recovery.ts';
@@ -45,6 +47,8 @@ export class LogHost implements Host, GroupHost {
   readonly store: Store;
   readonly transport: PeerTransport;
   readonly rpc: Rpc;
+  readonly repairs: LogRepairs;
+  readonly scrub: Scrubber;
   readonly replicas: Replicas;
   readonly turns: TurnQueue;
   readonly time: ClusterClock;
@@ -139,6 +143,8 @@ export class LogHost implements Host, GroupHost {
     this.transport.onRoom(() => this.replicas.onRoom());
     this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
     this.stalls = new Stalls(this, secured.startHeartbeatThread ?? ports.startHeartbeatThread);
+    this.repairs = makeRepairs(this, this.#byId);
+    this.scrub = makeScrubber(this, this.#byId, settings);
     this.#serve();
     this.time.start({
       rpc: this.rpc,
@@ -148,6 +154,7 @@ export class LogHost implements Host, GroupHost {
       recordedTime: () => Math.max(0, ...[...this.groups.values()].map(({ ledger }) => ledger.timestamp)),
     });
     this.#watchSpace();
+    store.onHoles((group) => this.#onHoles(group));
     store.onLogFailure((group, failure) => {
       if (failure.kind === 'full') ports.log.log('error', 'the disk is full', { path: failure.path });
       else this.#byId.get(group)?.fail(failureError(failure));
@@ -179,6 +186,8 @@ export class LogHost implements Host, GroupHost {
     this.replicas.add(group.replica);
     this.dial();
     group.start(this.#connected);
+    if (recovered.log.integrity.holes.length > 0) this.#onHoles(group.replica.group);
+    this.scrub.start();
     return group;
   }
 
@@ -212,6 +221,8 @@ export class LogHost implements Host, GroupHost {
 
   async close(): Promise<void> {
     this.#spaceTimer?.cancel();
+    this.repairs.stop();
+    const scrubSaved = this.scrub.stop();
     this.time.stop();
     this.stalls.close();
     this.#heartbeats.close();
@@ -220,12 +231,18 @@ export class LogHost implements Host, GroupHost {
     await this.transport.stop();
     this.replicas.close();
     try {
-      await Promise.race([this.store.close(), this.halted]).then(undefined, (error: unknown) =>
+      await Promise.race([scrubSaved.then(() => this.store.close()), this.halted]).then(undefined, (error: unknown) =>
         this.#onCloseFailed(error),
       );
     } finally {
       await this.#fuse.blow();
     }
+  }
+
+  #onHoles(group: GroupId): void {
+    this.repairs.onHoles(group);
+    this.scrub.onHoles(group);
+    this.#byId.get(group)?.repair.onHoles();
   }
 
   #isSole(): boolean {

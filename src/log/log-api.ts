@@ -144,7 +144,7 @@ export function logApi(group: ReplicatedGroup): LogCalls {
     async get(offset, options = NO_OPTIONS) {
       checkInteger('offset', offset);
       checkNames('get', options, CALL_OPTIONS);
-      if (offset >= group.replica.highWatermark && offset >= (await group.barrier(options))) return null;
+      if (offset >= group.committed && offset >= (await group.barrier(options))) return null;
       const batch = await lookups.find(offset, options.signal);
       if (batch === null || offset < ledger.trimmedBefore) throw trimmedError(group, offset);
       const data = batch.entries[offset - batch.base];
@@ -191,10 +191,10 @@ function reclaimTrimmed(group: ReplicatedGroup): void {
   let reclaimed = 0;
   let isRunning = false;
   const reclaim = async (before: number): Promise<void> => {
-    const [batch] = (await group.read(before, {}, 0)) ?? [];
-    if (batch !== undefined) {
-      await group.writeSnapshot(batch.base, []);
-      await group.discardBefore(batch.base);
+    const base = await group.batchStart(before);
+    if (base !== null) {
+      await group.writeSnapshot(base, []);
+      await group.discardBefore(base);
     }
     reclaimed = before;
   };

@@ -3,6 +3,7 @@ import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { formatAddress, NODE_CERTIFICATE_NAME } from '../platform/ports/index.ts';
 import type { Endpoint, TlsPolicy } from '../platform/ports/index.ts';
+import { SCRUB_DEFAULTS } from '../replication/repair/index.ts';
 import type { LogOptions, LogPorts, SecuredNetwork, Settings, Sizes, TlsOptions } from './contract.ts';
 import { LogError } from './errors.ts';
 
@@ -23,6 +24,8 @@ const NUMBERS = {
   heartbeatMs: [10, 10_000, 200],
   electionTimeoutMs: [50, 60_000, 600],
   compareWaitMs: [0, INT32_MAX, 8000],
+  scrubIntervalMs: [0, 365 * 86_400_000, SCRUB_DEFAULTS.intervalMs],
+  scrubBytesPerSecond: [1024, INT32_MAX, SCRUB_DEFAULTS.bytesPerSecond],
 } as const;
 
 const OPTION_NAMES = [
@@ -221,9 +224,17 @@ export function checkOptions(options: LogOptions, mode: Settings['mode'], otherN
 }
 
 /** The options that all logs in one directory must agree on. */
-export function sharedOptions({ id, listen, tls }: Settings): Readonly<Record<string, string | number>> {
+export function sharedOptions({
+  id,
+  listen,
+  tls,
+  scrubIntervalMs,
+  scrubBytesPerSecond,
+}: Settings): Readonly<Record<string, string | number>> {
   return {
     id,
+    scrubIntervalMs,
+    scrubBytesPerSecond,
     listen: formatAddress(listen),
     tls: tls === null ? 'off' : JSON.stringify({ ...tls.files, names: tls.peerNames, clients: tls.clientNames }),
   };

@@ -220,6 +220,7 @@ export class Peers {
       this.#linked.set(node, identity);
       const { directory, incarnation } = identity;
       this.#owner.replica.input({ kind: 'peer-connected', peer: node, directory, incarnation });
+      this.#owner.host.repairs.onConnected();
       this.#owner.resume();
     }
     this.#found();

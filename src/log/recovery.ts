@@ -10,10 +10,11 @@ import {
   isWhole,
   lastingFailure,
   PLAIN_LOG,
+  RangeDamaged,
   readJson,
   SnapshotFiles,
 } from '../../storage/index.ts';
-import type { ReplicaLog, Store } from '../../storage/index.ts';
+import type { ReplicaLog, Store, StoredBatch } from '../../storage/index.ts';
 import { recoverLog, scanLog } from '../replication/replica/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { AppliedFile } from './applied-file.ts';
@@ -34,6 +35,8 @@ export interface RecoveredGroup {
   readonly recovered: RecoveredLog;
   readonly files: SnapshotFiles;
   readonly ledger: Ledger;
+  /** The ledger covers the log below this offset: the log end, unless there is a hole. */
+  readonly ledgerEnd: number;
   readonly appliedFile: AppliedFile;
   readonly identity: Identity;
 }
@@ -64,6 +67,18 @@ async function loadLedger(
     return { end: log.logStart, voters: [] };
   ledger.merge(facts);
   return { end: saved.end, voters: voters.filter(({ base }) => base >= log.logStart) };
+}
+
+/** Resolves to where it stopped. */
+function scanToHole(log: ReplicaLog, from: Offset, visit: (batch: StoredBatch) => void): Promise<number> {
+  let end = from;
+  return scanLog(log, from, (batch) => {
+    visit(batch);
+    end = batch.position.end;
+  }).then(
+    () => end,
+    (error: Error) => (error instanceof RangeDamaged ? end : Promise.reject(error)),
+  );
 }
 
 /** What was applied is committed, but a follower may have lost it since: it can apply a batch before that is durable. */
@@ -113,12 +128,21 @@ export async function recoverGroup(
   const ledger = new Ledger();
   if (meta !== null) ledger.merge(await readFacts(files, meta));
   const { end, voters } = await loadLedger(log, ledger);
-  await scanLog(log, end, (batch) => {
+  const visit = (batch: StoredBatch): void => {
     const { base, control } = batch.position;
     if (control?.kind === 'voters') voters.push({ base, voters: control.voters });
     ledger.append(batch);
     ledger.commit(committed);
-  });
+  };
+  // The store records the voters entries too.
+  const skip = (from: number, to: number): void =>
+    void voters.push(...found.voters.filter(({ base }) => from <= base && base < to));
+  let ledgerEnd = await scanToHole(log, end, visit);
+  if (meta !== null && ledgerEnd < meta.last.end) {
+    skip(ledgerEnd, meta.last.end);
+    ledgerEnd = await scanToHole(log, meta.last.end, visit);
+  }
+  skip(ledgerEnd, log.logEnd);
   if (meta !== null && meta.voters.length > 0 && log.logStart > 0)
     voters.unshift({ base: log.logStart, voters: meta.voters });
   const restarted = founders !== null || store.standing.kind !== 'new';
@@ -128,6 +152,7 @@ export async function recoverGroup(
     log,
     files,
     ledger,
+    ledgerEnd,
     appliedFile,
     identity,
     recovered: { ...found, highWatermark, voters, initialVoters: founders, restarted },

@@ -209,8 +209,16 @@ describe('a disk', () => {
     },
   );
 
+  it('is read again when one read of a segment fails during recovery', async () => {
+    const nodes = new SimNodes('recovery read', 1);
+    const log = await nodes.open(1);
+    await nodes.run(log.append(bytes('kept')));
+    await nodes.run(log.close());
+    nodes.machine(1).disk.inject({ operation: 'read', path: 'log-default' });
+    expect(await nodes.run(contents(await nodes.open(1)))).toEqual(['kept']);
+  });
+
   it.each([
-    ['close', 'read'],
     ['close', 'list'],
     ['kill', 'write'],
     ['kill', 'open'],

@@ -25,7 +25,7 @@ export function statusPages(host: Host): StatusPages {
     [...host.groups.values()].map((group) => reporters.get(group)?.() ?? logStatus(group, 0, null));
   const metrics = (): string => {
     const store = host.store.status();
-    return metricsText(logs(), { ...store, isFull: store.isFull || host.spaceError() !== null });
+    return metricsText(logs(), { ...store, isFull: store.isFull || host.spaceError() !== null }, host);
   };
   return { status: () => ({ logs: logs() }), metrics };
 }

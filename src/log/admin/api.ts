@@ -50,6 +50,10 @@ export interface LogStatus {
   readonly members: readonly MemberStatus[];
   /** Null for a log without a machine. */
   readonly machine: MachineStatus | null;
+  /** Offsets that this replica cannot read from its disk. A damaged snapshot counts as all that it covers. Older releases omit it. */
+  readonly damaged?: readonly { readonly firstOffset: number; readonly endOffset: number }[];
+  /** Everything stored was checked within this time. Null: the scrub is off. Older releases omit it. */
+  readonly scrubAgeMs?: number | null;
   /** Empty when the log is healthy. */
   readonly problems: readonly string[];
 }

@@ -2,6 +2,7 @@
 import type { StoreStatus } from '../../../storage/index.ts';
 import { counter, gauge, prometheusText } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
+import type { Host } from '../contract.ts';
 import type { MachineStatus } from '../machine/index.ts';
 import type { LogStatus } from './api.ts';
 
@@ -24,6 +25,7 @@ function replicaMetrics(status: LogStatus): readonly MetricSample[] {
       status.machine?.pendingCalls ?? status.pendingCalls,
       labels,
     ),
+    gauge('embedded_damaged_ranges', 'Damaged ranges that await repair.', status.damaged?.length ?? 0, labels),
     gauge('embedded_voters', 'Number of voters.', voters.length, labels),
     gauge('embedded_connected_voters', 'Voters that this node reaches, itself included.', connected.length, labels),
     ...status.members.flatMap(({ id, lag }) =>
@@ -61,12 +63,19 @@ function machineMetrics(machine: MachineStatus, labels: MetricSample['labels']):
   ];
 }
 
-export function metricsText(logs: readonly LogStatus[], store: StoreStatus): string {
+export function metricsText(logs: readonly LogStatus[], store: StoreStatus, { repairs, scrub }: Host): string {
+  const { ageMs, checkedBytes } = scrub.status();
   return prometheusText([
     ...logs.flatMap(replicaMetrics),
     counter('embedded_journal_syncs_total', 'Rounds of writing and syncing the journal.', store.journalRounds),
     gauge('embedded_journal_bytes', 'Journal bytes written since the last checkpoint.', store.journalBytes),
     gauge('embedded_disk_waiting_bytes', 'Bytes that wait for the disk.', store.waitingBytes),
     gauge('embedded_disk_full', '1 if writes are refused for lack of space.', Number(store.isFull)),
+    counter('embedded_damage_found_total', 'Damaged ranges found.', repairs.totals.found),
+    counter('embedded_damage_repaired_total', 'Damaged ranges copied from other members.', repairs.totals.repaired),
+    counter('embedded_scrub_bytes_total', 'Bytes that the scrub has read.', checkedBytes),
+    ...(ageMs === null
+      ? []
+      : [gauge('embedded_scrub_age_seconds', 'Everything stored was checked within this time.', ageMs / 1000)]),
   ]);
 }

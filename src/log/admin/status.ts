@@ -68,6 +68,19 @@ function voterListProblems(group: Group, members: readonly MemberStatus[]): read
     );
 }
 
+function damageProblems({ host, replica, repair, leader }: Group): readonly string[] {
+  const { damage, mismatches } = host.scrub.status();
+  const isOurs = ({ group }: { readonly group: string }): boolean => group === replica.group;
+  return [
+    // Without a leader, the diagnosis has named the holes.
+    ...(leader === null ? [] : repair.problems()),
+    ...(damage.filter(isOurs).length > replica.log.integrity.holes.length ? ['the newest snapshot is damaged'] : []),
+    ...mismatches
+      .filter(isOurs)
+      .map(({ peer, base, end }) => `node ${peer} holds other entries at offsets ${base} to ${end - 1}`),
+  ];
+}
+
 function problemsOf(group: Group, members: readonly MemberStatus[], machine: MachineStatus | null): readonly string[] {
   if (group.stopped !== null) return [group.stopped.message];
   const problems: string[] = [];
@@ -87,12 +100,19 @@ function problemsOf(group: Group, members: readonly MemberStatus[], machine: Mac
     const { local, remote, offset } = machine.divergence;
     problems.push(`the states of nodes ${local.id} and ${remote.id} differ at offset ${offset}`);
   }
-  return [...problems, ...machineProblems(group), ...(machine?.warnings ?? []), ...group.hostProblems()];
+  return [
+    ...problems,
+    ...damageProblems(group),
+    ...machineProblems(group),
+    ...(machine?.warnings ?? []),
+    ...group.hostProblems(),
+  ];
 }
 
 export function logStatus(group: Group, leaderChanges: number, machine: MachineStatus | null): LogStatus {
   const status = group.replica.status();
   const members = memberStatuses(group, status);
+  const { damage, ageMs } = group.host.scrub.status();
   const isRunning = group.stopped === null;
   return {
     name: group.settings.name,
@@ -108,6 +128,10 @@ export function logStatus(group: Group, leaderChanges: number, machine: MachineS
     leaderChanges,
     members,
     machine,
+    damaged: damage
+      .filter((range) => range.group === group.replica.group)
+      .map(({ base, end }) => ({ firstOffset: base, endOffset: end })),
+    scrubAgeMs: ageMs,
     problems: problemsOf(group, members, machine),
   };
 }

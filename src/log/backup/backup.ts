@@ -46,7 +46,11 @@ async function* copy(group: ReplicatedGroup, guard: Guard): AsyncGenerator<Backu
       facts: ledger.facts(),
       applied: appliedFile.record,
     };
-    const chunks = encodeBackup({ head, state: stored?.chunks ?? [], batches: batchRuns(log, start, end) });
+    const chunks = encodeBackup({
+      head,
+      state: stored?.chunks ?? [],
+      batches: batchRuns(log, start, end, group.repair),
+    });
     yield { start: { offset: end, term } };
     for await (const chunk of guard.each(chunks)) {
       yield { chunk };

@@ -43,10 +43,20 @@ export function isCopyHead(value: unknown): value is CopyHead {
   );
 }
 
-export async function* batchRuns(log: ReplicaLog, from: number, end: number): AsyncGenerator<Buffer, void> {
+export async function* batchRuns(
+  log: ReplicaLog,
+  from: number,
+  end: number,
+  reader: Pick<ReplicaLog, 'read'> = log,
+): AsyncGenerator<Buffer, void> {
   for (let next = toOffset(from); next < end;) {
     if (next < log.logStart) throw new Error(`offset ${next} is no longer in the log`);
-    const run = await log.read(next, { end: toOffset(end), bytesMax: RUN_BYTES, atLeastOne: true });
+    const run = await reader.read(next, {
+      end: toOffset(end),
+      bytesMax: RUN_BYTES,
+      atLeastOne: true,
+      failsAtHole: true,
+    });
     const bytes = Buffer.concat(run.buffers);
     run.release();
     if (run.positions[0]?.base !== next) throw new Error(`offset ${next} is no longer in the log`);

@@ -118,6 +118,10 @@ export class MachineRunner<State> {
         if (event.kind === 'stopped') this.#stop(event.error, giveUp);
       });
     });
+    group.repair.machine = {
+      applied: () => this.#progress.applied,
+      snapshot: () => this.snapshotter.request(undefined),
+    };
     this.#checkHealth();
     const loaded = this.#load().then(() => this.#replay());
     const ended = loaded.then(() => this.#run()).then(undefined, (error: unknown) => this.#fail(error));
@@ -247,19 +251,21 @@ export class MachineRunner<State> {
     this.#group.sink.log('error', 'outcomes have changed', { reason: description });
   }
 
-  /** Commands that a power loss took from this replica's log are checked later, when they have arrived again. */
+  /** Commands that a power loss or damage took from this replica's log are checked later, when they have arrived again. */
   async #replay(): Promise<void> {
     const end = this.#environment.replay.expected?.end ?? 0;
-    if (!this.#settings.acceptChangedOutcomes && end <= this.#group.replica.highWatermark) await this.#run(end);
+    if (!this.#settings.acceptChangedOutcomes && end <= this.#group.committed) await this.#run(end);
   }
 
   /** Resolves only between two batches. */
   async #run(end = Infinity): Promise<void> {
     const group = this.#group;
     const onError = (error: Error): readonly CommittedBatch[] | Promise<never> =>
-      group.stopped === null ? Promise.reject(error) : [];
+      group.stopped === null && !(error instanceof LogError && error.code === 'timeout') ? Promise.reject(error) : [];
     while (group.stopped === null && this.#progress.applied < end) {
       const batches = await group.read(this.#progress.applied).then(undefined, onError);
+      // A repair takes long. The peers that it needs may be waiting for `openLog` to resolve.
+      if (batches?.length === 0 && end < Infinity) return;
       await (batches === null ? this.#load() : this.#apply(batches));
     }
   }

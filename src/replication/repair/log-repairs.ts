@@ -49,7 +49,7 @@ export interface LogRepairsOptions {
   /** The other nodes with a replica. */
   readonly peersOf: (group: GroupId) => readonly NodeId[];
   /** False if the node is not connected, or cannot read the request. */
-  readonly mayAsk: (node: NodeId) => boolean;
+  readonly mayAsk: (node: NodeId, group: GroupId) => boolean;
   /** An attempt has left holes. */
   readonly onUnfilled?: (group: GroupId, outcome: RepairOutcome) => void;
 }
@@ -153,7 +153,7 @@ export class LogRepairs {
   }
 
   async #ask(node: NodeId, group: GroupId, request: CopyRequest): Promise<CopyResponse | null> {
-    if (this.#stopped || !this.#options.mayAsk(node)) return null;
+    if (this.#stopped || !this.#options.mayAsk(node, group)) return null;
     const result = await this.#options.streams.call(node, COPY, { group, ...request }, COPY_TIMEOUT_MS);
     return result.kind === 'ok' ? result.value : null;
   }

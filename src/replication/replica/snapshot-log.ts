@@ -7,10 +7,10 @@ import type { SnapshotSender } from './snapshot-transfer.ts';
 
 const SCAN_BYTES = byteCount(1 << 20);
 
-/** Visits the batches from `from` to the log end. */
+/** Visits the batches from `from` to the log end. Rejects with `RangeDamaged` at a hole. */
 export async function scanLog(log: ReplicaLog, from: Offset, visit: (batch: StoredBatch) => void): Promise<void> {
   for (let next = from; next < log.logEnd;) {
-    const run = await log.read(next, { end: log.logEnd, bytesMax: SCAN_BYTES, atLeastOne: true });
+    const run = await log.read(next, { end: log.logEnd, bytesMax: SCAN_BYTES, atLeastOne: true, failsAtHole: true });
     const all = Buffer.concat(run.buffers);
     let at = 0;
     for (const batch of run.positions) {

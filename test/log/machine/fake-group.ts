@@ -72,6 +72,8 @@ class FakeGroup {
   isSendingSnapshot = false;
   replica = { highWatermark: 0, status: () => ({ voters: [] }) };
   knownCommitted = 0;
+  committed = 0;
+  repair = {};
   appliedFile = { record: null, write: () => undefined };
   reportMachine = () => undefined;
   machineOf = () => undefined;
