@@ -156,7 +156,7 @@ export class ProducerReplay {
       const now = this.#hooks.now();
       for (const batch of batchesOf(run)) {
         const entry = producerEntryOf(batch);
-        if (entry !== null) this.#state.apply(entry, now);
+        if (entry !== null) this.#state.apply(entry, now, log.logStart);
       }
       this.#state.transactions.settle(this.#hooks.highWatermark());
       this.end = run.positions.at(-1)?.end ?? logEnd;

@@ -148,16 +148,19 @@ export class ProducerState {
   }
 
   /** Takes in a batch that was appended; batches of the log are never refused. `now` is monotonic. */
-  apply(entry: ProducerEntry, now: number): void {
+  apply(entry: ProducerEntry, now: number, logStart = 0): void {
     if (entry.kind === 'data') this.#applyData(entry.batch, now);
     else if (entry.kind === 'forward') this.forwards.apply(entry.mark);
     else if (entry.kind === 'window') this.#applyWindow(entry, now);
-    else if (entry.kind === 'gap') this.#applyGap(entry.marker, now);
+    else if (entry.kind === 'gap') this.#applyGap(entry.marker, now, logStart);
     else this.#applyMarker(entry, now);
   }
 
-  #applyGap(marker: MarkerEntry | null, now: number): void {
+  #applyGap(marker: MarkerEntry | null, now: number, logStart: number): void {
     if (marker !== null) this.#applyMarker(marker, now);
+    // A gap has no marker for a transaction whose batches were all deleted, although the lost records may have had one.
+    for (const producerId of this.#transactions.openProducers)
+      if ((this.#producers.get(producerId)?.end ?? Infinity) <= logStart) this.forgetTransaction(producerId);
     for (const [producerId, known] of this.#producers)
       if (known.isSequenceUnknown !== true) this.#producers.set(producerId, { ...known, isSequenceUnknown: true });
   }

@@ -253,7 +253,7 @@ export class ProducerTracker {
 
   #apply(bytes: Uint8Array, now: number): void {
     const entry = producerEntryOf(bytes);
-    if (entry !== null) this.state.apply(entry, now);
+    if (entry !== null) this.state.apply(entry, now, this.#options.replica().log.logStart);
   }
 
   #become(phase: 'rebuilding' | 'ready' | 'failed'): void {

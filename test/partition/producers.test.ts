@@ -332,3 +332,11 @@ describe('waiting acknowledgements', () => {
     );
   });
 });
+
+it('a gap ends the transactions whose batches were all deleted, and no others', async () => {
+  const rig = await new PartitionRig({ nodes: 1 }).lead();
+  for (const producerId of [7, 8]) rig.produce(batchOf(1, { producerId, sequence: 0, transactional: true }));
+  const { state } = rig.partition().producers;
+  state.apply({ kind: 'gap', marker: null }, 0, 1);
+  expect([...state.transactions.openProducers]).toEqual([8]);
+});
