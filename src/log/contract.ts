@@ -91,6 +91,8 @@ export interface LogPorts extends Pick<Ports, 'clock' | 'random' | 'disk' | 'key
   readonly secure?: (policy: TlsPolicy, log: LogSink) => Promise<SecuredNetwork>;
   /** Absent: a blocked event loop sends no heartbeats. */
   readonly startHeartbeatThread?: StartHeartbeatThread;
+  /** Keeps the process running until the returned function is called. Timers do not. */
+  readonly keepAlive?: () => () => void;
   /** Makes a path absolute and canonical. Absent: it is already. */
   readonly resolvePath?: (path: string) => string;
   /** The simulator sets small ones, to reach the code behind each threshold. */

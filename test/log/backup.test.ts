@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { recoverLogOn, restoreLogOn, saveBackup } from '../../src/log/backup/index.ts';
 import { ADMIN, openClient } from '../../src/log/remote/index.ts';
-import { bytes, contents } from './harness.ts';
+import { bytes, contents, SimNodes } from './harness.ts';
 import { counter, SimMachines } from './machine/sim-machines.ts';
 
 const tokens = { ...counter, minVersion: 1, apply: (state, add, { index }) => ((state.total += add), index) };
@@ -305,4 +305,13 @@ it('does not open a directory whose restore was killed', async () => {
   );
   nodes.killAll();
   await expect(nodes.start(1, tokens, NEW)).rejects.toThrow('unfinished restore');
+});
+
+it('a restore keeps the process alive while it waits for the next second', async () => {
+  const nodes = new SimNodes('keep alive', 1);
+  await nodes.run((await nodes.open(1)).backup('/backup'));
+  const calls: string[] = [];
+  const ports = { ...nodes.ports(1), keepAlive: () => (calls.push('hold'), () => void calls.push('release')) };
+  await nodes.run(restoreLogOn(ports, { ...nodes.options(1), directory: '/restored', from: '/backup' }));
+  expect(calls).toEqual(['hold', 'release']);
 });

@@ -90,9 +90,12 @@ async function fillDirectory(
   try {
     for (const path of existed ? [directory] : [directory, parentOf(directory)]) await disk.syncDirectory(path);
     await withStore(ports, plan.settings, guard, (target) => guard.wait(source((copy) => addTo(target, copy), target)));
-    // The next restore must fall into a later second. A timer may be a little early.
+    // The next restore must fall into a later second. A timer may be a little early, and does not keep the process alive.
     const rest = Math.min(1000 * plan.second - clock.wallNow(), 1000);
-    if (rest > 0) await guard.wait(new Promise<void>((resolve) => clock.setTimer(millis(rest + 5), resolve)));
+    if (rest > 0)
+      await guard
+        .wait(new Promise<void>((resolve) => clock.setTimer(millis(rest + 5), resolve)))
+        .finally(ports.keepAlive?.());
   } catch (error) {
     await disk.removeTree(storePath(directory));
     await (existed ? disk.removeFile(marker) : disk.removeTree(directory));
