@@ -19,6 +19,7 @@ import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { chainsOf, compareChain } from './witnesses.ts';
 
+/** The usable batches, as the segment was when `find` searched it. */
 export class BuriedBatches implements PieceSource {
   readonly compactedEnd: Offset = offset(0);
   readonly isOwn = true;

@@ -23,6 +23,7 @@ import { replaceRange } from './replace-range.ts';
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
 
+/** One per log. Its changes run one at a time. */
 export class DiskIntegrity implements LogIntegrity {
   readonly #target: RepairedLog;
   readonly #verifier: LogVerifier;

@@ -30,8 +30,8 @@ export interface PieceSource {
   readonly compactedEnd: Offset;
   /** Its batches are of this log, and so are compacted like the rest. */
   readonly isOwn?: boolean;
-  /** The part of `range` above the log start, ascending. */
-  read(range: OffsetRange): AsyncGenerator<Piece>;
+  /** The part of `range` above the log start, ascending. Its first batch may begin as low as `floor`. */
+  read(range: OffsetRange, floor?: Offset): AsyncGenerator<Piece>;
 }
 
 /** The first part of `range` that has one term. */
@@ -83,13 +83,13 @@ export class Donations implements PieceSource {
   }
 
   /** Each piece is from the first donor that has it. */
-  async *read(range: OffsetRange): AsyncGenerator<Piece> {
+  async *read(range: OffsetRange, floor: Offset = range.base): AsyncGenerator<Piece> {
     const first = offset(Math.max(range.base, this.#log.facts.logStart));
     for (let at = first; at < range.end;) {
       const request = firstTermOf(this.#log.facts, { base: at, end: range.end });
       if (request.end <= at) throw new RepairAbandoned('the log was truncated');
       // The log may begin inside a batch.
-      const lowest = at === first ? range.base : at;
+      const lowest = at === first ? floor : at;
       const { pieces, end } = await this.#ask(request, lowest);
       yield* pieces;
       at = end;

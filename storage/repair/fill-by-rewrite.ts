@@ -11,6 +11,7 @@
  * In that order, every step leaves the log as an interrupted compaction would. The cleaner's next round removes the additions again.
  */
 import { offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch, isGapBatch, readBatchHeader, storedRecords, walkRawRecords } from '../batch/index.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import type { Compactable } from '../log/compaction.ts';
@@ -33,6 +34,7 @@ const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
  */
 export type Effort = 'whole' | 'partial' | 'last-resort';
 
+/** One attempt at one segment. `run` rejects with {@link RepairAbandoned} if the source is not enough for the effort. */
 export class RewritingFill {
   readonly #target: RepairedLog;
   readonly #segment: Segment;
@@ -118,7 +120,7 @@ export class RewritingFill {
 
   #rewrite(files: Compactable, segment: Segment): Promise<void> {
     const isChanged = (): boolean => this.#hasGapBatches || segment.end >= this.#addsFrom;
-    return rewriteSegment(this.#target, files, segment, this.#contents(segment), () => ({
+    return rewriteSegment(this.#target, files, segment, withoutOverlaps(this.#contents(segment)), () => ({
       compactedEnd: offset(Math.max(this.#donations.compactedEnd, this.#fallback?.compactedEnd ?? 0)),
       changedFrom: isChanged() ? offset(Math.max(segment.base, this.#holes[0]?.base ?? 0)) : null,
     }));
@@ -154,7 +156,11 @@ export class RewritingFill {
   async *#adjusted(segment: Segment, stretch: Stretch): AsyncGenerator<Piece> {
     const [drops, adds] = [stretch.end <= this.#dropsUntil, stretch.base >= this.#addsFrom];
     const { logStart } = this.#target.log.facts;
-    const theirs = new PieceCursor((base) => this.#theirs({ base, end: stretch.end }));
+    // A hole can end at padding, which lies inside the donor's batch.
+    const floor = segment.holes.find(({ to }) => to === stretch.from)?.base ?? stretch.base;
+    const theirs = new PieceCursor((base) =>
+      this.#theirs({ base, end: stretch.end }, base === stretch.base ? floor : base),
+    );
     let previousEnd = stretch.base;
     for await (const own of ownBatches(this.#target, segment, stretch)) {
       const range = { base: previousEnd, end: own.end };
@@ -165,8 +171,8 @@ export class RewritingFill {
     }
   }
 
-  async *#theirs(range: OffsetRange): AsyncGenerator<Piece> {
-    for await (const piece of this.#donations.read(range)) {
+  async *#theirs(range: OffsetRange, floor: Offset): AsyncGenerator<Piece> {
+    for await (const piece of this.#donations.read(range, floor)) {
       if (piece.bytes !== null || this.#effort !== 'last-resort') yield piece;
       else {
         this.#keepsTombstonesFrom = Math.min(this.#keepsTombstonesFrom, piece.base);
@@ -202,6 +208,19 @@ export class RewritingFill {
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
   }
+}
+
+/** Shortens a hole that the next batch reaches into. */
+async function* withoutOverlaps(pieces: AsyncIterable<NewPiece>): AsyncGenerator<NewPiece> {
+  let held: NewPiece | null = null;
+  for await (const piece of pieces) {
+    if (held !== null) {
+      if (piece.base < (held.bytes === null ? held.base : held.end)) throw new RepairAbandoned('two batches overlap');
+      if (piece.base > held.base) yield { ...held, end: offset(Math.min(held.end, piece.base)) };
+    }
+    held = piece;
+  }
+  if (held !== null) yield held;
 }
 
 function* hasTombstoneOrMarker(batch: Buffer): Steps<boolean> {

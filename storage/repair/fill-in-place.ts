@@ -95,5 +95,5 @@ async function write(target: RepairedLog, segment: Segment, cuts: number, bytes:
   });
   const [result] = results;
   if (result === undefined) throw new RepairAbandoned('the log was truncated or trimmed');
-  if (result.status === 'rejected' && !isDamage(result.reason)) throw result.reason;
+  if (result.status === 'rejected' && !isDamage(result.reason)) throw result.reason as Error;
 }

@@ -32,6 +32,7 @@ export interface SurveyRequest extends Omit<SurveyOptions, 'terms'> {
   readonly checksCacheToo?: boolean;
 }
 
+/** One per log. The segments own the holes; this lists those that readers can meet. */
 export class LogHoles {
   /** Between log start and log end, ascending. */
   list: readonly Hole[] = [];

@@ -18,6 +18,7 @@ interface Place extends Boundary {
   readonly cuts: number;
 }
 
+/** One per log, shared by concurrent verifications. */
 export class LogVerifier {
   readonly #target: RepairedLog;
   #places: readonly Place[] = [];

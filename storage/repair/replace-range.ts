@@ -14,6 +14,7 @@ import type { RepairedLog } from './repaired-log.ts';
 import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { Stretch } from './segment-rewrite.ts';
 
+/** If it rejects, earlier segments stay replaced. */
 export async function replaceRange(
   target: RepairedLog,
   range: OffsetRange,

@@ -50,6 +50,7 @@ export interface RewriteEffects {
   readonly changedFrom: Offset | null;
 }
 
+/** Ascending; together they cover the file. */
 export function stretchesOf(segment: Segment): readonly Stretch[] {
   const stretches: Stretch[] = [];
   let [from, base] = [0, segment.base];

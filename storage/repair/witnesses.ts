@@ -28,6 +28,7 @@ export function chainsOf(batches: readonly FoundBatch[]): readonly (readonly Fou
   return chains;
 }
 
+/** Reads about as many bytes from each witness as the chain has, but at least one response. */
 export async function compareChain(
   log: RepairedLog['log'],
   chain: readonly FoundBatch[],

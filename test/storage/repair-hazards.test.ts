@@ -86,6 +86,21 @@ describe('a compacted log whose donors are damaged too', () => {
     expect(await compacted(copy)).toEqual(live);
   });
 
+  it.each([false, true])('takes the batch in which its padding lies (earlier hole: %s)', async (hasEarlierHole) => {
+    const all = [keyed(0, 'x=1', 'a=1'), keyed(2, 'b=1', 'c=1'), keyed(4, 'gone=1', 'd=1'), keyed(6, 'gone=', 'x=')];
+    const [copy, donor] = await Copy.many(2, all, { compact: true, segmentBytesMax: 170 });
+    const padding = emptyBatch({ base: 7, end: 8 }, 1, 5);
+    const markFor = (base: number) => holeMark({ base, end: base + 2 }, 1, 5);
+    const own = all.map(({ bytes }, index) =>
+      index === 2 || (index === 0 && hasEarlierHole) ? markFor(index * 2) : bytes,
+    );
+    const append = own.with(3, padding).map((bytes) => ({ position: positionOf(bytes), bytes }));
+    await copy.persist(copy.log, { truncateTo: 0, append });
+    await retry(copy, () => [donorOf(copy, donor), down]);
+    expect(copy.holes).toEqual([]);
+    expect(await copy.contents()).toEqual(hex(all));
+  });
+
   it('is repaired although the donor has an earlier hole, and keeps the tombstones of that range', async () => {
     const [copy, donor] = await three();
     await compacted(donor);
