@@ -59,6 +59,9 @@ export class Gaps {
     );
     const node = reporter === undefined ? undefined : cluster.node(record.leader ?? reporter)?.node;
     if (node === undefined || !cluster.numbers().every((number) => cluster.isReady(number))) return;
+    // Retention may take a first segment that has nothing but a gap.
+    const firstKept = records.find((each) => !each.isReleased && !doomed.includes(each));
+    this.#stage.history.starts.ask(topic, index, firstKept?.offset ?? Infinity);
     const outcome = await cluster.wait(node.losses.accept(topic, index), 120_000);
     this.refusal = outcome.kind === 'refused' ? `${partition.name}: ${outcome.error}` : null;
     if (outcome.kind === 'refused') return;
