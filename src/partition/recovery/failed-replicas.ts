@@ -121,12 +121,14 @@ export class FailedReplicas {
   #recover(partition: Partition, situation: Situation, outage: Outage): void {
     const { action, notBefore = 0, advice } = recoveryStep(situation, outage);
     const delay = Math.max(notBefore, situation.state.retryAt) - situation.now;
-    if (action !== 'wait' && delay <= 0) return this.#ports.hosting[action](partition.replica.group);
+    const { hosting, sink } = this.#ports;
+    const place = { topic: partition.id.topic, partition: partition.id.index };
+    if (action === 'rebuild' && delay <= 0) sink.log('warn', 'rebuilding replica from its leader', place);
+    if (action !== 'wait' && delay <= 0) return hosting[action](partition.replica.group);
     if (action !== 'wait') this.#lookAgain(delay);
     if (advice === undefined || this.#advised.get(partition) === advice) return;
     this.#advised.set(partition, advice);
-    const { topic, index } = partition.id;
-    this.#ports.sink.log('error', 'replica stays offline', { topic, partition: index, next: advice });
+    sink.log('error', 'replica stays offline', { ...place, next: advice });
   }
 
   #report(replicas: readonly Report[]): void {
