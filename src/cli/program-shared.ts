@@ -62,7 +62,8 @@ export function withQueueNames(command: Command, work: Work): Work {
   const isTopic = first === 'topic' || (command.parent?.name() === 'topic' && command.name() !== 'create');
   if (first === undefined || (first !== 'queue' && first !== 'message-id' && !isTopic)) return work;
   if (!isTopic) command.option('--vhost <name>', 'the virtual host of the queue (default /)');
-  return async (context, [given = '', ...rest], options) => {
+  return async (context, [given, ...rest], options) => {
+    if (given === undefined) return work(context, [], options);
     const names = await import('./stored-names.ts');
     const stored = isTopic
       ? names.storedTopic(context, given)

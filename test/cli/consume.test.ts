@@ -56,6 +56,7 @@ it('ends when a leader gives nothing for the time of the command', async () => {
   await expect(cluster.world.complete(consume(command.context, 'orders', {}))).rejects.toMatchObject({
     exitCode: EXIT.temporary,
     message: 'no records received from partition 0 of orders for 2000 ms: stopped at offset 3 of 10',
+    next: 'see `flotilla partition describe orders 0`',
   });
   expect(command.output()).toBe('0\n1\n2\n');
 });

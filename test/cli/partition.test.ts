@@ -126,7 +126,7 @@ describe('partition recover', () => {
         'partition       orders-0',
         'leader          2',
         'log end         24',
-        'lost offsets    24 to 40 (16 records at most)',
+        'lost offsets    24 to 39 (16 records at most)',
         'damage          /data/0.log at byte 4000: the CRC does not match',
         'kept on node 2  /data/0.log.damaged',
         '                /data/1.log.damaged',
@@ -170,7 +170,7 @@ describe('partition recover', () => {
       expect(exitCode).toBe(acceptLoss ? undefined : 64);
       const accepting = acceptLoss ? ['accept-loss?verify=false&unasked=3'] : [];
       expect(events).toEqual(['assess-loss', expect.stringContaining('node 3 could not be asked'), ...accepting]);
-      expect(output()).toMatch(/24 to 25 .*\n +39 to 40 .*\nnot asked +node 3/);
+      expect(output()).toMatch(/24 to 24 .*\n +39 to 39 .*\nnot asked +node 3/);
     },
   );
 
@@ -179,6 +179,29 @@ describe('partition recover', () => {
     context.access.post = () => Promise.reject(new CliError(65, 'there is no loss to accept'));
     const refusal = { exitCode: 65, message: 'node 3 leads orders-0: no recovery is needed' };
     await expect(recoverPartition(context, 'orders', 0, yes)).rejects.toMatchObject(refusal);
+  });
+
+  it('names the cause of a blocked replica, and does not suggest a loss', async () => {
+    const { context } = rig();
+    context.access.getOrNull = async () => ({ local: { failure: '/data/0.log: EACCES', blocked: true } });
+    await expect(recoverPartition(context, 'orders', 0, {})).rejects.toMatchObject({
+      exitCode: 65,
+      message: 'node 1 cannot access its replica: /data/0.log: EACCES',
+      next: 'correct that, and the replica returns by itself',
+    });
+  });
+
+  it('lists only the failed replicas as failed', async () => {
+    await expect(recoverPartition(rig({ failed: [2, 3] }).context, 'orders', 0, yes)).rejects.toThrow(
+      '(node 2: log end 20, node 3: log end 30)',
+    );
+  });
+
+  it('prints no range for an empty loss', async () => {
+    const { context, output } = rig({ failed: [2], format: 'table' });
+    context.access.post = async () => ({ ...ACCEPTED, lost: { from: 24, to: 24 } });
+    await recoverPartition(context, 'orders', 0, yes);
+    expect(output()).toMatch(/lost offsets +none known/);
   });
 
   it('does nothing without the word', async () => {

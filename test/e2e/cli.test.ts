@@ -93,6 +93,12 @@ describe('the command line', () => {
     expect((await run(['partition', 'recover', 'led', '0', '--accept-loss'])).code).toBe(65);
   });
 
+  it('verifies everything, or only the metadata log', async () => {
+    expect(await json(['partition', 'verify'])).toMatchObject({ damaged: [], unchecked: [] });
+    expect(await json(['partition', 'verify', '@metadata', '0'])).toMatchObject({ checkedReplicas: 3 });
+    expect((await run(['partition', 'verify', '@metadata', '1'])).code).toBe(65);
+  });
+
   it('shows cluster, quorum and one partition', async () => {
     await json(['topic', 'create', 'shown', '--partitions', '1', '--replication-factor', '3']);
     const status = await until('healthy', 10_000, async () => {

@@ -62,7 +62,7 @@ test('uncached writes store exactly their bytes, at any alignment and in many fi
 
 test('uncached reads see unsynced writes, at any position and length, and many at once', async () => {
   const rig = await temporaryRig(new NodeDisk());
-  const content = randomBytes((3 << 20) + 77);
+  const content = seededBytes((3 << 20) + 77);
   const writer = await rig.port.open(`${rig.directory}/a`, 'create');
   await writer.write([content], 0);
   const file = await rig.port.open(writer.path, 'read');

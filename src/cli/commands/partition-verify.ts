@@ -71,7 +71,7 @@ export async function verifyPartitions(
 ): Promise<number> {
   const query = new URLSearchParams({ repair: String(repair) });
   if (topic !== undefined) {
-    await requirePartition(context, topic, index ?? 0);
+    if (topic !== '@metadata') await requirePartition(context, topic, index ?? 0);
     query.set('topic', topic);
   }
   if (index !== undefined) query.set('partition', String(index));

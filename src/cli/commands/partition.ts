@@ -63,12 +63,13 @@ const rows = (label: string, cells: readonly string[]): (readonly [string, Cell]
 
 function lossTable(loss: Loss): string {
   const { topic, partition, node, leader, logEnd, lost, damage, aside, gaps = [], withheld = [], unasked = [] } = loss;
-  const range = (from: number, to: number): string => `${from} to ${to} (${counted(to - from, 'record')} at most)`;
+  const range = (from: number, to: number): string =>
+    from === to ? 'none known' : `${from} to ${to - 1} (${counted(to - from, 'record')} at most)`;
   const offsets = gaps.map(({ firstOffset, endOffset }) => range(firstOffset, endOffset));
   if (gaps.length === 0) offsets.push(lost === null ? 'already truncated' : range(lost.from, lost.to));
   const aborted = withheld.map(
     (each) =>
-      `${each.firstOffset} to ${each.endOffset} (${counted(each.records, 'record')} of producer ${each.producerId})`,
+      `${each.firstOffset} to ${each.endOffset - 1} (${counted(each.records, 'record')} of producer ${each.producerId})`,
   );
   const pairs: (readonly [string, Cell])[] = [
     ['partition', `${topic}-${partition}`],
@@ -185,7 +186,15 @@ async function failedReplica(
       return { node, admin, view: (await access.getOrNull(admin, path)) as PartitionView | null };
     });
   const found = await Promise.all(asked);
-  const [first, second] = found.length === 1 ? found : found.filter(({ view }) => view?.local?.failure != null);
+  const blocked = found.find(({ view }) => view?.local?.blocked === true);
+  const failed = found.length === 1 ? found : found.filter(({ view }) => view?.local?.failure != null);
+  if (blocked !== undefined)
+    throw new CliError(
+      EXIT.data,
+      `node ${blocked.node} cannot access its replica: ${blocked.view?.local?.failure}`,
+      `correct that, and the replica returns by itself${failed.every(({ view }) => view?.local?.blocked === true) ? '' : '; or choose another with --node'}`,
+    );
+  const [first, second] = failed;
   if (first === undefined)
     throw new CliError(
       EXIT.data,
@@ -194,6 +203,6 @@ async function failedReplica(
     );
   const unasked = replicas.filter((node) => brokers.find((broker) => broker.node === node)?.fenced !== false);
   if (second === undefined) return { admin: first.admin, unasked, loss: null };
-  const ends = found.map(({ node, view }) => `node ${node}: log end ${view?.local?.logEnd ?? '?'}`);
+  const ends = failed.map(({ node, view }) => `node ${node}: log end ${view?.local?.logEnd ?? '?'}`);
   throw new CliError(EXIT.usage, `several replicas have failed (${ends.join(', ')})`, 'choose one with --node');
 }

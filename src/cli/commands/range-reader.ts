@@ -95,7 +95,7 @@ export class RangeReader {
     throw new CliError(
       EXIT.temporary,
       `no records received from partition ${stalled.partition} of ${stalled.topic} for ${timeoutMs} ms: stopped at offset ${this.#position(stalled)} of ${stalled.end}`,
-      `see \`flotilla topic describe ${stalled.topic}\``,
+      `see \`flotilla partition describe ${stalled.topic} ${stalled.partition}\``,
     );
   }
 }

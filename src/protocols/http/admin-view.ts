@@ -238,6 +238,8 @@ export interface LocalReplica {
   readonly votedFor: number | null;
   /** Why it is offline; null: it works. */
   readonly failure: string | null;
+  /** It cannot access its files, and returns by itself once it can. */
+  readonly blocked?: true;
 }
 
 export interface TopicView {

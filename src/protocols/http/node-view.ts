@@ -403,6 +403,7 @@ function localOf(partition: Partition, replica: Replica): LocalReplica {
     termStarts: core.log.terms.slice(-LIST_MAX).map(({ term, start }) => ({ term, start })),
     votedFor: status.votedFor?.node ?? null,
     failure: partition.failed ?? (log.failure === null ? null : describeFailure(log.failure)),
+    ...(log.failure?.transient !== undefined && { blocked: true }),
   };
 }
 

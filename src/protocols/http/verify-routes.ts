@@ -1,5 +1,7 @@
 /** The routes behind `flotilla partition verify`: start a job, poll it, and cancel it. */
+import { METADATA_GROUP } from '../../../raft/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
+import { METADATA_DIRECTORY } from '../../cluster/metadata-log/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { allGroups, topicGroups, VerifyJob } from '../../partition/index.ts';
 import type { HttpAnswer } from '../../platform/ports/index.ts';
@@ -14,9 +16,10 @@ function groupsOf(image: MetadataImage, query: URLSearchParams): readonly GroupI
   const [name, index] = [query.get('topic'), query.get('partition')];
   if (name === null) return index === null ? allGroups(image) : failure(400, 'partition needs a topic');
   const topic = image.topicsByName.get(name);
-  if (topic === undefined) return failure(404, 'no such topic');
-  if (index === null) return topicGroups(topic);
-  const group = /^\d+$/.test(index) ? topicGroups(topic)[Number(index)] : undefined;
+  const groups = name === METADATA_DIRECTORY ? [METADATA_GROUP] : topic && topicGroups(topic);
+  if (groups === undefined) return failure(404, 'no such topic');
+  if (index === null) return groups;
+  const group = /^\d+$/.test(index) ? groups[Number(index)] : undefined;
   return group === undefined ? failure(404, 'no such partition') : [group];
 }
 
