@@ -327,6 +327,7 @@ export class Invariants {
         if (isHoleMark(bytes)) continue;
         if (log.settings.compact && readBatchHeader(bytes).recordCount < position.end - position.base)
           this.onHole?.(group, position.base, position.end);
+        if (replica.leads) this.queues.onLeaderAppend(id.topic, id.index, position, log.integrity.holes);
         this.queues.onAppend(id.topic, id.index, position, bytes);
         this.queueStates?.onAppend(group, position, bytes);
       }

@@ -5,6 +5,7 @@
 import { readOptions } from '../../src/message/index.ts';
 import type { Cause, Change, MessageState, Receipt, Run } from '../../src/queue/engine/machine/index.ts';
 import type { LogRecord } from '../../storage/batch/index.ts';
+import type { OffsetRange } from '../../storage/index.ts';
 import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
 
@@ -79,6 +80,8 @@ export class QueueLedger {
   #inheritedToken = 0;
   readonly #cutOff = new Set<string>();
   readonly #sent = new Set<string>();
+  /** The leader's holes when it wrote the batch that is being replayed. It passes over the messages in them. */
+  holes: readonly OffsetRange[] = [];
 
   constructor(name: string, policy: LedgerPolicy) {
     this.name = name;
@@ -206,6 +209,7 @@ export class QueueLedger {
     const { order, deliveryLimit } = this.#policy;
     const isSuspect =
       message.interruptions > 0 && message.attempts - message.requeues + 1 >= (deliveryLimit ?? Infinity);
+    if (this.holes.some(({ base, end }) => base <= message.location && message.location < end)) return false;
     return !isSuspect && (order !== 'group' || message.key === null) && this.blocker(message) === null;
   }
 

@@ -16,6 +16,7 @@ import type { Cause } from '../../src/queue/engine/machine/index.ts';
 import { readQueueControl } from '../../src/queue/engine/partition/control-record.ts';
 import { readBatchHeader, readRecords, refuseCompressed } from '../../storage/batch/index.ts';
 import type { LogRecord } from '../../storage/batch/index.ts';
+import type { OffsetRange } from '../../storage/index.ts';
 import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
 import { CommittedBatches } from './committed-batches.ts';
@@ -50,6 +51,8 @@ export class QueueLogs {
   /** Checks across partitions wait for the end of the event, which may commit on both sides. */
   readonly #copies: (readonly [target: string, place: string, record: LogRecord])[] = [];
   readonly #forwarded: (readonly [topic: string, message: LedgerMessage])[] = [];
+  /** By `topic-partition term@base` of a batch: the holes of the leader that wrote it. */
+  readonly #holes = new Map<string, readonly OffsetRange[]>();
   readonly reached = new Set<MarkerName>();
 
   /** Call it before the topic exists. A null policy is for a plain topic. */
@@ -87,6 +90,10 @@ export class QueueLogs {
     this.log(topic, partition)?.batches.onAppend(position, bytes);
   }
 
+  onLeaderAppend(topic: string, partition: number, { term, base }: BatchPosition, holes: readonly OffsetRange[]): void {
+    if (holes.length > 0) this.#holes.set(`${topic}-${partition} ${term}@${base}`, holes);
+  }
+
   /** After a step of a replica. */
   check({ id, replica, failed }: Partition, commits: CommittedLogs): void {
     const log = this.log(id.topic, id.index);
@@ -115,7 +122,8 @@ export class QueueLogs {
   }
 
   #replay(log: FollowedLog, base: number, batch: Buffer): void {
-    const { control, maxTimestamp } = readBatchHeader(batch);
+    const { control, maxTimestamp, term } = readBatchHeader(batch);
+    if (log.ledger !== null) log.ledger.holes = this.#holes.get(`${log.ledger.name} ${term}@${base}`) ?? [];
     if (control)
       return log.ledger === null ? undefined : this.#replayControl(log.topic, log.ledger, batch, base, maxTimestamp);
     const read = readRecords(batch, refuseCompressed, Infinity);
