@@ -177,9 +177,8 @@ function readOnly(context: RotContext): void {
 function failedWrite({ cluster, random, budget, act }: RotContext): void {
   const node = pick(random, running(cluster));
   if (node === null || !cluster.isWhole() || !budget.maySpoil(node)) return;
-  for (const { id, directory } of budget.targets())
-    if (cluster.record(id.topic, id.index)?.replication === 'isr' && random.below(2) === 0)
-      act({ kind: 'fail', node, operation: 'write', path: `${LOGS}/${directory}/` });
+  for (const { directory } of budget.targets())
+    if (random.below(2) === 0) act({ kind: 'fail', node, operation: 'write', path: `${LOGS}/${directory}/` });
 }
 
 export const BYTE_DAMAGE = {
