@@ -189,6 +189,7 @@ export async function logCampaign({
   ];
   const diverged = shape.divergences > 0 && voters >= 3 ? new DivergedReplica(nodes, voters) : null;
   const begin = (): void => {
+    if (hasRot && decisions !== undefined) startRot(nodes, null, shape);
     watchLogTime(nodes, stores, shape.milliseconds);
     const rollout =
       shape.upgrades > 0 ? drawRollout(world.random.fork('rollout'), shape.nodes, shape.milliseconds) : [];

@@ -11,6 +11,9 @@ export const ROT_SCRUB_MS = 3000;
 /** The base offset and the length of a batch. */
 const PREFIX_BYTES = 12;
 
+/** A replay would otherwise act before it looks. */
+const STRIKE_DELAY_MS = 1e-6;
+
 interface Copy {
   /** The same on every node. */
   readonly batch: string;
@@ -46,17 +49,18 @@ function damageOf({ node, path, from, length }: Copy, random: Random): Deed {
   return { kind: 'flip-bit', node, path, bit: 8 * from + random.below(8 * length) };
 }
 
+/** `schedule` is null in a replay, which only repeats the looks at the nodes: `status()` can send a health report. */
 export function startRot(
   nodes: LogNodes,
-  schedule: Schedule,
+  schedule: Schedule | null,
   { rotEveryMs, milliseconds }: { readonly rotEveryMs: number; readonly milliseconds: number },
 ): void {
   const { world } = nodes;
   const random = world.random.fork('rot');
   /** A batch is struck once, which spares one of its copies. */
   const struck = new Set<string>();
-  const strike = (): void => {
-    const copies = nodes.numbers().flatMap((node) => copiesOn(nodes, node));
+  const strike = (copies: readonly Copy[]): void => {
+    if (schedule === null) return;
     const victims: Copy[] = [];
     for (let left = 1 + random.below(4); left > 0; left -= 1) {
       const kept = pick(
@@ -75,7 +79,11 @@ export function startRot(
       schedule.act({ kind: 'start', node });
     }
   };
-  for (let at = rotEveryMs; at < milliseconds; at += rotEveryMs) world.decide(world.now() + at, strike);
+  const look = (): void => {
+    const copies = nodes.numbers().flatMap((node) => copiesOn(nodes, node));
+    world.decide(world.now() + STRIKE_DELAY_MS, () => strike(copies));
+  };
+  for (let at = rotEveryMs; at < milliseconds; at += rotEveryMs) world.decide(world.now() + at, look);
 }
 
 /** After the faults, a whole pass of the scrub leaves no damage. */

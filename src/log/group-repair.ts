@@ -19,6 +19,9 @@ import type { ChunkRequest, ChunkResponse } from './snapshot-fetch.ts';
 /** Every member takes the snapshot that one asks for. */
 const SNAPSHOT_PAUSE_MS = 10_000;
 
+/** A donor's hole can hide intact batches until its own repair has narrowed it. This outlasts two of its attempts. */
+const LOST_AFTER_MS = 10_000;
+
 interface Reader extends Call<void> {
   readonly from: Offset;
 }
@@ -42,6 +45,7 @@ export class GroupRepair implements Repair {
   readonly #watchers = new Set<() => void>();
   /** At the last attempt, every member answered that it has neither these batches nor a snapshot of them. */
   #lost: readonly Hole[] = [];
+  #missing: { readonly base: number; readonly since: number } | null = null;
   #obstacle: string | null = null;
   #isHealing = false;
   #nextSnapshotAt = 0;
@@ -111,7 +115,7 @@ export class GroupRepair implements Repair {
   onHoles(): void {
     for (const check of this.#watchers) check();
     this.#lost = this.#lost.filter(({ end }) => this.holeAt(end - 1) !== undefined);
-    if (this.#holes.length === 0) this.#obstacle = null;
+    if (this.#holes.length === 0) this.#obstacle = this.#missing = null;
     for (const reader of this.#readers) this.#settle(reader);
   }
 
@@ -198,18 +202,26 @@ export class GroupRepair implements Repair {
     // A machine that waits at a later hole can take no snapshot, and a peer's covers the earlier holes too.
     const first = committed.find(({ end }) => end > this.#snapshotEnd() && !this.#mayReach(end - 1)) ?? committed[0];
     if (first === undefined) return;
-    let isLost = false;
+    let isMissing = false;
     if (this.#snapshotEnd() <= first.base) {
       if (this.#mayReach(first.end - 1)) await this.#takeSnapshot();
-      else isLost = (await this.#fetch(first, unasked)) === 'none' && unasked.length === 0 && error === null;
+      else isMissing = (await this.#fetch(first, unasked)) === 'none' && unasked.length === 0 && error === null;
     }
     if (group.stopped !== null) return;
+    if (!isMissing) this.#missing = null;
+    const isLost = isMissing && this.#staysMissing(first);
     this.#lost = isLost ? committed.filter(({ base }) => base >= first.base) : [];
     this.onHoles();
     const covered = committed.findLast(({ base }) => base < this.#snapshotEnd());
     if (covered !== undefined) await this.#parts.skipTo(covered.end);
     const blocking = this.holeAt(this.#parts.replay.end);
     if (blocking !== undefined && this.#isLost(blocking)) group.fail(this.#lostError(blocking));
+  }
+
+  #staysMissing({ base }: Hole): boolean {
+    const now = this.#group.host.ports.clock.now();
+    if (this.#missing?.base !== base) this.#missing = { base, since: now };
+    return this.donors().length === 0 || now - this.#missing.since >= LOST_AFTER_MS;
   }
 
   async #fetch({ base }: Hole, unasked: readonly NodeId[]): Promise<'stored' | 'none' | 'later'> {

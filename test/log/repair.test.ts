@@ -86,6 +86,17 @@ describe('a log', () => {
     expect((await nodes.run((await nodes.open(1)).closed)).message).toContain('no member has an intact copy');
   });
 
+  it('does not give an entry up while a donor may still find its copy', async () => {
+    const { nodes } = await filled(UNSAVED);
+    nodes.machine(1).kill();
+    for (const id of nodes.ids) damage(nodes, id, 'entry-b');
+    const log = await nodes.open(1);
+    await nodes.world.runFor(2000);
+    // Flips the bit back.
+    damage(nodes, 3, 'dntry-b');
+    expect(await nodes.run(contents(log))).toEqual(ENTRIES);
+  });
+
   it('gives up a leadership whose uncommitted entry is damaged', async () => {
     const { nodes, logs } = await filled();
     const leader = nodes.leader();
