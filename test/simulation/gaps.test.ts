@@ -182,6 +182,37 @@ it('compacts across a gap, and does not write it again after a restart', () =>
     expect(cluster.nodes().map(({ store }) => store.status().quarantine.length)).toEqual([1, 1, 1]);
   }));
 
+it('ends a transaction that only the leader has compacted away', () =>
+  tell(UNCACHED, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { configs: { 'cleanup.policy': 'compact', 'segment.ms': '1000' } });
+    await cluster.run(500);
+    const leader = cluster.replica(cluster.leader('t', 0), 't', 0);
+    const replicas = cluster.numbers().map((node) => cluster.replica(node, 't', 0));
+    for (const each of replicas) if (each !== leader) each.compact = () => Promise.resolve(0);
+    const producer = new TransactionalProducer(clientOf(stage), { transactionalId: 'p' });
+    await stage.wait(producer.init());
+    for (const end of ['abort', 'commit']) {
+      producer.begin();
+      await stage.wait(producer.send(record(end)));
+      if (end === 'abort') await write(stage, 'y');
+      await stage.wait(producer[end]());
+    }
+    await cluster.run(1500);
+    await write(stage, 'z');
+    for (let round = 0; round < 3; round += 1) {
+      await cluster.run(1500);
+      for (const { node } of cluster.nodes()) node.maintenance.checkNow();
+    }
+    expect(storedBatches(stage, cluster.leader('t', 0), 't')[0]).toMatchObject({ baseOffset: 1 });
+    await spoil(stage, 't', [2]);
+    expect(await accept(stage, 't')).toMatchObject({ withheld: [] });
+    await cluster.run(3000);
+    await cluster.wait(cluster.stop(cluster.leader('t', 0)));
+    await cluster.run(3000);
+    expect(await values(stage)).toBe('ycommitz');
+  }));
+
 describe.each([
   ['before', false],
   ['after', true],

@@ -20,6 +20,8 @@ export interface GapPlan {
   readonly withheld: readonly TransactionSpan[];
 }
 
+export type LastBatch = Pick<BatchHeader, 'producerId' | 'producerEpoch' | 'baseOffset' | 'lastOffsetDelta' | 'term'>;
+
 /** Lost offsets of one term. Markers take them from the front. */
 interface Room {
   base: number;
@@ -30,7 +32,9 @@ interface Room {
 /** A producer's transactional batches with no hole or marker between them. */
 interface Stretch {
   span: TransactionSpan;
-  last: BatchHeader;
+  last: LastBatch;
+  /** Only other replicas have its batches. They are aborted or outdated, so an abort loses nothing. */
+  readonly isCompacted?: true;
   /** The holes between it and its producer's next batch. */
   readonly rooms: Room[];
   /** Set if that batch is no marker. */
@@ -60,6 +64,21 @@ export class GapPlanner {
     return this.#unended > 0;
   }
 
+  /** Of each transaction that was open at a hole, the last batch before it. */
+  get interrupted(): readonly LastBatch[] {
+    return this.#interrupted.map(({ last }) => last);
+  }
+
+  /** One of another replica's {@link interrupted} batches, which this log may have lost to compaction. */
+  addForeign(last: LastBatch): void {
+    const { producerId, baseOffset } = last;
+    // An open transaction of this log gets its own marker.
+    if (this.#open.get(producerId)?.some(({ isCompacted }) => isCompacted !== true) === true) return;
+    const stretches = this.#withoutCompacted(producerId);
+    const span = { producerId, first: baseOffset, last: baseOffset, records: 0 };
+    this.#open.set(producerId, [...stretches, { span, last, isCompacted: true, rooms: [], next: null, marker: null }]);
+  }
+
   addHole(base: number, end: number, term: number): void {
     const room = { base, end, term };
     this.#rooms.push(room);
@@ -79,7 +98,7 @@ export class GapPlanner {
   addBatch(bytes: Uint8Array): void {
     const header = readBatchHeader(bytes);
     if (!header.transactional) return;
-    const stretches = this.#open.get(header.producerId) ?? [];
+    const stretches = this.#withoutCompacted(header.producerId);
     if (endsSpan(bytes, header)) return this.#end(stretches, header, readControlBatch(bytes)?.[0]?.type === 'commit');
     const previous = stretches.at(-1);
     if (previous?.rooms.length === 0) {
@@ -99,12 +118,13 @@ export class GapPlanner {
     const withheld: TransactionSpan[] = [];
     // The earliest deadline chooses first, which finds a place for every marker if there is one.
     const deadline = ({ rooms }: Stretch): number => rooms.at(-1)?.end ?? 0;
-    for (const stretch of this.#interrupted.toSorted((a, b) => deadline(a) - deadline(b))) {
+    const rank = ({ isCompacted }: Stretch): number => Number(isCompacted === true);
+    for (const stretch of this.#interrupted.toSorted((a, b) => rank(a) - rank(b) || deadline(a) - deadline(b))) {
       const { span, last, next, marker } = stretch;
       const { producerId, producerEpoch } = last;
       if (known === null && this.#isProvenCommitted(stretch)) continue;
       if (known === null && span.records > 0) withheld.push(span);
-      const outcome = known?.outcomeAt(producerId, span.first) ?? 'aborted';
+      const outcome = (stretch.isCompacted ? null : known?.outcomeAt(producerId, span.first)) ?? 'aborted';
       const following = (next && known?.outcomeAt(producerId, next.span.first)) ?? marker?.outcome;
       if (outcome === 'open' || outcome === following) continue;
       const room = stretch.rooms.find(({ base, end }) => base < end) ?? this.#giveUp(last);
@@ -114,6 +134,13 @@ export class GapPlanner {
     }
     for (const room of this.#rooms) if (room.base < room.end) gaps.push({ partition, ...room, marker: null });
     return { gaps: gaps.sort((a, b) => a.base - b.base), withheld: withheld.sort((a, b) => a.first - b.first) };
+  }
+
+  /** The producer's open stretches. A compacted one matters only if a hole follows it. */
+  #withoutCompacted(producerId: number): Stretch[] {
+    const stretches = this.#open.get(producerId) ?? [];
+    if (stretches.at(-1)?.isCompacted === true && stretches.at(-1)?.rooms.length === 0) stretches.pop();
+    return stretches;
   }
 
   #end(stretches: readonly Stretch[], { producerId, producerEpoch: epoch }: BatchHeader, committed: boolean): void {
@@ -131,7 +158,7 @@ export class GapPlanner {
   }
 
   /** The holes have no offset left for a marker, so it replaces the last batch of its own transaction. */
-  #giveUp({ baseOffset: base, lastOffsetDelta, term }: BatchHeader): Room {
+  #giveUp({ baseOffset: base, lastOffsetDelta, term }: LastBatch): Room {
     const room = { base, end: base + lastOffsetDelta + 1, term };
     this.#rooms.push(room);
     return room;

@@ -22,11 +22,11 @@ import { REQUEST_TIMEOUT } from '../controller-requests.ts';
 import type { Hosting } from '../hosting.ts';
 import type { Partition } from '../partition.ts';
 import { gapRuns } from './gap-batches.ts';
-import type { GapPlan } from './gap-planner.ts';
+import type { GapPlan, LastBatch } from './gap-planner.ts';
 import type { GapWriter } from './gap-writer.ts';
 import { refused } from './loss-outcome.ts';
 import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
-import { areWithin, planGaps } from './plan-gaps.ts';
+import { areWithin, findInterrupted, planGaps } from './plan-gaps.ts';
 
 const STEP_BYTES = 8 << 20;
 
@@ -45,6 +45,11 @@ const RECOVER = defineMethod<Request, LossOutcome>('loss.recover', {
 });
 /** False: the replica is offline. */
 const NARROW = defineMethod<Place, boolean>('loss.narrow', { timeoutMs: 600_000, isRequest: hasFields(place) });
+/** The transactions that are open at a replica's holes. Null: it is offline, or its log has changed. */
+const INTERRUPTED = defineMethod<Place, readonly LastBatch[] | null>('loss.interrupted', {
+  timeoutMs: 600_000,
+  isRequest: hasFields(place),
+});
 /** Responds with an error, or null. */
 const WRITE = defineMethod<Place & { readonly gaps: readonly Gap[] }, string | null>('loss.write', {
   timeoutMs: 600_000,
@@ -85,6 +90,10 @@ export class GapRecovery {
       const partition = this.#online(request);
       await partition?.replica.log.integrity.narrow();
       return partition !== null;
+    });
+    rpc.serve(INTERRUPTED, (request) => {
+      const partition = this.#online(request);
+      return partition && findInterrupted(partition);
     });
     rpc.serve(WRITE, (request) => {
       const partition = this.#online(request);
@@ -133,12 +142,20 @@ export class GapRecovery {
     const unexpected = damage.unasked.filter((node) => request.unasked?.includes(node) === false);
     if (unexpected.length > 0)
       return refused(503, `the replicas on nodes ${unexpected.join(', ')} could not be asked: nothing was given up`);
-    const plan = await planGaps(partition, damage.holes);
+    const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
+    const foreign = partition.replica.log.compactedEnd === 0 ? [] : await this.#interruptedOn(followers, request);
+    if (foreign === null || partition.leading?.term !== term) return changed();
+    const plan = await planGaps(partition, damage.holes, foreign);
     if (plan === null) return changed();
     const loss = describeLoss(self.node, partition, damage, plan);
     if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
-    const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
     return this.#giveUp(partition, term, followers, plan.gaps, loss);
+  }
+
+  /** A follower that has compacted less may have transactions that the leader no longer sees. */
+  async #interruptedOn(followers: readonly NodeId[], request: Place): Promise<readonly LastBatch[] | null> {
+    const results = await Promise.all(followers.map((node) => this.#ports.rpc.call(node, INTERRUPTED, request)));
+    return results.some(({ value }) => value == null) ? null : results.flatMap(({ value }) => value ?? []);
   }
 
   /** What is left of the leader's holes once every reachable replica has helped. */

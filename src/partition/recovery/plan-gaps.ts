@@ -1,11 +1,12 @@
-/** Reads a leader's log around its holes, for the {@link GapPlanner}. */
+/** Reads a replica's log around its holes, for the {@link GapPlanner}. */
 import { byteCount, offset, present } from '../../../raft/index.ts';
+import { batchBaseOffset } from '../../../storage/batch/index.ts';
 import { batchesOf } from '../../../storage/index.ts';
 import type { Hole } from '../../../storage/index.ts';
 import { GAP_OFFSETS_MAX } from '../../cluster/metadata/index.ts';
 import type { Partition } from '../partition.ts';
 import { GapPlanner } from './gap-planner.ts';
-import type { GapPlan } from './gap-planner.ts';
+import type { GapPlan, LastBatch } from './gap-planner.ts';
 
 const READ_BYTES = byteCount(1 << 20);
 
@@ -13,26 +14,57 @@ export function areWithin(holes: readonly Hole[], outer: readonly Hole[]): boole
   return holes.every((hole) => outer.some(({ base, end }) => base <= hole.base && hole.end <= end));
 }
 
+/** `foreign`: what the other replicas report as interrupted. Fails like {@link readAround}. */
+export function planGaps(
+  partition: Partition,
+  holes: readonly Hole[],
+  foreign: readonly LastBatch[],
+): Promise<GapPlan | null> {
+  const { producers } = partition;
+  return readAround(partition, holes, foreign, (planner) => planner.finish(producers.covers ? producers.state : null));
+}
+
+export function findInterrupted(partition: Partition): Promise<readonly LastBatch[] | null> {
+  return readAround(partition, partition.replica.log.integrity.holes, [], ({ interrupted }) => interrupted);
+}
+
 /** Null if the leadership, the holes or the log start changed meanwhile. Rejects with `LogFailed`, also at new damage. */
-export async function planGaps(partition: Partition, holes: readonly Hole[]): Promise<GapPlan | null> {
-  const { leading, producers, replica } = partition;
+async function readAround<T>(
+  partition: Partition,
+  holes: readonly Hole[],
+  foreign: readonly LastBatch[],
+  finish: (planner: GapPlanner) => T,
+): Promise<T | null> {
+  const { leading, replica } = partition;
   const { log } = replica;
   const planner = new GapPlanner(partition.id.index);
   const ahead = holes.toReversed();
+  const isKept = ({ baseOffset }: LastBatch): boolean =>
+    baseOffset >= log.logStart &&
+    baseOffset < log.compactedEnd &&
+    !holes.some(({ base, end }) => base <= baseOffset && baseOffset < end);
+  const others = foreign.filter(isKept).sort((a, b) => b.baseOffset - a.baseOffset);
+  const addForeignBelow = (end: number): void => {
+    while ((others.at(-1)?.baseOffset ?? end) < end) planner.addForeign(present(others.pop(), 'a batch'));
+  };
   for (let at: number = log.logStart; at < log.logEnd && (ahead.length > 0 || planner.needsMore);) {
+    addForeignBelow(at);
     const hole = ahead.at(-1);
     if (hole !== undefined && hole.end <= at) ahead.pop();
     else if (hole !== undefined && hole.base <= at) at = addLost(planner, partition, at, hole.end);
     else {
       const end = hole?.base ?? log.logEnd;
       const run = await log.read(offset(at), { end, bytesMax: READ_BYTES, atLeastOne: true, failsAtHole: true });
-      for (const batch of batchesOf(run)) planner.addBatch(batch);
+      for (const batch of batchesOf(run)) {
+        addForeignBelow(batchBaseOffset(batch));
+        planner.addBatch(batch);
+      }
       run.release();
       if (partition.leading !== leading || at < log.logStart) return null;
       at = run.positions.at(-1)?.end ?? end;
     }
   }
-  return areWithin(holes, log.integrity.holes) ? planner.finish(producers.covers ? producers.state : null) : null;
+  return areWithin(holes, log.integrity.holes) ? finish(planner) : null;
 }
 
 /** Adds as much of the range as one batch can replace, and returns where that ends. */
