@@ -303,6 +303,7 @@ export class ClusterNode implements NodeServices {
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
       freeBytes: () => store.status().freeBytes,
+      lastingDamage: ({ replica }) => this.repairs.lasting(replica.group),
       salvage: salvageEntries,
     });
   }

@@ -25,6 +25,7 @@ interface RepairingNode {
 
 export function makeRepairs(node: RepairingNode): LogRepairs {
   const { config, ports, store } = node.options;
+  const giveWay = givingWay(node);
   const repairs = new LogRepairs({
     streams: node.rpc.streams,
     clock: ports.clock,
@@ -32,7 +33,10 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     logOf: (group) => store.logOf(group),
     peersOf: (group) => replicasOf(node.image(), group).filter((peer) => peer !== config.node),
     mayAsk: (peer) => node.transport.status(peer)?.connected === true && !isOlder(node, peer),
-    onUnfilled: givingWay(node),
+    onUnfilled: (group, outcome) => {
+      node.hosting.partition(...partitionOf(group))?.queueHooks?.onHoles();
+      giveWay(group, outcome);
+    },
   });
   store.onHoles((group) => repairs.onHoles(group));
   store.onHoles((group) => ports.clock.defer(() => node.hosting.partition(...partitionOf(group))?.producers.onHoles()));

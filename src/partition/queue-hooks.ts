@@ -12,7 +12,7 @@ export interface QueueHooks {
   onProgress(): void;
   /** The log was truncated or reset. */
   onTruncated(): void;
-  /** The log's holes have changed. */
+  /** The log's holes have changed, or an attempt to fill them has failed. */
   onHoles(): void;
   /** The log has a gap here, which may be newer than the index. */
   onGap(range: { readonly base: number; readonly end: number }): void;

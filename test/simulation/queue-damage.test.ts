@@ -63,8 +63,11 @@ describe('while no replica can fill a hole', () => {
       for (const id of 'abcd')
         await run(queue.send(id.padEnd(20_000), { key: 'bc'.includes(id) ? 'k' : id, ...options }));
       await spoil(stage, 'q', [1]);
-      const drain = async (from = queue) =>
-        [...(await rig.drain(from)), ...(await rig.drain(from))].map(([id]) => id).join('');
+      const drain = async (from = queue) => {
+        const first = await rig.drain(from);
+        await cluster.run(2000);
+        return [...first, ...(await rig.drain(from))].map(([id]) => id).join('');
+      };
       const mend = async () => {
         expect(cluster.replica(1, 'q', 0).replica.log.integrity.holes).toHaveLength(1);
         flip(stage, 1, 'q', 1);

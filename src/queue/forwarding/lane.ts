@@ -225,6 +225,7 @@ export class Lane {
     if (subscription.closed || (this.#stalled && this.#isLeaderless())) return null;
     const messages = await withValues(subscription, waiting);
     if (messages === null) return null;
+    if (messages.length === 0) return { kind: 'appended' };
     const { topicId, index: partition } = subscription.partition.id;
     const id = { topicId, partition, group: subscription.group, metadataOffset, term, sequence };
     const timestamp = Math.floor(context.clock.wallNow());

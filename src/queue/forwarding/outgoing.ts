@@ -37,7 +37,7 @@ export function sharedCopy(): Copy {
   };
 }
 
-/** Null if the log cannot be read. */
+/** Leaves out those that retention has dropped in a hole. Null if the log cannot be read. */
 export async function withValues(
   subscription: Subscription,
   messages: readonly Outgoing[],
@@ -45,9 +45,10 @@ export async function withValues(
   const offsets = messages.filter(({ isValueInLog }) => isValueInLog).map(({ offset }) => offset);
   if (offsets.length === 0) return messages;
   const read = await subscription.peek(offsets);
-  if (read?.length !== offsets.length) return null;
+  if (read === null) return null;
   const values = new Map(read.map(({ offset, record }) => [offset, record.value]));
-  return messages.map((each) => ({
+  const left = messages.filter(({ isValueInLog, offset }) => !isValueInLog || values.has(offset));
+  return left.map((each) => ({
     ...each,
     record: { ...each.record, value: values.get(each.offset) ?? each.record.value },
   }));

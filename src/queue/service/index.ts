@@ -11,6 +11,7 @@ export type * from './queue-service.ts';
 export { mapResult, OK, ok, queueError } from './result.ts';
 export type { QueueError, QueueErrorCode, Result } from './result.ts';
 export { NodeQueues, ROUTED_HOLDER } from './node-queues.ts';
+export { blameDamage, damageAdvice } from './damage-errors.ts';
 export { denied, deniedCreation, deniedRedeclaration } from './denials.ts';
 export type { Jobs } from './jobs.ts';
 export { MESSAGES_MAX, notWithin, outOfRange, overlongGroup } from './limits.ts';

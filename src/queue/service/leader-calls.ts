@@ -3,6 +3,7 @@ import type { Partition } from '../../partition/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type * as engine from '../engine/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
+import { blameDamage } from './damage-errors.ts';
 import { readJobs } from './job-calls.ts';
 import type { Jobs } from './jobs.ts';
 import { readRange, RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
@@ -78,7 +79,7 @@ async function loadSubscription(
   { group, start }: SubscriptionRef,
 ): Promise<engine.Subscription | QueueError> {
   const leader = await queues.whenLeader(partition);
-  if (leader === null) return LEADERSHIP_LOST;
+  if (leader === null) return blameDamage(queues, partition, LEADERSHIP_LOST, 'unavailable');
   const { topic } = partition.id;
   if (group === QUEUE_GROUP || leader.groups().includes(group))
     return leader.subscription(group) ?? queueError('unavailable', `the index of ${topic} is being built`);
@@ -138,18 +139,20 @@ export async function peekOffsets(
 }
 
 export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engine.QueueEngine): SubscriptionCalls {
-  /** `work` resolves to null if leadership was lost. */
+  /** `work` resolves to null if leadership was lost, or it needs a damaged batch. */
   const onSubscription = <Request extends SubscriptionRef, Response>(
     method: string,
     work: (subscription: engine.Subscription, request: Request) => Promise<Response | null>,
+    codeAtHole: 'unavailable' | 'conflict' = 'unavailable',
   ): Call<Request, Response> =>
     leaders.define<Request, Response>(
       method,
       (partition, request) =>
         new Promise((resolve, reject) => {
+          const blame = (error: QueueError): QueueError => blameDamage(queues(), partition, error, codeAtHole);
           const use = (found: engine.Subscription | QueueError): void => {
-            if ('kind' in found) return resolve(found);
-            resolve(work(found, request).then((value) => (value === null ? LEADERSHIP_LOST : ok(value))));
+            if ('kind' in found) return resolve(blame(found));
+            resolve(work(found, request).then((value) => (value === null ? blame(LEADERSHIP_LOST) : ok(value))));
           };
           withSubscription(queues(), partition, request, use, reject);
         }),
@@ -175,13 +178,13 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     settle: onSubscription('settle', (subscription, { runs }) => settle(subscription, runs)),
     cancel: onSubscription('cancel', (subscription, { offset, states }) => subscription.delete([offset], states)),
     kick: onSubscription<SubscriptionRef & Selection, number>('kick', kick),
-    purge: onSubscription('purge', (subscription) => subscription.purge()),
+    purge: onSubscription('purge', (subscription) => subscription.purge(), 'conflict'),
     pause: onSubscription('pause', (subscription, { durationMs }) => {
       subscription.pause(durationMs);
       return Promise.resolve(true);
     }),
     jobs: onSubscription<SubscriptionRef & engine.JobQuery, Jobs>('jobs', readJobs),
-    peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek),
+    peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek, 'conflict'),
   };
 }
 

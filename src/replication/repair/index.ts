@@ -1,6 +1,6 @@
 /** Public API of finding and repairing damage across replicas. */
 export { LogRepairs } from './log-repairs.ts';
-export type { LogRepairsOptions, RepairOutcome } from './log-repairs.ts';
+export type { LogRepairsOptions, LastingDamage, RepairOutcome } from './log-repairs.ts';
 export { SCRUB_DEFAULTS, Scrubber } from './scrubber.ts';
 export type { ScrubSettings, ScrubStatus } from './scrubber.ts';
 export { isIntact, isRepaired, Verification } from './verification.ts';

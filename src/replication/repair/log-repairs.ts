@@ -54,12 +54,24 @@ export interface LogRepairsOptions {
   readonly onUnfilled?: (group: GroupId, outcome: RepairOutcome) => void;
 }
 
+export interface LastingDamage {
+  /** The holes that several attempts could not fill. */
+  readonly holes: readonly Hole[];
+  /** Every replica answered in those attempts, so none has the records. */
+  readonly isLost: boolean;
+}
+
+/** More than a guess waits for. */
+const LASTING_ATTEMPTS = 5;
+
 interface Damage {
   /** As last logged. */
   holes: readonly Hole[];
   /** What the last attempt left. */
   unfilled: readonly Hole[];
   failures: number;
+  /** How many of the latest attempts every replica answered. */
+  answered: number;
   timer: Timer | null;
   warning: string;
 }
@@ -93,9 +105,23 @@ export class LogRepairs {
     return this.#damage.get(group)?.unfilled.some(({ base, end }) => base <= hole.base && hole.end <= end) === true;
   }
 
+  lasting(group: GroupId): LastingDamage {
+    const { failures = 0, answered = 0 } = this.#damage.get(group) ?? {};
+    const holes =
+      failures < LASTING_ATTEMPTS ? [] : this.#holesOf(group).filter((hole) => this.isUnfilled(group, hole));
+    return { holes, isLost: answered >= LASTING_ATTEMPTS };
+  }
+
   /** Call when the log's holes have changed, or it was opened with some. */
   onHoles(group: GroupId): void {
-    const damage = this.#damage.get(group) ?? { holes: [], unfilled: [], failures: 0, timer: null, warning: '' };
+    const damage = this.#damage.get(group) ?? {
+      holes: [],
+      unfilled: [],
+      failures: 0,
+      answered: 0,
+      timer: null,
+      warning: '',
+    };
     this.#damage.set(group, damage);
     const holes = this.#holesOf(group);
     for (const hole of outside(holes, damage.holes)) {
@@ -197,6 +223,7 @@ export class LogRepairs {
     const backoff = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** damage.failures);
     const rest = damage.failures < 3 ? 0 : Math.min(SLOW_RETRY_MAX_MS, 4 * (clock.now() - began));
     damage.failures += 1;
+    damage.answered = outcome.unasked.length === 0 && outcome.error === null ? damage.answered + 1 : 0;
     if (this.#holesOf(group).length === 0) this.#damage.delete(group);
     else this.#schedule(group, damage, Math.max(backoff, rest));
     if (damage.unfilled.length > 0) {

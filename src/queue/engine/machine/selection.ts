@@ -13,8 +13,12 @@ export interface MachineEnvironment extends MachineClock {
   readonly reportsSends?: boolean;
   /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */
   headers?(location: number, offset: number): readonly RecordHeader[] | null;
-  /** Messages in damaged batches are passed over. The host calls `configure` when the holes change. */
-  readonly damage?: { readonly hasHoles: boolean; isDamaged(location: number): boolean };
+  /** A damaged message is awaited, and passed over once its repair has failed. The host calls `configure` after each change. */
+  readonly damage?: {
+    readonly hasHoles: boolean;
+    isDamaged(location: number): boolean;
+    awaitsRepair(location: number): boolean;
+  };
 }
 
 export type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
@@ -127,7 +131,7 @@ export class Selection {
     if (this.#groups === null && !consumer.status.skipsSuspects && this.#environment.damage?.hasHoles !== true)
       return run;
     for (; run !== null && !this.#isFor(run, consumer); run = this.ready(run.priority, run.last + 1)) {
-      if (this.steps <= 0) return null;
+      if (this.steps <= 0 || this.#environment.damage?.awaitsRepair(run.location) === true) return null;
       this.steps -= 1;
       this.#pass(consumer, run);
     }

@@ -8,6 +8,7 @@ import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { AttemptError } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
+import type { LastingDamage } from '../../../replication/repair/index.ts';
 import type { SubscriptionFlow } from '../flow/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import type {
@@ -267,8 +268,9 @@ export interface QueueEngine {
   readonly forwardCheck: ForwardCheck;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
-  /** Like `leader`, but waits while the state is loading. */
+  /** Like `leader`, but waits while the state is loading, unless that stops at a hole. */
   whenLeader(partition: Partition): Promise<QueueLeader | null>;
+  lastingDamage(partition: Partition): LastingDamage;
   /** Every subscription that this node serves. */
   subscriptions(): readonly Subscription[];
   /** Calls `listener` whenever this node starts to serve a subscription. Use `watch` and `closed` for its end. */

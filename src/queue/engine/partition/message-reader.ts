@@ -3,7 +3,7 @@ import { byteCount, offset as toOffset, present } from '../../../../raft/index.t
 import { isGapMark, readBatchHeader } from '../../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import { batchesOf, failureOf } from '../../../../storage/index.ts';
-import type { BatchRun, ReplicaLog } from '../../../../storage/index.ts';
+import type { BatchRun, OffsetRange, ReplicaLog } from '../../../../storage/index.ts';
 import { spendDedupeId } from '../../../message/index.ts';
 import { readQueueControl } from './control-record.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -130,6 +130,7 @@ export class MessageReader {
   readonly #cache: MessageCache;
   readonly #spendsIds: boolean;
   readonly #onGap: () => void;
+  readonly #lastingHoles: () => readonly OffsetRange[];
   readonly #cached = new Map<number, Cached>();
   readonly #reading = new Map<number, Promise<Location | null>>();
   #readEnd = 0;
@@ -140,7 +141,14 @@ export class MessageReader {
    * With `spendsIds`, records come without their deduplication headers, so that no copy of them is suppressed.
    * `onGap`: a batch that the index names has been given up.
    */
-  constructor(log: ReplicaLog, cache: MessageCache, spendsIds: boolean, onGap: () => void) {
+  constructor(
+    log: ReplicaLog,
+    cache: MessageCache,
+    spendsIds: boolean,
+    lastingHoles: () => readonly OffsetRange[],
+    onGap: () => void,
+  ) {
+    this.#lastingHoles = lastingHoles;
     this.#onGap = onGap;
     this.#spendsIds = spendsIds;
     this.#log = log;
@@ -158,6 +166,10 @@ export class MessageReader {
   /** Whether the batch lies in a hole of the log. */
   isDamaged(base: number): boolean {
     return this.#log.integrity.holes.some((hole) => hole.base <= base && base < hole.end);
+  }
+
+  awaitsRepair(base: number): boolean {
+    return this.isDamaged(base) && !this.#lastingHoles().some((hole) => hole.base <= base && base < hole.end);
   }
 
   /** The batch with this base offset. Null: it is damaged or below the log start, the log has failed, or the reader is closed. */

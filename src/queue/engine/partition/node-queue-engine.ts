@@ -8,6 +8,7 @@ import { memoryBudget } from '../../../config/index.ts';
 import type { NodeConfig } from '../../../config/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Ports } from '../../../platform/ports/index.ts';
+import type { LastingDamage } from '../../../replication/repair/index.ts';
 import { IndexStore } from '../index-store/index.ts';
 import type { QueueEngine, QueueLeader, QueueObserver, ReplicaQueueState, Subscription } from './api.ts';
 import type { ControlEntry } from './control-record.ts';
@@ -35,6 +36,7 @@ export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | '
   readonly image: () => MetadataImage;
   /** Free bytes on the data disk; null if unknown. */
   readonly freeBytes: () => number | null;
+  readonly lastingDamage: (partition: Partition) => LastingDamage;
   /** The entries that replace what a gap may have held. */
   readonly salvage: (
     state: PartitionState,
@@ -85,6 +87,10 @@ export class NodeQueueEngine implements QueueEngine {
     return this.#partitions.get(partition)?.whenLeader() ?? Promise.resolve(null);
   }
 
+  lastingDamage(partition: Partition): LastingDamage {
+    return this.#options.lastingDamage(partition);
+  }
+
   subscriptions(): readonly Subscription[] {
     return [...this.#partitions.values()].flatMap(({ leader }) => leader?.subscriptions() ?? []);
   }
@@ -130,6 +136,7 @@ export class NodeQueueEngine implements QueueEngine {
         return subscriptionPolicy(image(), topic, group);
       },
       spareBytes: () => (freeBytes() ?? Infinity) - config.limits.freeBytesMin,
+      lastingDamage: () => this.lastingDamage(partition),
       salvage: (state) => {
         const current = image().topicsById.get(partition.id.topicId);
         const log = { start: partition.logStart, end: partition.logEnd };

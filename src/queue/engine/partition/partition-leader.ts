@@ -9,6 +9,7 @@ import type { Clock } from '../../../../storage/index.ts';
 import { windowBatches } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import type { LastingDamage } from '../../../replication/repair/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import { IndexDamaged, unlessDamaged } from '../index-store/index.ts';
@@ -47,6 +48,7 @@ export interface LeaderOptions {
   readonly clock: Clock;
   readonly cache: MessageCache;
   readonly featureLevel: () => number;
+  readonly lastingDamage: () => LastingDamage;
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly schedule: () => void;
   readonly onDamage: (error: IndexDamaged) => void;
@@ -100,8 +102,12 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.term = options.term;
     this.schedule = options.schedule;
     this.onDamage = options.onDamage;
-    this.reader = new MessageReader(options.partition.replica.log, options.cache, options.state.deduplicates, () =>
-      this.clock.defer(() => this.onDamage(new IndexDamaged('it names a record that was given up'))),
+    this.reader = new MessageReader(
+      options.partition.replica.log,
+      options.cache,
+      options.state.deduplicates,
+      () => options.lastingDamage().holes,
+      () => this.clock.defer(() => this.onDamage(new IndexDamaged('it names a record that was given up'))),
     );
     this.#seal = options.state.subscriptions.get(QUEUE_ID)?.notes.get(SEAL_NOTE) ?? null;
   }
@@ -418,6 +424,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   repeatProducers(logStart: number): boolean {
     const { settings, producers, replica } = this.partition;
     if (settings.queue !== 'queue' || this.#options.featureLevel() < FeatureLevel.V4) return true;
+    // A replay that waits at a hole has outdated sequences.
+    if (producers.holeEnd !== null) return true;
     const batches = windowBatches(producers.state, logStart, replica.log.settings.segmentBytesMax, this.clock);
     return batches.length === 0 || replica.propose(batches).kind === 'appended';
   }

@@ -193,12 +193,12 @@ export class PartitionState {
   }
 
   /** A subscription that still has to read the log below `applied`. Those that have caught up join the others. */
-  lagging(): StoredSubscription | null {
+  lagging(isBlocked?: (cursor: number) => boolean): StoredSubscription | null {
     let found: StoredSubscription | null = null;
     for (const subscription of this.subscriptions.values()) {
       if (subscription.cursor === null) continue;
       if (subscription.cursor >= this.applied) subscription.cursor = null;
-      else found ??= subscription;
+      else if (isBlocked?.(subscription.cursor) !== true) found ??= subscription;
     }
     return found;
   }

@@ -102,6 +102,10 @@ export class PreparedSettlements {
     for (const [key, value] of host.notes) if (key.startsWith(PREFIX)) this.add(key, value);
   }
 
+  get isEmpty(): boolean {
+    return this.#runs.size === 0;
+  }
+
   get isFull(): boolean {
     let bytes = 0;
     for (const key of this.#runs.keys()) bytes += this.#host.notes.get(key)?.length ?? 0;

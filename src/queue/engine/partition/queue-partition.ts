@@ -7,12 +7,13 @@
  */
 import { byteCount, millis, offset as toOffset, termBefore } from '../../../../raft/index.ts';
 import { readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
-import { batchesOf, failureOf } from '../../../../storage/index.ts';
+import { batchesOf, failureOf, RangeDamaged } from '../../../../storage/index.ts';
 import type { BatchRun, Clock, Timer } from '../../../../storage/index.ts';
 import { queueReserveBytes } from '../../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
+import type { LastingDamage } from '../../../replication/repair/index.ts';
 import { duplicateChanges } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexFile, IndexStore } from '../index-store/index.ts';
@@ -67,6 +68,7 @@ export interface QueuePartitionOptions {
   readonly policyOf: (group: string) => SubscriptionPolicy;
   /** Free bytes above the reserve at which the node stops writing. */
   readonly spareBytes: () => number;
+  readonly lastingDamage: () => LastingDamage;
   readonly salvage: (state: PartitionState) => readonly ControlEntry[];
   readonly onSubscription: (subscription: Subscription) => void;
   /** Called before the leader's first turn. */
@@ -129,7 +131,8 @@ export class QueuePartition implements QueueHooks {
   }
 
   whenLeader(): Promise<PartitionLeader | null> {
-    if (this.#leader !== null || this.#partition.leading === null) return Promise.resolve(this.#leader);
+    if (this.#leader !== null || this.#partition.leading === null || this.#waitsAtHole())
+      return Promise.resolve(this.#leader);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
@@ -335,6 +338,17 @@ export class QueuePartition implements QueueHooks {
     for (const resolve of this.#waiting.splice(0)) resolve(this.#leader);
   }
 
+  readonly #isInHole = (offset: number): boolean =>
+    this.#partition.replica.log.integrity.holes.some(({ base, end }) => base <= offset && offset < end);
+
+  /** Whether no leader can start until a hole is repaired. */
+  #waitsAtHole(): boolean {
+    const { state } = this;
+    if (state === null || this.#partition.leading === null) return false;
+    const cursor = this.#partition.settings.queue === 'queue' ? state.subscriptions.get(0)?.cursor : null;
+    return this.#isInHole(cursor ?? state.applied);
+  }
+
   #matchesLog({ end, term, applied, subscriptions }: PartitionState): boolean {
     const { logStart, replica } = this.#partition;
     if (applied < logStart || [...subscriptions.values()].some(({ cursor }) => (cursor ?? applied) < logStart))
@@ -424,7 +438,7 @@ export class QueuePartition implements QueueHooks {
     if (starting) this.#lead(loaded);
     const nextMs = this.#leader?.turn(loaded.state.pager.dirtyPages >= DIRTY_PAGES_MAX) ?? Infinity;
     if (loaded !== this.#loaded) return;
-    if (starting && this.#leader !== null) this.#resolveWaiting();
+    if (starting && (this.#leader !== null || this.#waitsAtHole())) this.#resolveWaiting();
     this.#gate.check();
     this.#reclaimer?.onActivity();
     this.#keepTail();
@@ -449,6 +463,7 @@ export class QueuePartition implements QueueHooks {
       clock,
       cache,
       featureLevel: this.#options.featureLevel,
+      lastingDamage: this.#options.lastingDamage,
       policyOf,
       onSubscription,
       schedule: () => this.#schedule(),
@@ -456,7 +471,7 @@ export class QueuePartition implements QueueHooks {
     });
     this.#leader = leader;
     this.#tail = null;
-    this.#reclaimer = new Reclaimer(leader, retentionCheckMs);
+    this.#reclaimer = new Reclaimer(leader, retentionCheckMs, this.#options.lastingDamage);
     this.#options.onLeader?.(leader);
   }
 
@@ -478,14 +493,15 @@ export class QueuePartition implements QueueHooks {
     if (leading !== null) loaded.ledTerm = leading.term;
     for (let reads = 0; !loaded.reading && state.pager.dirtyPages < DIRTY_PAGES_MAX; reads += 1) {
       const end = leading === null ? Math.min(this.#partition.highWatermark, replica.log.logEnd) : replica.log.logEnd;
-      const behind = state.lagging();
+      // A subscription that waits at a hole must not stop the others.
+      const behind = state.lagging(this.#isInHole);
       const lagging = state.applied < end && reads % 2 === 0 ? null : behind;
       const from = lagging?.cursor ?? state.applied;
       if (from < replica.log.logStart) return this.#reload(null);
       if (lagging === null && from >= end) return;
       if (reads === READS_MAX) return this.#schedule();
       const limit = { end: toOffset(lagging === null ? end : state.applied), bytesMax: READ_BYTES, atLeastOne: true };
-      const read = replica.log.read(toOffset(from), limit);
+      const read = replica.log.read(toOffset(from), { ...limit, failsAtHole: lagging !== null });
       if (read instanceof Promise) this.#applyLater(loaded, read, from, lagging);
       else this.#apply(loaded, read, lagging);
     }
@@ -505,6 +521,10 @@ export class QueuePartition implements QueueHooks {
         });
       },
       (error: unknown) => {
+        if (error instanceof RangeDamaged) {
+          loaded.reading = false;
+          return this.#wakeAfter(1);
+        }
         // The log reports its own failure, which takes the partition offline.
         if (failureOf(error) === null && loaded === this.#loaded) throw error;
       },

@@ -7,11 +7,13 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Timer } from '../../../../storage/index.ts';
+import type { LastingDamage } from '../../../replication/repair/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import { MESSAGE_STATES } from '../machine/index.ts';
 import type { Run, SubscriptionState } from '../machine/index.ts';
 import { PARTITION_ID } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
+import { dropLostForwards } from './lost-forwards.ts';
 import type { MessageBatch } from './message-batch.ts';
 import type { Location } from './message-reader.ts';
 import { deadLetterDelayed } from './overtaken-delays.ts';
@@ -35,13 +37,15 @@ const RUN_BYTES = 64;
 export class Reclaimer {
   readonly #leader: PartitionLeader;
   readonly #idleCheckMs: number;
+  readonly #lastingDamage: () => LastingDamage;
   #timer: Timer | null = null;
   #soon = false;
   #running = false;
   /** Every unfinished message below this offset has been copied. */
   #copiedBelow: number;
 
-  constructor(leader: PartitionLeader, idleCheckMs: number) {
+  constructor(leader: PartitionLeader, idleCheckMs: number, lastingDamage: () => LastingDamage) {
+    this.#lastingDamage = lastingDamage;
     this.#leader = leader;
     this.#idleCheckMs = idleCheckMs;
     this.#copiedBelow = leader.partition.logStart;
@@ -88,7 +92,19 @@ export class Reclaimer {
     const { partition, dedupe } = this.#leader;
     if (partition.isHeld) return partition.logStart;
     const undecided = dedupe?.undecidedFrom() ?? Infinity;
-    return Math.min(partition.lastStableOffset() ?? 0, partition.forwardPin ?? Infinity, undecided);
+    return Math.min(partition.lastStableOffset() ?? this.#stableAtHole(), partition.forwardPin ?? Infinity, undecided);
+  }
+
+  /** While the producer state waits at a hole that nobody fills, the index tells whether a transaction is open. */
+  #stableAtHole(): number {
+    const leader = this.#leader;
+    const { producers, highWatermark } = leader.partition;
+    const hole = this.#lastingDamage().holes.find(({ end }) => end === producers.holeEnd);
+    if (hole === undefined || !leader.isCurrent) return 0;
+    const isOpen = leader
+      .subscriptions()
+      .some(({ stored, prepared }) => stored.state.count('uncommitted') > 0 || !prepared.isEmpty);
+    return isOpen ? 0 : Math.min(hole.end, highWatermark);
   }
 
   async #applyRetention(): Promise<void> {
@@ -99,6 +115,8 @@ export class Reclaimer {
     for (const subscription of this.#leader.subscriptions()) {
       await deadLetterDelayed(this.#leader, subscription, end);
       await subscription.discard(end, MESSAGE_STATES, 'retention');
+      const { holes, isLost } = this.#lastingDamage();
+      if (isLost) await dropLostForwards(subscription, holes, end);
     }
     // Ids are repeated only while that frees as much as it writes.
     const { dedupe } = this.#leader;
@@ -127,7 +145,8 @@ export class Reclaimer {
     // The commit spreads the work over turns.
     if (stored.reports.expire(this.#leader.clock.wallNow(), log.logStart)) return this.#leader.commit();
     const retainers = this.#retainers(stored);
-    const { erasedEnd } = this.#leader.history;
+    // The producer state gets past its hole once that is deleted.
+    const erasedEnd = Math.min(this.#leader.history.erasedEnd, this.#leader.partition.producers.holeEnd ?? Infinity);
     if (erasedEnd > log.logStart && erasedEnd <= this.#limit()) return this.#eraseStep(stored, retainers, erasedEnd);
     const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
     const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);

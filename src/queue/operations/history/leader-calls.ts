@@ -11,7 +11,16 @@ import type {
   PartitionHistory,
   ReplayRange,
 } from '../../engine/index.ts';
-import { errorOfRefusal, LEADERSHIP_LOST, ok, OK, queueError, storedMessage } from '../../service/index.ts';
+import {
+  blameDamage,
+  damageAdvice,
+  errorOfRefusal,
+  LEADERSHIP_LOST,
+  ok,
+  OK,
+  queueError,
+  storedMessage,
+} from '../../service/index.ts';
 import type { LeaderCall as Call, Result, StoredMessage } from '../../service/index.ts';
 import type { OperationContext } from '../operation.ts';
 import { replayCopier } from './replay-copy.ts';
@@ -47,9 +56,10 @@ export interface HistoryCalls {
   readonly erase: Call<InGroup, null>;
 }
 
+const STILL_STORED = 'the history is erased, but its records are still in the log';
 const RECORDS_HELD = queueError(
   'conflict',
-  'the history is erased, but its records are still in the log: an open transaction, forwarding or a slow replica holds them; try again',
+  `${STILL_STORED}: an open transaction, forwarding or a slow replica holds them; try again`,
 );
 
 const isCount: RequestCheck = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
@@ -77,10 +87,11 @@ export function defineHistoryCalls({ queues, engine, clock, image }: OperationCo
       method,
       async (partition, request: Request) => {
         const leader = await engine.whenLeader(partition);
-        if (leader === null) return LEADERSHIP_LOST;
+        const unserved = (): Result<Response> => blameDamage(engine, partition, LEADERSHIP_LOST, 'conflict');
+        if (leader === null) return unserved();
         if (request.group !== QUEUE_GROUP && !leader.groups().includes(request.group))
           return queueError('not-found', `group ${request.group} has no subscription to topic ${partition.id.topic}`);
-        return (await serve(leader.history, request, partition)) ?? LEADERSHIP_LOST;
+        return (await serve(leader.history, request, partition)) ?? unserved();
       },
       REQUESTS[method],
     );
@@ -113,8 +124,10 @@ export function defineHistoryCalls({ queues, engine, clock, image }: OperationCo
       if (outcome === null) return null;
       return outcome.kind === 'replayed' ? ok(outcome) : errorOfRefusal(outcome);
     }),
-    erase: define('history-erase', async (history, { group }) => {
+    erase: define('history-erase', async (history, { group }, partition) => {
       const outcome = await history.erase(group);
+      const advice = outcome === 'held' ? damageAdvice(engine, partition) : null;
+      if (advice !== null) return queueError('conflict', `${STILL_STORED}: ${advice}`);
       return outcome && (outcome === 'erased' ? OK : RECORDS_HELD);
     }),
   };

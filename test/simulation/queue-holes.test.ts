@@ -1,0 +1,107 @@
+/** A hole that nobody can fill: retention and erasure pass it, and what cannot go on says why. */
+import { describe, expect, it } from 'vitest';
+import { accept, flip, leaderOf, ONE, spoil, storedBatches, UNCACHED } from './gap-rig.ts';
+import { withClient } from './job-rig.ts';
+
+const OPTIONS = { ...ONE, settings: [...ONE.settings, 'log.retention.check.interval.ms=1000'] };
+const ADVICE = /damaged.*flotilla partition recover q 0/;
+
+const withMessages = (kind, config, options, plot) =>
+  withClient(OPTIONS, async (rig) => {
+    const { stage, cluster, client, run } = rig;
+    const sender = await run(client[kind]('q', { config }));
+    const receiver = kind === 'queue' ? sender : await run(sender.subscribe('g'));
+    const at: Record<string, number> = {};
+    for (const id of 'abc') at[id] = (await run(sender.send(id.padEnd(20_000), options))).offset;
+    const partition = () => cluster.replica(1, 'q', 0);
+    const letters = async (from) => [...(await rig.drain(from)), ...(await rig.drain(from))].map(([id]) => id).join('');
+    const expire = async () => {
+      await run(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '1000' }]));
+      await cluster.until(() => partition().logStart > at.c, 60_000, 'retention has passed the hole');
+    };
+    const erase = () => run(receiver.purge({ eraseHistory: true }));
+    await plot({ ...rig, sender, receiver, at, partition, letters, expire, erase });
+  });
+
+describe.each([false, true])('with a waiting message in the hole (restart: %s)', (restart) => {
+  it.each(['queue', 'fanout'])('a %s frees its log and takes messages again', (kind) =>
+    withMessages(kind, { 'queue.history': '1h' }, {}, async (rig) => {
+      const { stage, cluster, run, at, partition, sender, receiver } = rig;
+      await cluster.run(10_000);
+      await spoil(stage, 'q', [at.b], restart);
+      await (kind === 'queue' ? rig.erase() : rig.expire());
+      expect(partition().logStart).toBeGreaterThan(at.c);
+      await run(sender.send('d'));
+      expect(await rig.letters(receiver)).toBe('d');
+    }),
+  );
+});
+
+it('keeps the order of a queue while another replica repairs the hole', () =>
+  withClient(UNCACHED, async ({ stage, cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    for (const id of 'abc') await run(queue.send(id.padEnd(20_000)));
+    await spoil(stage, 'q', [1]);
+    const donor = (cluster.leader('q', 0) % 3) + 1;
+    cluster.world.after(300, () => flip(stage, donor, 'q', 1));
+    let received = '';
+    while (received.length < 3) received += (await run(queue.receive({ wait: 10_000 })))[0].text()[0];
+    expect(received).toBe('abc');
+  }));
+
+it('lets retention drop a lost dead letter, and forwards the others', () =>
+  withMessages('fanout', {}, { ttl: 3000 }, async ({ stage, cluster, client, run, at, expire, letters }) => {
+    await spoil(stage, 'q', [at.b]);
+    await cluster.run(5000);
+    await expire();
+    const name = [...cluster.image().topicsByName.keys()].find((each) => each.endsWith('dlq'));
+    expect(await letters(await run(client.queue(name)))).toBe('ac');
+  }));
+
+it('serves the other subscriptions while a new one waits at the hole', () =>
+  withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, sender, receiver, letters }) => {
+    expect(await letters(receiver)).toBe('abc');
+    await spoil(stage, 'q', [at.b]);
+    const late = sender.subscribe('h', { from: 'earliest' });
+    await cluster.run(1000);
+    await run(sender.send('d'));
+    expect(await letters(receiver)).toBe('d');
+    flip(stage, 1, 'q', at.b);
+    await run(leaderOf(stage, 'q').losses.assess('q', 0));
+    expect(await letters(await run(late))).toBe('abcd');
+  }));
+
+describe('an erasure names the damage, and succeeds after the recovery, if the hole has', () => {
+  async function expectAdvice({ stage, cluster, erase }): Promise<void> {
+    await expect(erase()).rejects.toThrow(ADVICE);
+    await accept(stage, 'q');
+    await cluster.run(3000);
+    await erase();
+  }
+
+  it('a pending dead letter', () =>
+    withMessages('queue', {}, { ttl: 3000 }, async (rig) => {
+      await spoil(rig.stage, 'q', [rig.at.b]);
+      await rig.cluster.run(5000);
+      await expectAdvice(rig);
+    }));
+
+  it('a result', () =>
+    withClient(OPTIONS, async (rig) => {
+      const { stage, cluster, client, run } = rig;
+      const queue = await run(client.queue('q', { keepResults: '1d' }));
+      await run(queue.send('a'));
+      const worker = queue.work(() => 'x'.repeat(5000));
+      await cluster.run(2000);
+      await run(worker.stop());
+      await spoil(stage, 'q', [storedBatches(stage, 1, 'q').find(({ size }) => size > 5000).baseOffset]);
+      await expectAdvice({ ...rig, erase: () => run(queue.purge({ eraseHistory: true })) });
+    }));
+
+  it('a batch that the index has to replay', () =>
+    withMessages('queue', {}, {}, async (rig) => {
+      await spoil(rig.stage, 'q', [rig.at.b]);
+      rig.partition().queueHooks.onRewritten();
+      await expectAdvice(rig);
+    }));
+});
