@@ -60,7 +60,7 @@ export interface LogIntegrity {
   /** Fills the holes as far as the donors allow. */
   repair(donors: readonly Donor[]): Promise<void>;
   /** Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss. */
-  narrow(): Promise<void>;
+  narrow(mayGuess?: boolean): Promise<void>;
   /**
    * Durably replaces the range, damaged or not, by `batches`, which must cover it exactly and have the log's terms. Empty batches are
    * split where segments meet. The old bytes go to the quarantine, and states saved above the range's base are dropped.

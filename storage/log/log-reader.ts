@@ -144,7 +144,7 @@ export class LogReader {
     const { holes } = this.#view;
     const segment = holes.segmentOf(error);
     if (segment === undefined) throw this.#onFault(error);
-    const [located] = await Promise.allSettled([holes.locate(segment, from)]);
+    const [located] = await Promise.allSettled([holes.locate(segment, from, error)]);
     if (located.status === 'rejected') throw this.#onFault(located.reason);
   }
 

@@ -3,7 +3,7 @@
  *
  * No boundary vouches for them, so they are used only where the other replicas have nothing better.
  */
-import { offset } from '../../raft/index.ts';
+import { offset, present } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { Donor, OffsetRange } from '../log-integrity.ts';
@@ -17,7 +17,11 @@ import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { donate } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { chainsOf, compareChain } from './witnesses.ts';
+import { chainsOf, compareChain, isInPlace } from './witnesses.ts';
+
+/** More zeros in a row than any header has. */
+const BLANK = '\0'.repeat(48);
+const LOOK_BACK_BYTES = 2 * 1024 * 1024;
 
 /** The usable batches, as the segment was when `find` searched it. */
 export class BuriedBatches implements PieceSource {
@@ -28,6 +32,8 @@ export class BuriedBatches implements PieceSource {
   readonly #log: RepairedLog['log'];
   readonly #segment: Segment;
   readonly #found: FoundBatch[] = [];
+  /** The batches that a zeroed or unreadable header has hidden. Any other may have come with the block that did the damage. */
+  readonly #afterBlank = new Set<number>();
 
   private constructor({ log }: RepairedLog, segment: Segment) {
     this.#log = log;
@@ -44,10 +50,13 @@ export class BuriedBatches implements PieceSource {
     for (const chain of chainsOf(await window.use(() => buried.#search(window)))) {
       if (!chain.some(isNeeded)) continue;
       const { isConfirmed, usable } = await compareChain(target.log, chain, witnesses);
-      for (const batch of usable.filter(isNeeded)) {
-        buried.#found.push(batch);
-        buried.areConfirmed &&= isConfirmed;
-      }
+      const needed = usable.filter(isNeeded);
+      const { position } = present(chain[0], 'a batch');
+      const hole = segment.holes.find(({ to }) => to > position);
+      if (needed.length === 0 || hole === undefined) continue;
+      const isProven = isConfirmed || (await isInPlace(target.log, chain, hole, donors));
+      buried.areConfirmed &&= isProven;
+      if (isProven || buried.#afterBlank.has(position)) for (const batch of needed) buried.#found.push(batch);
     }
     buried.#found.sort((left, right) => left.header.base - right.header.base);
     return buried;
@@ -89,6 +98,7 @@ export class BuriedBatches implements PieceSource {
   async *#searchHole(window: FileWindow, hole: SegmentHole): AsyncGenerator<FoundBatch> {
     const { set, facts } = this.#log;
     let previous = { to: hole.from, end: hole.base as number };
+    let isAfterBlank = false;
     for await (const position of headerLookalikes(window, hole.from, hole.to)) {
       // What lies inside a batch is payload.
       const header = position < previous.to ? null : await headerAt(window, position);
@@ -107,6 +117,11 @@ export class BuriedBatches implements PieceSource {
         ...(nextBase === undefined ? [] : [nextBase - header.end]),
       ];
       const isPlaced = distances.includes(0) || distances.every((distance) => set.hasGaps && distance > 0);
+      if (position > previous.to)
+        isAfterBlank = (await window.salvage(Math.max(previous.to, position - LOOK_BACK_BYTES), position)).includes(
+          BLANK,
+        );
+      if (isAfterBlank) this.#afterBlank.add(position);
       previous = { to, end: header.end };
       // The survey has rejected the first one.
       if (isIntact && isPlaced && position > hole.from && misnamed(header, facts) === null) yield { header, position };

@@ -56,8 +56,8 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#changes.run(() => this.#guarded(() => this.#repair(donors)));
   }
 
-  narrow(): Promise<void> {
-    return this.#changes.run(() => this.#guarded(() => this.#prepareForLoss()));
+  narrow(mayGuess = true): Promise<void> {
+    return this.#changes.run(() => this.#guarded(() => (mayGuess ? this.#prepareForLoss() : this.#narrow())));
   }
 
   replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void> {

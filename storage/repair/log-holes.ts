@@ -156,13 +156,11 @@ export class LogHoles {
   segmentOf(error: unknown): Segment | undefined {
     const { set } = this.#log;
     if (!isDamage(error) || !set.isRepairable() || this.#log.unusable() !== null) return undefined;
-    return set.segments.find(
-      ({ path, unconfirmedErrors }) => path === error.path && unconfirmedErrors < UNCONFIRMED_MAX,
-    );
+    return set.segments.find(({ path }) => path === error.path);
   }
 
-  /** A read from `from` has failed in `segment`: finds the hole. The read is to be repeated. */
-  async locate(segment: Segment, from: number): Promise<void> {
+  /** A read from `from` has failed in `segment`: finds the hole. The read is to be repeated, unless this rethrows its `error`. */
+  async locate(segment: Segment, from: number, error: unknown): Promise<void> {
     const { version } = this;
     const { isProven } = segment;
     const visit: SurveyOptions['visit'] = (_header, _position, hole) =>
@@ -172,6 +170,7 @@ export class LogHoles {
     if (segment.isProven !== isProven) return;
     // The error has passed, or the cached handle is of a file that was replaced.
     segment.unconfirmedErrors += 1;
+    if (segment.unconfirmedErrors > UNCONFIRMED_MAX) throw error;
     await this.withoutHandle(segment, () => Promise.resolve());
   }
 

@@ -5,7 +5,7 @@ import { DiskError } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import { salvageInto } from '../segment/file-window.ts';
+import { FileWindow, salvageInto } from '../segment/file-window.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
@@ -97,7 +97,10 @@ async function quarantine(
   stretches: readonly Stretch[],
 ): Promise<void> {
   const name = segment.directory.slice(segment.directory.lastIndexOf('/') + 1);
-  const bytes = stretches.reduce((sum, { from, to }) => sum + to - from, 0);
+  const file = await FileWindow.open(environment.ports, segment.path);
+  await file.close();
+  const bytes = stretches.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, file.size) - from), 0);
+  if (bytes === 0) return;
   const isCopied = await environment.quarantine.copy(name, bytes, async (directory) => {
     for (const stretch of stretches)
       await salvageInto(

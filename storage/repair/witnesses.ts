@@ -1,11 +1,12 @@
 /** Compares buried batches with what the replicas serve at their offsets, because a misplaced block may be another log's. */
-import { offset } from '../../raft/index.ts';
+import { offset, present } from '../../raft/index.ts';
 import { asBuffer } from '../int64.ts';
-import type { Donor } from '../log-integrity.ts';
+import type { Donor, OffsetRange } from '../log-integrity.ts';
 import { isOriginal } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
+import type { SegmentHole } from '../segment/segment.ts';
 import { firstTermOf } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -71,4 +72,36 @@ async function* counterparts(
     while ((served.at(-1)?.header.end ?? Infinity) <= base) served.pop();
     yield [batch, served.at(-1)?.header];
   }
+}
+
+/** Whether the witnesses' batches fill exactly the bytes between the chain and one edge of its hole. */
+export async function isInPlace(
+  log: RepairedLog['log'],
+  chain: readonly FoundBatch[],
+  hole: SegmentHole,
+  witnesses: readonly Donor[],
+): Promise<boolean> {
+  const [first, last] = [present(chain[0], 'a batch'), present(chain.at(-1), 'a batch')];
+  const before = await servedBytes(log, { base: hole.base, end: offset(first.header.base) }, witnesses);
+  if (before === first.position - hole.from) return true;
+  const after = await servedBytes(log, { base: offset(last.header.end), end: hole.end }, witnesses);
+  return after === hole.to - last.position - last.header.bytes;
+}
+
+/** Null if no witness serves some part of the range. */
+async function servedBytes(
+  log: RepairedLog['log'],
+  range: OffsetRange,
+  witnesses: readonly Donor[],
+): Promise<number | null> {
+  let [base, bytes] = [range.base, 0];
+  for (let before = -1; base < range.end && base > before;) {
+    before = base;
+    for (const witness of witnesses) {
+      const request = firstTermOf(log.facts, { base, end: range.end });
+      const response = request.base < request.end ? await witness(request) : null;
+      if (response?.kind === 'batches') [base, bytes] = [response.end, bytes + response.bytes.length];
+    }
+  }
+  return base === range.end ? bytes : null;
 }

@@ -188,7 +188,7 @@ describe('names', () => {
     const cluster = await fakeCluster({ seed: 'cli partition', ...two });
     const json = on(cluster, 'json');
     await cluster.world.complete(describePartition(json.context, 'orders', 0));
-    expect(JSON.parse(json.output())).toEqual(cannedPartition);
+    expect(JSON.parse(json.output())).toEqual({ ...cannedPartition, damaged: [], mismatches: [] });
     const table = on(cluster, 'table');
     await cluster.world.complete(describePartition(table.context, 'orders', 0));
     expect(table.output()).toContain('not in ISR  the leader has no connection to it');

@@ -25,10 +25,10 @@ async function retry(copy: Copy, donors: () => readonly Donor[]): Promise<void> 
 }
 
 describe.each([false, true])("another log's batches inside a hole (compact: %s)", (compact) => {
-  async function misplace() {
+  async function misplace(fill = 0) {
     const copies = await Copy.many(3, BATCHES, { ...NO_INDEX, compact });
     const foreign = [10, 12].map((base) => makeBatch(base, 1, { records: 2, bytes: 150, fill: 255 }).bytes);
-    const block = Buffer.concat([Buffer.alloc(250), ...foreign, Buffer.alloc(250)]);
+    const block = Buffer.concat([Buffer.alloc(250, fill), ...foreign, Buffer.alloc(250, fill)]);
     overwriteAtRest(copies[0].disk, pathOf(copies[0]), 800, block);
     return copies;
   }
@@ -39,6 +39,22 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
     await healAll([copy, donor]);
     expect(copy.holes).toEqual([[8, 12]]);
     expect(await copy.contents(12)).toEqual(hex(BATCHES.slice(6)));
+  });
+
+  it('are not used where no replica has those offsets', async () => {
+    const [copy, donor] = await misplace(7);
+    for (const index of [4, 5, 6, 7]) donor.flip(BATCHES[index]);
+    await retry(copy, () => copy.donors([donor]));
+    await copy.run(copy.log.integrity.narrow());
+    expect(copy.holes).toEqual([[8, 16]]);
+  });
+
+  it("differ from the log's own by their place", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100, 7));
+    for (const index of [4, 5]) donor.flip(BATCHES[index]);
+    await copy.heal([donor]);
+    expect(copy.holes).toEqual([[8, 10]]);
   });
 
   it('are not used while a peer is down', async () => {

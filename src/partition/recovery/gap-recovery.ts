@@ -44,7 +44,7 @@ const RECOVER = defineMethod<Request, LossOutcome>('loss.recover', {
   isRequest: hasFields(place),
 });
 /** False: the replica is offline. */
-const NARROW = defineMethod<Place, boolean>('loss.narrow', { timeoutMs: 600_000, isRequest: hasFields(place) });
+const NARROW = defineMethod<Request, boolean>('loss.narrow', { timeoutMs: 600_000, isRequest: hasFields(place) });
 /** The transactions that are open at a replica's holes. Null: it is offline, or its log has changed. */
 const INTERRUPTED = defineMethod<Place, readonly LastBatch[] | null>('loss.interrupted', {
   timeoutMs: 600_000,
@@ -88,7 +88,7 @@ export class GapRecovery {
     rpc.serve(RECOVER, (request) => this.#serve(request));
     rpc.serve(NARROW, async (request) => {
       const partition = this.#online(request);
-      await partition?.replica.log.integrity.narrow();
+      await partition?.replica.log.integrity.narrow(request.isDryRun !== true);
       return partition !== null;
     });
     rpc.serve(INTERRUPTED, (request) => {
