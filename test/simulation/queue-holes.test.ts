@@ -37,6 +37,17 @@ describe.each([false, true])('with a waiting message in the hole (restart: %s)',
   );
 });
 
+it('takes messages again after a restart once all up to the hole are finished', () =>
+  withMessages('queue', {}, {}, async ({ stage, cluster, run, at, sender, partition, letters }) => {
+    await cluster.run(10_000);
+    await spoil(stage, 'q', [at.b], true);
+    await cluster.run(5000);
+    expect(partition().logStart).toBe(0);
+    await run(sender.purge());
+    await run(sender.send('d'));
+    expect(await letters(sender)).toBe('d');
+  }));
+
 it('keeps the order of a queue while another replica repairs the hole', () =>
   withClient(UNCACHED, async ({ stage, cluster, client, run }) => {
     const queue = await run(client.queue('q'));

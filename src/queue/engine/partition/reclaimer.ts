@@ -150,6 +150,16 @@ export class Reclaimer {
     if (erasedEnd > log.logStart && erasedEnd <= this.#limit()) return this.#eraseStep(stored, retainers, erasedEnd);
     const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
     const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);
+    const { holeEnd } = this.#leader.partition.producers;
+    // Publishes are refused until this hole is gone, so its segment would never fill.
+    if (
+      holeEnd !== null &&
+      holeEnd > log.logStart &&
+      holeEnd <= limit &&
+      this.#lastingDamage().isLost &&
+      holeEnd <= this.#oldest(stored)
+    )
+      return this.#eraseStep(stored, retainers, holeEnd);
     const ends = log.closedSegmentEnds().filter((end) => end > log.logStart && end <= limit);
     const [firstEnd] = ends;
     if (firstEnd === undefined) return this.#sweepStep(stored, retainers);
