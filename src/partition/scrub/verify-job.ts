@@ -110,9 +110,10 @@ export class VerifyJob {
     const mismatches = groups.flatMap((group) =>
       group.mismatches.map((range) => ({ ...namedRange(group.name, range), nodes: range.nodes })),
     );
-    const unchecked = replicas.flatMap(({ name, node, failure }) =>
-      failure ? { ...name, node, reason: failure.reason } : [],
-    );
+    const unchecked = replicas.flatMap(({ name, node, failure, extent }) => {
+      if (failure !== null) return { ...name, node, reason: failure.reason };
+      return extent?.isRebuilding === true ? { ...name, node, reason: 'the replica is being rebuilt' } : [];
+    });
     return {
       checkedBytes: this.#sum('checkedBytes'),
       checkedReplicas: replicas.length - unchecked.length,

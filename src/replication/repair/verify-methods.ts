@@ -15,6 +15,8 @@ export interface Offline {
 
 export interface Extent extends OffsetRange {
   readonly highWatermark: Offset;
+  /** The log may lack records that it had. */
+  readonly isRebuilding: boolean;
   readonly bytes: number;
   readonly holes: readonly OffsetRange[];
   /** How many damaged ranges the node has found, in all groups. */

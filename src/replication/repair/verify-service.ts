@@ -47,7 +47,16 @@ export class VerifyService {
     ports.rpc.serve(EXTENT, (group) =>
       this.#using(group, async ({ log, highWatermark }) => {
         const [holes, foundCount] = [this.#holes(group), this.#foundCount];
-        return { base: log.logStart, end: log.logEnd, highWatermark, bytes: log.sizeBytes, holes, foundCount };
+        const isRebuilding = log.rebuildTo != null;
+        return {
+          base: log.logStart,
+          end: log.logEnd,
+          highWatermark,
+          bytes: log.sizeBytes,
+          holes,
+          foundCount,
+          isRebuilding,
+        };
       }),
     );
     ports.rpc.serve(STEP, (request) => this.#using(request.group, (replica) => this.#step(replica, request)));
