@@ -11,7 +11,7 @@
 import { offset as toOffset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 
-interface Ended {
+export interface Ended {
   readonly firstOffset: Offset;
   readonly markerOffset: Offset;
 }
@@ -30,6 +30,14 @@ export class OpenTransactions {
   end(producerId: number, firstOffset: Offset, markerOffset: Offset): void {
     this.#open.delete(producerId);
     this.#ended.push({ firstOffset, markerOffset });
+  }
+
+  get ended(): readonly Ended[] {
+    return this.#ended;
+  }
+
+  restoreEnded(ended: readonly Ended[]): void {
+    this.#ended = [...ended];
   }
 
   forget(producerId: number): void {

@@ -6,6 +6,7 @@
  *  without `end`                    written by 0.3.0 or earlier
  *  with `true` after `end`          its sequence is unknown; from feature level 4
  *  with "forwards": [mark …]       if forwarded batches are unsettled
+ *  with "ended": [transaction …]    if markers are not committed yet; from feature level 5
  *  [[id, epoch, batches] …]         before transactions: nothing was open, nothing aborted
  * ```
  */
@@ -13,6 +14,7 @@ import { assert, offset as toOffset } from '../../raft/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { AbortedEntry } from './aborted-index.ts';
 import type { ForwardMark } from './forward-marks.ts';
+import type { Ended } from './open-transactions.ts';
 import type { Producer, ProducerBatch } from './producer.ts';
 
 const VERSION = 2;
@@ -33,6 +35,7 @@ interface Saved {
   readonly producers: readonly Row[];
   readonly aborted: readonly AbortedEntry[];
   readonly forwards?: readonly ForwardMark[];
+  readonly ended?: readonly Ended[];
 }
 
 export interface SavedProducer extends Producer {
@@ -45,10 +48,11 @@ export interface ProducerSnapshot {
   readonly producers: ReadonlyMap<number, SavedProducer>;
   readonly aborted: readonly AbortedEntry[];
   readonly forwards?: readonly ForwardMark[];
+  readonly ended?: readonly Ended[];
 }
 
 export function encodeProducers(
-  { producers, aborted, forwards = [] }: ProducerSnapshot,
+  { producers, aborted, forwards = [], ended = [] }: ProducerSnapshot,
   featureLevel: number = FeatureLevel.V4,
 ): Uint8Array {
   const saved: Saved = {
@@ -60,6 +64,7 @@ export function encodeProducers(
     }),
     aborted,
     ...(forwards.length === 0 ? {} : { forwards }),
+    ...(ended.length > 0 && featureLevel >= FeatureLevel.V5 && { ended }),
   };
   return Buffer.from(JSON.stringify(saved));
 }
@@ -86,7 +91,12 @@ export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
       },
     ],
   );
-  return { producers: new Map(producers), aborted: saved.aborted, forwards: saved.forwards ?? [] };
+  return {
+    producers: new Map(producers),
+    aborted: saved.aborted,
+    forwards: saved.forwards ?? [],
+    ...(saved.ended && { ended: saved.ended }),
+  };
 }
 
 function isFirst(saved: Saved | readonly FirstRow[]): saved is readonly FirstRow[] {

@@ -294,6 +294,7 @@ export class ProducerState {
         producers: this.#producers,
         aborted: this.#aborted.entries,
         forwards: [...this.forwards.unsettled],
+        ended: this.#transactions.ended,
       },
       featureLevel,
     );
@@ -327,6 +328,7 @@ export class ProducerState {
       openFrom === null ? [] : [[id, openFrom] as const],
     );
     for (const [id, from] of open.sort(([, a], [, b]) => a - b)) this.#transactions.begin(id, from);
+    this.#transactions.restoreEnded(saved.ended ?? []);
     this.#aborted.replace(saved.aborted);
   }
 

@@ -135,7 +135,7 @@ export class ProducerTracker {
     this.#replay?.wake();
     const { log } = this.#options.replica();
     // No later replay then has to pass the hole.
-    if (this.covers && log.integrity.holes.length > 0) this.#save(log.logEnd);
+    if (this.covers && this.#hasStartStates() && log.integrity.holes.length > 0) this.#save(log.logEnd);
   }
 
   onRoleChange(): void {
@@ -147,7 +147,8 @@ export class ProducerTracker {
   copy(start: LogPosition | null): PrefixState | null {
     if (!this.covers) return null;
     const replica = this.#options.replica();
-    if (start === null) return { ...positionAt(replica, replica.log.logEnd), state: this.state.encode() };
+    if (start === null)
+      return { ...positionAt(replica, replica.log.logEnd), state: this.state.encode(FeatureLevel.V5) };
     // Below its own start no term can be compared, and only a leader's history is certain to last.
     const isKnown = start.end < replica.log.logStart ? replica.leads : hasPosition(replica, start);
     return isKnown ? { ...start, state: this.state.below(start.end).encode() } : null;
@@ -218,6 +219,7 @@ export class ProducerTracker {
   #onCovered(expiredEnd: number): void {
     this.#savedExpiredEnd = expiredEnd;
     this.#expiredEnd = expiredEnd;
+    this.state.transactions.settle(this.#options.highWatermark());
     this.state.expireBelow(expiredEnd);
     if (this.#isStartUnsaved) this.#saveStart(this.#options.replica().log.logStart);
     this.#become('ready');

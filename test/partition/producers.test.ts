@@ -340,3 +340,16 @@ it('a gap ends the transactions whose batches were all deleted, and no others', 
   state.apply({ kind: 'gap', marker: null }, 0, 1);
   expect([...state.transactions.openProducers]).toEqual([8]);
 });
+
+it('a saved state keeps a transaction undecided while its marker is uncommitted', async () => {
+  const rig = await new PartitionRig().lead();
+  rig.produce(batchOf(1, { producerId: 7, sequence: 0, transactional: true }));
+  await rig.clock.advance(300);
+  rig.network.cut(1, 2);
+  rig.mark({ producerId: 7, committed: true });
+  const partition = rig.partition();
+  rig.at(1).log.saveState('producers', partition.logEnd, partition.producers.copy(null).state);
+  partition.producers.rebuild();
+  await rig.clock.advance(10);
+  expect([partition.highWatermark, partition.lastStableOffset()]).toEqual([1, 0]);
+});
