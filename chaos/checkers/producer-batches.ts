@@ -27,7 +27,7 @@ interface LastBatch {
  * @param compacted batches may be gone: no more sequences than offsets are missing between two that stand
  */
 export function judgeProducers(where: string, batches: readonly LoggedBatch[], compacted = false): void {
-  const missing = compacted ? missingBefore(batches) : null;
+  const missing = compacted ? missingBefore(batches.filter(({ isEmpty }) => isEmpty !== true)) : null;
   const last = new Map<number, LastBatch>();
   for (const { base, end, producer } of batches) {
     if (producer === null) continue;

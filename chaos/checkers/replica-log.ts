@@ -2,7 +2,13 @@
  * The whole log of one replica, as its node's storage reads it: batches with a checksum each. For comparing replicas.
  */
 import { crc32c } from '../../storage/index.ts';
-import { markerCoordinatorEpoch, readBatchHeader, readControlBatch, readRecords } from '../../storage/batch/index.ts';
+import {
+  isEmptyBatch,
+  markerCoordinatorEpoch,
+  readBatchHeader,
+  readControlBatch,
+  readRecords,
+} from '../../storage/batch/index.ts';
 import type { BatchHeader, LogRecord } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
 import { byteCount } from '../../raft/index.ts';
@@ -31,6 +37,8 @@ export interface LoggedBatch {
   readonly sum: number;
   /** The one that the batch itself names. */
   readonly crc: number;
+  /** It only takes up offsets: a repair keeps the end of a compacted segment with such a batch. */
+  readonly isEmpty?: boolean;
   /** Null: written without one. */
   readonly producer: BatchProducer | null;
 }
@@ -65,7 +73,7 @@ export async function readWholeLog(replica: Replica): Promise<WholeLog> {
     const header = readBatchHeader(its);
     // A replica keeps no sequences of imported producers.
     const producer = isImportedProducer(header.producerId) ? null : producerOf(header, its);
-    batches.push({ base, end: next, term, sum: crc32c(its), crc: header.crc, producer });
+    batches.push({ base, end: next, term, sum: crc32c(its), crc: header.crc, isEmpty: isEmptyBatch(its), producer });
   });
   return { start, end, highWatermark: replica.highWatermark, batches };
 }

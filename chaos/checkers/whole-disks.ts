@@ -60,9 +60,13 @@ export class WholeDisks {
         this.#holes.push({ number, what: `node ${number} has a hole in ${path} at byte ${position}: ${reason}` });
   }
 
+  #judgeHoles(): void {
+    for (const { number, what } of this.#holes.splice(0)) this.#judge(number, what);
+  }
+
   /** After every event: nodes that ended by themselves, logs that were deleted because they had failed. */
   judgeEnds(): void {
-    if (this.#holes.length > 0) for (const { number, what } of this.#holes.splice(0)) this.#judge(number, what);
+    if (this.#holes.length > 0) this.#judgeHoles();
     if (this.#rebuilt.length > 0)
       for (const { number, partition } of this.#rebuilt.splice(0))
         this.judgeFailed(number, `${partition.id.topic}-${partition.id.index}`, partition.replica);
@@ -94,9 +98,11 @@ export class WholeDisks {
   judgeBegin(number: number, name: string, { log }: Replica): void {
     const { disk } = this.#cluster.machine(number);
     this.#noteHoles(number, log);
+    this.#judgeHoles();
     if (!(log instanceof DiskLog) || log.settings.flush !== 'always' || !isUndamaged(disk)) return;
-    for (const { path, base, end, bytes, removed } of log.set.segments) {
-      if (removed) continue;
+    for (const { path, base, end, bytes, removed, holes } of log.set.segments) {
+      // A stored hole mark has a wrong CRC.
+      if (removed || holes.some(({ kind }) => kind === 'mark')) continue;
       const found = wholeEnd(disk.cachedBytes(path), bytes);
       if (bytes > 0 && found !== end)
         violated(

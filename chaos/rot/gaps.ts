@@ -3,6 +3,7 @@
  *
  * D14: the loss is exactly the batches that had no good copy. A consumer gets all other records, and no offset is used twice.
  */
+import { readControlBatch } from '../../storage/batch/index.ts';
 import { readPartition } from '../checkers/index.ts';
 import type { LastCopies, PartitionLedger } from '../checkers/index.ts';
 import { History, RecordWriter, violated } from '../workload/index.ts';
@@ -48,10 +49,14 @@ export class Gaps {
     const { cluster } = this.#stage;
     const { topic, index } = partition.id;
     const record = cluster.record(topic, index);
-    // Such a hole must not hold up a move.
-    if (record === null || record.reassignment !== undefined) return;
+    if (record === null) return;
     const records = partition.committed.flatMap((batch) => batch.records);
     const doomed = this.#copies.withoutCopy(partition, records);
+    // Such a hole must not hold up a move, unless it has a change of voters, which a new replica must not miss.
+    const hasVoters = doomed.some(
+      ({ batch }) => batch.header.control && readControlBatch(batch.bytes)?.[0]?.type === 'voters',
+    );
+    if (record.reassignment !== undefined && !hasVoters) return;
     const reporter = record.replicas.find((node) =>
       holesOf(cluster.replica(node, topic, index)).some(({ base, end }) =>
         doomed.some(({ offset }) => base <= offset && offset < end),

@@ -3,7 +3,7 @@
  * docs/internals/formats.md.
  */
 import { nextBatch } from '../../storage/batch/index.ts';
-import { copiesInLog } from '../checkers/index.ts';
+import { copiesInLog, segmentsOf } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
 import type { SimDisk } from '../sim/index.ts';
 import type { ByteRange } from './copy-budget.ts';
@@ -30,6 +30,7 @@ export function passesForOwn(disk: SimDisk, partition: PartitionLedger, range: B
     if (at < 0 || nextBatch(block, at).kind !== 'batch') return false;
     return partition.isCompacted || Buffer.from(block).readBigInt64BE(at) === BigInt(base);
   };
+  if (segmentsOf(disk, partition).some(({ path, base }) => path === range.path && fits(0, base))) return true;
   return copiesInLog(disk, partition).some(
     ({ path, from, to, batch }) => path === range.path && (fits(from, batch.base) || fits(to, batch.end)),
   );

@@ -40,7 +40,7 @@ describe('a record that was cut', () => {
 });
 
 describe('a log that nobody has damaged', () => {
-  it('is judged although its node makes it anew in the event in which it opens it: D9', async () => {
+  it('is judged before its node repairs it: D9', async () => {
     const stage = await new Stage({ seed: 'anew', nodes: 3 }).open();
     const { cluster } = stage;
     await stage.topic('t');
@@ -59,6 +59,6 @@ describe('a log that nobody has damaged', () => {
     if (file?.kind !== 'file') throw new Error('no segment');
     file.damage((image) => image.resize(10));
     cluster.launch(leader);
-    await expect(cluster.run(5000)).rejects.toThrow(/D9: t-0 of node \d has failed: .*: the file is truncated/);
+    await expect(cluster.run(5000)).rejects.toThrow(/D9: node \d has a hole in .*t-0.*: the file is truncated/);
   });
 });

@@ -53,7 +53,7 @@ describe('beyond the budget', () => {
     cluster.startDead();
     await cluster.run(15_000);
     const outcome = await loudOrWhole(cluster, stage.history, declared);
-    expect(outcome.whole).toBe(0);
-    expect(declared.isDeclared('t', 0)).toBe(true);
+    expect(outcome).toEqual({ whole: 0, declared: 0, deceived: 0, refused: 1 });
+    for (const { node } of cluster.nodes()) expect(node.repairs.damaged()).toHaveLength(1);
   });
 });

@@ -61,7 +61,8 @@ describe('damage', () => {
     spoilSectors(disk, PATH, 2, 3);
     watch();
     expect(isThere()).toBe(true);
-    spoilSectors(disk, PATH, 20, 3);
+    const file = disk.find(PATH);
+    if (file?.kind === 'file') file.write(2, Buffer.from('234'));
     expect(isThere()).toBe(false);
   });
 });
