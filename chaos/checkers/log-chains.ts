@@ -16,7 +16,7 @@
 import { byteCount, offset as toOffset, termBefore } from '../../raft/index.ts';
 import type { CoreState } from '../../raft/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
-import { isGapBatch, isHoleMark } from '../../storage/batch/index.ts';
+import { isGapBatch, isHoleMark, readBatchHeader } from '../../storage/batch/index.ts';
 import type { BatchRun } from '../../storage/index.ts';
 import { violated } from '../workload/history.ts';
 import type { FindReplica } from './find-replica.ts';
@@ -248,7 +248,12 @@ function isOther({ start, startTerm }: Chain, core: CoreState): boolean {
   return start > core.log.end || (start >= core.log.start && start > 0 && termOf(core, start) !== startTerm);
 }
 
-/** A hole mark or an accepted gap stands in for the batches that were written there. */
+/** A hole mark or an accepted gap stands in for what was written there. In a gap, a change of voters has the timestamp 0. */
+function standsIn(batch: Uint8Array): boolean {
+  const { control, maxTimestamp } = readBatchHeader(batch);
+  return isHoleMark(batch) || isGapBatch(batch) || (control && maxTimestamp === 0);
+}
+
 function crcsOf(run: BatchRun): readonly (Pick<Batch, 'base' | 'end' | 'term' | 'crc'> & { isStandIn: boolean })[] {
   const bytes = run.buffers.length === 1 ? run.buffers[0] : Buffer.concat(run.buffers);
   if (bytes === undefined) return [];
@@ -256,7 +261,7 @@ function crcsOf(run: BatchRun): readonly (Pick<Batch, 'base' | 'end' | 'term' | 
   return run.positions.map(({ base, end, term, bytes: size }) => {
     const from = at + CRC_AT;
     const crc = ((bytes[from] ?? 0) << 24) | ((bytes[from + 1] ?? 0) << 16) | ((bytes[from + 2] ?? 0) << 8);
-    const isStandIn = isHoleMark(bytes, at) || isGapBatch(bytes.subarray(at));
+    const isStandIn = standsIn(bytes.subarray(at));
     const batch = { base, end, term, isStandIn, crc: (crc | (bytes[from + 3] ?? 0)) >>> 0 };
     at += size;
     return batch;
