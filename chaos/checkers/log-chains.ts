@@ -16,7 +16,7 @@
 import { byteCount, offset as toOffset, termBefore } from '../../raft/index.ts';
 import type { CoreState } from '../../raft/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
-import { isGapBatch, isHoleMark, readBatchHeader } from '../../storage/batch/index.ts';
+import { isEmptyBatch, isGapBatch, isHoleMark, readBatchHeader } from '../../storage/batch/index.ts';
 import type { BatchRun } from '../../storage/index.ts';
 import { violated } from '../workload/history.ts';
 import type { FindReplica } from './find-replica.ts';
@@ -248,10 +248,10 @@ function isOther({ start, startTerm }: Chain, core: CoreState): boolean {
   return start > core.log.end || (start >= core.log.start && start > 0 && termOf(core, start) !== startTerm);
 }
 
-/** A hole mark or an accepted gap stands in for what was written there. In a gap, a change of voters has the timestamp 0. */
+/** Hole marks, padding and gaps stand in for what was written. In a gap, a change of voters has the timestamp 0. */
 function standsIn(batch: Uint8Array): boolean {
   const { control, maxTimestamp } = readBatchHeader(batch);
-  return isHoleMark(batch) || isGapBatch(batch) || (control && maxTimestamp === 0);
+  return isHoleMark(batch) || isEmptyBatch(batch) || isGapBatch(batch) || (control && maxTimestamp === 0);
 }
 
 function crcsOf(run: BatchRun): readonly (Pick<Batch, 'base' | 'end' | 'term' | 'crc'> & { isStandIn: boolean })[] {
