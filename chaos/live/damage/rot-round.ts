@@ -42,6 +42,10 @@ function valueOf(number: number): Buffer {
   return Buffer.alloc(VALUE_BYTES, `${number} `);
 }
 
+function losesFiles({ damage }: RotPlan): boolean {
+  return damage === 'deleted' || damage === 'truncated';
+}
+
 async function checksumOf(batch: StoredBatch): Promise<number | null> {
   const bytes = await readStored(batch);
   return bytes && crc32c(bytes);
@@ -118,11 +122,12 @@ class RotRound {
     const replicas = await this.#fill();
     try {
       await this.#damage(replicas);
-      const [lostMeanwhile, , left] = await Promise.all([this.#countLost(), this.#load(), this.#waitForRepair()]);
+      const [lostMeanwhile] = await Promise.all([this.#countLost(), this.#load(), this.#waitForRepair(replicas)]);
       for (const node of this.#cluster.numbers()) this.#copiedBytes += await this.#copiedBy(node);
       const lost = Math.max(lostMeanwhile, await this.#countLost());
       if (lost > 0) return { outcome: 'lost', lost, detail: `a consumer did not get ${lost} acknowledged records` };
-      const detail = left ?? (await this.#findMissing(replicas));
+      const detail =
+        (await this.#findMissing(replicas)) ?? (this.#repairMs === null ? 'timed out waiting for the repair' : null);
       return { outcome: detail === null ? 'recovered' : 'unrepaired', lost, detail: detail ?? '' };
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -153,7 +158,7 @@ class RotRound {
     const { rot, random } = this.#options;
     const hits = drawHits(random.fork('hits'), replicas, rot.batches, rot.damage);
     for (const batch of hits.flatMap(({ batches }) => batches)) this.#damaged.set(batch, await checksumOf(batch));
-    if (rot.damage === 'deleted' || rot.damage === 'truncated') await this.#cluster.kill(...this.#cluster.numbers());
+    if (losesFiles(rot)) await this.#cluster.kill(...this.#cluster.numbers());
     // All the damage is there before the first repair.
     for (const node of this.#cluster.running()) this.#cluster.pause(node);
     for (const hit of hits) await applyHit(hit, random);
@@ -188,22 +193,19 @@ class RotRound {
     return missing.size;
   }
 
-  /** Resolves to what is still damaged at the timeout, or null. */
-  async #waitForRepair(): Promise<string | null> {
+  /** Batches of a cut or deleted file may return in another one, so all files are read then. */
+  async #waitForRepair(replicas: readonly (readonly StoredBatch[])[]): Promise<void> {
     const { time } = this.#home;
     const since = time.now();
     const left = new Map(this.#damaged);
-    await time.eventually(async () => {
+    const isRepaired = await time.eventually(async () => {
       await time.pass(POLL_MS);
+      if (losesFiles(this.#options.rot)) return (await this.#findMissing(replicas)) === null;
       for (const [batch, checksum] of left) if ((await checksumOf(batch)) === checksum) left.delete(batch);
       return left.size === 0;
     }, this.#timeoutMs);
     this.#isLoaded = false;
-    const [first] = left.keys();
-    if (first !== undefined)
-      return `${left.size} batches are still damaged, one at byte ${first.position} of ${first.path}`;
-    this.#repairMs = time.now() - since;
-    return null;
+    if (isRepaired) this.#repairMs = time.now() - since;
   }
 
   /** A repair must not have harmed any other batch. */
