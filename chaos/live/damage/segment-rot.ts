@@ -29,6 +29,12 @@ export interface Hit {
   readonly batches: readonly StoredBatch[];
 }
 
+/** Recovery deletes the segments that it writes again. */
+function emptyIfGone(error: NodeJS.ErrnoException): Buffer {
+  if (error.code !== 'ENOENT') throw error;
+  return Buffer.alloc(0);
+}
+
 /** The batches of the topic's partition 0, up to the first damage in each segment. */
 export async function readBatches(dataDirectory: string, topic: string): Promise<readonly StoredBatch[]> {
   const logs = join(dataDirectory, 'logs');
@@ -38,7 +44,7 @@ export async function readBatches(dataDirectory: string, topic: string): Promise
   for (const name of readdirSync(join(logs, directory)).sort()) {
     const path = join(logs, directory, name);
     if (!name.endsWith('.log')) continue;
-    for (const { header, position } of scanSegmentBytes(await readFile(path)).batches)
+    for (const { header, position } of scanSegmentBytes(await readFile(path).catch(emptyIfGone)).batches)
       batches.push({ path, position, bytes: header.bytes, base: header.base, crc: header.crc });
   }
   return batches;
