@@ -270,3 +270,17 @@ it('commits without a failed follower while a move between workers is being veri
     await arrive([1, 5, 6]);
   });
 });
+
+it('a move does not rely on the verification of a cancelled one', async () => {
+  await tell({ nodes: 3 }, async (stage) => {
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    await write(stage, 3);
+    const { start, move } = operator(stage);
+    await start([1, 2]);
+    await start(null);
+    await stage.cluster.run(500);
+    for (const node of [1, 2]) flip(stage, node, 1);
+    await move([1, 2]);
+    expect([1, 2].map((node) => isIntact(stage, node, 1))).toEqual([true, true]);
+  });
+});

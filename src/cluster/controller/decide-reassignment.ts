@@ -64,6 +64,7 @@ export function decideReassignPartitions(
     const current = partition.reassignment ?? { original: partition.replicas, target: partition.replicas };
     if (target.join() === current.target.join()) return done({ version: partition.version });
     const reassignment = { original: current.original, target };
+    context.moves.onRequest(partition);
     records.push(
       isrCompletion(image, topic, { ...partition, reassignment }, context) ?? {
         ...unchanged(partition),

@@ -28,6 +28,8 @@ export interface MoveGate {
   isVerified(image: MetadataImage, removal: Removal): boolean;
   /** True once in a while for a removal that waits. */
   isRenewalDue(image: MetadataImage, removal: Removal): boolean;
+  /** The partition has a new target. What was read for an earlier one does not count for it. */
+  onRequest(partition: Partition): void;
 }
 
 export interface WaitingMove {
@@ -64,6 +66,8 @@ export class MoveVerifications implements MoveGate {
   readonly #jobs = new Map<string, Job>();
   readonly #queue = new Set<Job>();
   readonly #running = new Set<Job>();
+  /** Counts by group, for as long as there are jobs. */
+  readonly #requests = new Map<string, number>();
 
   /** @param lifetimeMs longer than the time between two decisions about a waiting move */
   constructor(ports: Ports, lifetimeMs: number) {
@@ -81,6 +85,11 @@ export class MoveVerifications implements MoveGate {
     if (now - job.renewedAt < RENEWAL_MS) return false;
     job.renewedAt = now;
     return true;
+  }
+
+  onRequest({ topicId, index }: Partition): void {
+    const group = `${topicId}:${index}`;
+    this.#requests.set(group, (this.#requests.get(group) ?? 0) + 1);
   }
 
   /** Those with an obstacle come first. */
@@ -105,6 +114,7 @@ export class MoveVerifications implements MoveGate {
       this.#queue.delete(job);
       this.#running.delete(job);
     }
+    if (this.#jobs.size === 0) this.#requests.clear();
     this.#startQueued();
   }
 
@@ -112,7 +122,8 @@ export class MoveVerifications implements MoveGate {
     const { topicId, index, removedAt, uncleanTerm } = partition;
     const leaving = all.filter((node) => image.brokers.has(node));
     const incarnations = staying.map((node) => `${node}@${image.brokers.get(node)?.incarnation}`).sort();
-    const key = JSON.stringify([topicId, index, removedAt, uncleanTerm, incarnations, leaving]);
+    const request = this.#requests.get(`${topicId}:${index}`);
+    const key = JSON.stringify([topicId, index, request, removedAt, uncleanTerm, incarnations, leaving]);
     const now = this.#ports.clock.now();
     let job = this.#jobs.get(key);
     if (job === undefined) {

@@ -84,7 +84,7 @@ export class Scene {
         flush: this.#flush,
       },
       sessionAlive: (node) => this.alive.has(node),
-      moves: { isVerified: () => true, isRenewalDue: () => false },
+      moves: { isVerified: () => true, isRenewalDue: () => false, onRequest: () => undefined },
       othersCaughtUp: () => this.caughtUp,
       isStuck: () => false,
       lowOnSpace: () => [],
