@@ -10,6 +10,7 @@
  */
 import type { Random } from '../raft/index.ts';
 import { SimCluster } from '../chaos/cluster/index.ts';
+import { loadSchemaRegistry } from '../src/node/lazy-schemas.ts';
 import type { Ports } from '../src/platform/ports/index.ts';
 import { AdminClient } from '../src/client/index.ts';
 import { RawLink } from '../chaos/workload/raw-link.ts';
@@ -91,6 +92,8 @@ class Session {
 
   async begin(acls: readonly Acl[]): Promise<void> {
     const cluster = this.#cluster;
+    // Kafka's port serves the registry too, and a simulated node cannot wait for an import.
+    await loadSchemaRegistry();
     await cluster.startAll();
     const admin = new AdminClient(cluster.client('admin'));
     for (const name of [...TOPICS, SANE]) {
