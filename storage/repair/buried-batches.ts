@@ -29,9 +29,13 @@ export class BuriedBatches implements PieceSource {
   readonly isOwn = true;
   /** False if some batch could be another log's. */
   areConfirmed = true;
+  /** Some batch that no replica serves is too doubtful to use. A later repair beside it may still prove its place. */
+  hasDoubtful = false;
   readonly #log: RepairedLog['log'];
   readonly #segment: Segment;
   readonly #found: FoundBatch[] = [];
+  /** Either their base offset or that of a neighbour is damaged. */
+  readonly #contradicted: FoundBatch[] = [];
   /** The batches that a zeroed or unreadable header has hidden. Any other may have come with the block that did the damage. */
   readonly #afterBlank = new Set<number>();
 
@@ -43,23 +47,30 @@ export class BuriedBatches implements PieceSource {
   static async find(target: RepairedLog, segment: Segment, donors: readonly Donor[]): Promise<BuriedBatches> {
     const buried = new BuriedBatches(target, segment);
     const window = await FileWindow.open(target.log.set.ports, segment.path);
+    await window.use(() => buried.#judge(target, window, donors));
+    return buried;
+  }
+
+  async #judge(target: RepairedLog, window: FileWindow, donors: readonly Donor[]): Promise<void> {
+    const segment = this.#segment;
     const witnesses: readonly Donor[] = [(request) => donate(target, request), ...donors];
     const isNeeded = ({ header }: FoundBatch): boolean =>
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
-    for (const chain of chainsOf(await window.use(() => buried.#search(window)))) {
+    const chains = chainsOf(await this.#search(window));
+    for (const chain of [...chains, ...this.#contradicted.map((batch) => [batch])]) {
       if (!chain.some(isNeeded)) continue;
       const { isConfirmed, usable } = await compareChain(target.log, chain, witnesses);
       const needed = usable.filter(isNeeded);
       const { position } = present(chain[0], 'a batch');
       const hole = segment.holes.find(({ to }) => to > position);
       if (needed.length === 0 || hole === undefined) continue;
-      const isProven = isConfirmed || (await isInPlace(target.log, chain, hole, donors));
-      buried.areConfirmed &&= isProven;
-      if (isProven || buried.#afterBlank.has(position)) for (const batch of needed) buried.#found.push(batch);
+      const isProven = isConfirmed || (await isInPlace(target.log, window, chain, hole, witnesses));
+      this.areConfirmed &&= isProven;
+      if (!isProven && !this.#afterBlank.has(position)) this.hasDoubtful = true;
+      else for (const batch of needed) this.#found.push(batch);
     }
-    buried.#found.sort((left, right) => left.header.base - right.header.base);
-    return buried;
+    this.#found.sort((left, right) => left.header.base - right.header.base);
   }
 
   async *read(range: OffsetRange): AsyncGenerator<Piece> {
@@ -121,10 +132,12 @@ export class BuriedBatches implements PieceSource {
         isAfterBlank = (await window.salvage(Math.max(previous.to, position - LOOK_BACK_BYTES), position)).includes(
           BLANK,
         );
-      if (isAfterBlank) this.#afterBlank.add(position);
+      if (isAfterBlank && isPlaced) this.#afterBlank.add(position);
       previous = { to, end: header.end };
       // The survey has rejected the first one.
-      if (isIntact && isPlaced && position > hole.from && misnamed(header, facts) === null) yield { header, position };
+      if (!isIntact || position === hole.from || misnamed(header, facts) !== null) continue;
+      if (isPlaced) yield { header, position };
+      else this.#contradicted.push({ header, position });
     }
   }
 }

@@ -53,7 +53,7 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   repair(donors: readonly Donor[]): Promise<void> {
-    return this.#changes.run(() => this.#guarded(() => this.#repair(donors)));
+    return this.#changes.run(() => this.#guarded(() => this.#repair(donors).finally(() => (this.#isLossNear = false))));
   }
 
   narrow(mayGuess = true): Promise<void> {
@@ -89,8 +89,6 @@ export class DiskIntegrity implements LogIntegrity {
 
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
-    const isLossNear = this.#isLossNear;
-    this.#isLossNear = false;
     this.#witnesses = null;
     const reached = new Set<Donor>();
     const missed = new Set<Donor>();
@@ -110,7 +108,7 @@ export class DiskIntegrity implements LogIntegrity {
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
     const failures = this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count;
-    const mayGuess = (): boolean => isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
+    const mayGuess = (): boolean => this.#isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
     if (reached.size > 0) {
       await this.#narrow();
       await this.#fillInPlace(donors);
@@ -166,6 +164,8 @@ export class DiskIntegrity implements LogIntegrity {
       this.#witnesses = donors;
       return false;
     }
+    // A rewrite would move those bytes, and a second one may drop them.
+    if (buried.hasDoubtful && !this.#isLossNear) return false;
     return unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run());
   }
 

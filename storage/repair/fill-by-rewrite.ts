@@ -25,7 +25,7 @@ import type { RepairedLog } from './repaired-log.ts';
 import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
 
-/** A hole that stays keeps its damaged bytes inside one batch. A segment with a larger one is not rewritten. */
+/** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
@@ -47,6 +47,7 @@ export class RewritingFill {
   #dropsUntil = -Infinity;
   #addsFrom = Infinity;
   #holes: readonly SegmentHole[] = [];
+  #remainsBytes = 0;
   #hasAdjusted = false;
   #hasGapBatches = false;
 
@@ -139,7 +140,8 @@ export class RewritingFill {
     for await (const piece of isCompared ? this.#donations.read(hole) : [{ ...hole, bytes: null }]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       yield piece.bytes !== null || hasRemains ? piece : { ...piece, remains: await this.#remainsOf(segment, hole) };
-      hasRemains ||= piece.bytes === null;
+      // Each hole that is left keeps them, because any of these may be filled first.
+      hasRemains = piece.bytes === null;
     }
   }
 
@@ -148,7 +150,9 @@ export class RewritingFill {
     const window = await FileWindow.open(this.#target.environment.ports, segment.path);
     return window.use(() => {
       const end = kind === 'foreign' ? from : Math.min(to, window.size);
-      if (end - from > REMAINS_BYTES_MAX) throw new RepairAbandoned('too many damaged bytes would have to be kept');
+      this.#remainsBytes += Math.max(0, end - from);
+      if (this.#remainsBytes > REMAINS_BYTES_MAX)
+        throw new RepairAbandoned('too many damaged bytes would have to be kept');
       return window.salvage(from, end);
     });
   }

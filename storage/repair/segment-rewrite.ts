@@ -13,7 +13,7 @@ import type { OffsetRange } from '../log-integrity.ts';
 import { removeRest, swap } from '../log/compaction.ts';
 import type { Compactable } from '../log/compaction.ts';
 import { termBefore } from '../log/log-state.ts';
-import { checksum, readBatchHeader } from '../segment/batch-header.ts';
+import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -27,7 +27,6 @@ import type { RepairedLog } from './repaired-log.ts';
 /** Synced one at a time, because a large sync would delay the journal's. */
 const WRITE_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
-const CRC_AT = 17;
 
 /** A hole, or the good batches between two. */
 export interface Stretch extends OffsetRange {

@@ -1,14 +1,18 @@
 /** Compares buried batches with what the replicas serve at their offsets, because a misplaced block may be another log's. */
 import { offset, present } from '../../raft/index.ts';
 import { asBuffer } from '../int64.ts';
-import type { Donor, OffsetRange } from '../log-integrity.ts';
-import { isOriginal } from '../segment/batch-header.ts';
+import type { Donor } from '../log-integrity.ts';
+import { CRC_AT, isOriginal } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
+import type { FileWindow } from '../segment/file-window.ts';
 import type { SegmentHole } from '../segment/segment.ts';
 import { firstTermOf } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
+
+/** About how many batches on each side of a chain can vouch for its place. */
+const NEIGHBOURS = 32;
 
 export interface Comparison {
   /** A witness has one of the batches too. */
@@ -74,34 +78,53 @@ async function* counterparts(
   }
 }
 
-/** Whether the witnesses' batches fill exactly the bytes between the chain and one edge of its hole. */
+/**
+ * Whether the chain lies where this log had it. The witnesses' batches are laid out from both its ends, until one meets the edge of the
+ * hole, or its own CRC among the damaged bytes.
+ */
 export async function isInPlace(
   log: RepairedLog['log'],
+  window: FileWindow,
   chain: readonly FoundBatch[],
   hole: SegmentHole,
   witnesses: readonly Donor[],
 ): Promise<boolean> {
   const [first, last] = [present(chain[0], 'a batch'), present(chain.at(-1), 'a batch')];
-  const before = await servedBytes(log, { base: hole.base, end: offset(first.header.base) }, witnesses);
-  if (before === first.position - hole.from) return true;
-  const after = await servedBytes(log, { base: offset(last.header.end), end: hole.end }, witnesses);
-  return after === hole.to - last.position - last.header.bytes;
+  const reach = NEIGHBOURS * (first.header.end - first.header.base);
+  const hasCrc = async (position: number, { crc }: BatchHeader): Promise<boolean> => {
+    const bytes = position < 0 ? '' : await window.read(position + CRC_AT, 4);
+    return typeof bytes !== 'string' && bytes.readUInt32BE(0) === crc;
+  };
+  let [position, at] = [first.position, first.header.base];
+  for (const header of (await served(log, at - reach, at, witnesses)).toReversed()) {
+    if (header.end !== at) continue;
+    [position, at] = [position - header.bytes, header.base];
+    if ((position === hole.from && at === hole.base) || (await hasCrc(position, header))) return true;
+  }
+  [position, at] = [last.position + last.header.bytes, last.header.end];
+  for (const header of await served(log, at, at + reach, witnesses)) {
+    if (header.base !== at) continue;
+    if ((position === hole.to && at === hole.end) || (await hasCrc(position, header))) return true;
+    [position, at] = [position + header.bytes, header.end];
+  }
+  return position === hole.to && at === hole.end;
 }
 
-/** Null if no witness serves some part of the range. */
-async function servedBytes(
+/** The batches that any witness has between the two offsets, ascending. */
+async function served(
   log: RepairedLog['log'],
-  range: OffsetRange,
+  from: number,
+  to: number,
   witnesses: readonly Donor[],
-): Promise<number | null> {
-  let [base, bytes] = [range.base, 0];
-  for (let before = -1; base < range.end && base > before;) {
-    before = base;
-    for (const witness of witnesses) {
-      const request = firstTermOf(log.facts, { base, end: range.end });
-      const response = request.base < request.end ? await witness(request) : null;
-      if (response?.kind === 'batches') [base, bytes] = [response.end, bytes + response.bytes.length];
+): Promise<readonly BatchHeader[]> {
+  const headers: BatchHeader[] = [];
+  for (const witness of witnesses)
+    for (let base = Math.max(from, log.facts.logStart); base < Math.min(to, log.facts.logEnd);) {
+      const response = await witness(firstTermOf(log.facts, { base: offset(base), end: offset(to) }));
+      if (response === null || response.kind === 'absent' || response.end <= base) break;
+      if (response.kind === 'batches')
+        for (const { header } of scanSegmentBytes(asBuffer(response.bytes)).batches) headers.push(header);
+      base = response.end;
     }
-  }
-  return base === range.end ? bytes : null;
+  return headers.sort((left, right) => left.base - right.base);
 }

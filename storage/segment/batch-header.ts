@@ -13,6 +13,7 @@ import { crc32c, GAP_SEQUENCE } from '../batch/index.ts';
 import { readInt64 } from '../int64.ts';
 
 export const BATCH_HEADER_BYTES = 61;
+export const CRC_AT = 17;
 /** The part of the header that the batch's own CRC does not cover, that CRC included. */
 export const UNCOVERED_BYTES = 21;
 /** No batch is larger; a length above it is damage, and is refused before anything is allocated. */

@@ -57,6 +57,16 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
     expect(copy.holes).toEqual([[8, 10]]);
   });
 
+  it('stay where they are until their place can be checked', async () => {
+    const [copy, donor, late] = await Copy.many(3, BATCHES, { ...NO_INDEX, compact });
+    for (const index of [4, 7]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(300, 7));
+    for (const index of [4, 6, 7]) donor.flip(BATCHES[index]);
+    late.flip(BATCHES[6]);
+    await retry(copy, () => copy.donors([donor]));
+    await copy.heal([late]);
+    expect(copy.holes).toEqual([]);
+  });
+
   it('are not used while a peer is down', async () => {
     const [copy, donor, whole] = await misplace();
     for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
