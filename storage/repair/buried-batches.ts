@@ -1,7 +1,7 @@
 /**
  * Intact batches inside a segment's holes: between two destroyed headers, or in the remains of a hole mark.
  *
- * No boundary vouches for them, so they are used only where the other replicas have nothing better.
+ * They may be a misplaced block of another log, so they are used only with proof (`witnesses.ts`).
  */
 import { offset, present } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
@@ -19,16 +19,10 @@ import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { chainsOf, compareChain, isInPlace } from './witnesses.ts';
 
-/** More zeros in a row than any header has. */
-const BLANK = '\0'.repeat(48);
-const LOOK_BACK_BYTES = 2 * 1024 * 1024;
-
 /** The usable batches, as the segment was when `find` searched it. */
 export class BuriedBatches implements PieceSource {
   readonly compactedEnd: Offset = offset(0);
   readonly isOwn = true;
-  /** False if some batch could be another log's. */
-  areConfirmed = true;
   /** Some batch that no replica serves is too doubtful to use. A later repair beside it may still prove its place. */
   hasDoubtful = false;
   readonly #log: RepairedLog['log'];
@@ -36,8 +30,6 @@ export class BuriedBatches implements PieceSource {
   readonly #found: FoundBatch[] = [];
   /** Either their base offset or that of a neighbour is damaged. */
   readonly #contradicted: FoundBatch[] = [];
-  /** The batches that a zeroed or unreadable header has hidden. Any other may have come with the block that did the damage. */
-  readonly #afterBlank = new Set<number>();
 
   private constructor({ log }: RepairedLog, segment: Segment) {
     this.#log = log;
@@ -65,10 +57,9 @@ export class BuriedBatches implements PieceSource {
       const { position } = present(chain[0], 'a batch');
       const hole = segment.holes.find(({ to }) => to > position);
       if (needed.length === 0 || hole === undefined) continue;
-      const isProven = isConfirmed || (await isInPlace(target.log, window, chain, hole, witnesses));
-      this.areConfirmed &&= isProven;
-      if (!isProven && !this.#afterBlank.has(position)) this.hasDoubtful = true;
-      else for (const batch of needed) this.#found.push(batch);
+      if (isConfirmed || (await isInPlace(target.log, window, chain, hole, witnesses)))
+        for (const batch of needed) this.#found.push(batch);
+      else this.hasDoubtful = true;
     }
     this.#found.sort((left, right) => left.header.base - right.header.base);
   }
@@ -109,7 +100,6 @@ export class BuriedBatches implements PieceSource {
   async *#searchHole(window: FileWindow, hole: SegmentHole): AsyncGenerator<FoundBatch> {
     const { set, facts } = this.#log;
     let previous = { to: hole.from, end: hole.base as number };
-    let isAfterBlank = false;
     for await (const position of headerLookalikes(window, hole.from, hole.to)) {
       // What lies inside a batch is payload.
       const header = position < previous.to ? null : await headerAt(window, position);
@@ -128,11 +118,6 @@ export class BuriedBatches implements PieceSource {
         ...(nextBase === undefined ? [] : [nextBase - header.end]),
       ];
       const isPlaced = distances.includes(0) || distances.every((distance) => set.hasGaps && distance > 0);
-      if (position > previous.to)
-        isAfterBlank = (await window.salvage(Math.max(previous.to, position - LOOK_BACK_BYTES), position)).includes(
-          BLANK,
-        );
-      if (isAfterBlank && isPlaced) this.#afterBlank.add(position);
       previous = { to, end: header.end };
       // The survey has rejected the first one.
       if (!isIntact || position === hole.from || misnamed(header, facts) !== null) continue;

@@ -32,8 +32,6 @@ export class DiskIntegrity implements LogIntegrity {
   #failures = { count: 0, offsets: 0 };
   /** The next attempt may be the last before a loss. */
   #isLossNear = false;
-  /** Those of the last attempt, if it put off a guess. */
-  #witnesses: readonly Donor[] | null = null;
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -57,7 +55,10 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   narrow(mayGuess = true): Promise<void> {
-    return this.#changes.run(() => this.#guarded(() => (mayGuess ? this.#prepareForLoss() : this.#narrow())));
+    return this.#changes.run(() => {
+      this.#isLossNear ||= mayGuess;
+      return this.#guarded(() => this.#narrow());
+    });
   }
 
   replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void> {
@@ -89,7 +90,6 @@ export class DiskIntegrity implements LogIntegrity {
 
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
-    this.#witnesses = null;
     const reached = new Set<Donor>();
     const missed = new Set<Donor>();
     const donors = given.map((ask) => {
@@ -112,9 +112,9 @@ export class DiskIntegrity implements LogIntegrity {
     if (reached.size > 0) {
       await this.#narrow();
       await this.#fillInPlace(donors);
-      await this.#fillPartly(donors, 'partial', mayGuess);
+      await this.#fillPartly(donors, 'partial');
       const answering = donors.filter((donor) => !missed.has(donor));
-      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort', mayGuess);
+      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort');
     }
     this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of damaged)
@@ -143,30 +143,25 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#target.log.set.hasGaps && donors.length > 0 ? donors.map((donor) => [donor]) : [donors];
   }
 
-  async #fillPartly(donors: readonly Donor[], effort: Effort, mayGuess: () => boolean): Promise<void> {
+  async #fillPartly(donors: readonly Donor[], effort: Effort): Promise<void> {
     const target = this.#target;
     const asked = effort === 'last-resort' ? donors.map(mustAnswer) : donors;
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(asked)) {
-        // A partial rewrite may drop the bytes in which a batch is buried.
-        if (!(await this.#useBuried(base, donors, mayGuess))) break;
+        if (!(await this.#useBuried(base, donors))) break;
         const others = asked.filter((donor) => !some.includes(donor));
         await this.#rewrite(base, new Donations(target, some), effort, new Donations(target, others));
       }
   }
 
   /** False if batches remain buried in the segment. */
-  async #useBuried(base: number, donors: readonly Donor[], mayGuess: () => boolean): Promise<boolean> {
+  async #useBuried(base: number, donors: readonly Donor[]): Promise<boolean> {
     const segment = this.#damagedSegments().find((each) => each.base === base);
     if (segment === undefined) return true;
     const buried = await BuriedBatches.find(this.#target, segment, donors);
-    if (!buried.areConfirmed && !mayGuess()) {
-      this.#witnesses = donors;
-      return false;
-    }
-    // A rewrite would move those bytes, and a second one may drop them.
-    if (buried.hasDoubtful && !this.#isLossNear) return false;
-    return unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run());
+    const isDone = await unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run());
+    // A rewrite moves the doubtful ones away from the edges of their hole.
+    return isDone && (!buried.hasDoubtful || this.#isLossNear);
   }
 
   async #rewrite(base: number, source: PieceSource, effort: Effort, fallback?: PieceSource): Promise<void> {
@@ -183,14 +178,6 @@ export class DiskIntegrity implements LogIntegrity {
       for (const hole of segment.holes) await this.#resurvey(segment, hole);
       if (holes.version !== version) await holes.withoutHandle(segment, () => Promise.resolve());
     }
-  }
-
-  async #prepareForLoss(): Promise<void> {
-    this.#isLossNear = true;
-    await this.#narrow();
-    const witnesses = this.#witnesses;
-    if (witnesses !== null)
-      for (const { base } of this.#damagedSegments()) await this.#useBuried(base, witnesses, () => true);
   }
 
   async #narrow(): Promise<void> {

@@ -3,6 +3,7 @@
  */
 import { DiskError } from '../disk.ts';
 
+/** A file's bytes are not those that were written. */
 export class DamageError extends Error {
   override readonly name = 'DamageError';
   readonly path: string;

@@ -49,7 +49,7 @@ export class OffsetIndex {
 
   /** The entries whose batch begins after byte `from` and before byte `to`. */
   *between(from: number, to: number): Generator<{ readonly relative: number; readonly position: number }> {
-    for (let index = this.#positions.findIndex((position) => position > from); index >= 0; index += 1) {
+    for (let index = this.#positions.findIndex((position) => position > from); ; index += 1) {
       const position = this.#positions[index];
       if (position === undefined || position >= to) return;
       yield { relative: this.#offsets[index] ?? 0, position };

@@ -41,8 +41,8 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
     expect(await copy.contents(12)).toEqual(hex(BATCHES.slice(6)));
   });
 
-  it('are not used where no replica has those offsets', async () => {
-    const [copy, donor] = await misplace(7);
+  it.each([0, 7])('are not used where no replica has those offsets (amid bytes of %i)', async (fill) => {
+    const [copy, donor] = await misplace(fill);
     for (const index of [4, 5, 6, 7]) donor.flip(BATCHES[index]);
     await retry(copy, () => copy.donors([donor]));
     await copy.run(copy.log.integrity.narrow());
@@ -139,14 +139,21 @@ describe('a compacted log whose donors are damaged too', () => {
 });
 
 describe('a rewrite', () => {
-  it('uses an unconfirmed buried batch before a loss, although a peer is down', async () => {
+  it('quarantines a buried batch whose origin nothing proves', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
     for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
     for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
     await retry(copy, () => [donorOf(copy, donor), down]);
     expect(copy.holes).toEqual([[8, 14]]);
     await copy.run(copy.log.integrity.narrow());
-    expect(copy.holes.flat()).toEqual([8, 10, 12, 14]);
+    await copy.heal([donor]);
+    expect(copy.holes).toEqual([[8, 14]]);
+    const lost = { base: offset(8), end: offset(14) };
+    await copy.run(copy.log.integrity.replace(lost, [emptyBatch(lost, 1, 5)]));
+    const kept = copy.disk.paths().filter((path) => path.includes('@quarantine'));
+    expect(hex(kept.map((path) => ({ bytes: present(copy.disk.cachedBytes(path), path) }))).join()).toContain(
+      hex(BATCHES)[5],
+    );
   });
 
   it('fills the whole batches of a mark that begins inside one', async () => {
