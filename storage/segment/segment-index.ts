@@ -100,15 +100,22 @@ export async function rebuildIndex(
   const { cuts } = segment;
   const upTo = segment.indexedFrom === 0 ? segment.bytes : segment.indexedFrom;
   const twin = new Segment(segment.directory, emptySummary(segment.base));
+  let gapless = { bytes: 0, end: segment.base };
   const walk = walkBatches(ports, segment.path, 0, upTo, ({ header }) => {
     if (header.base < twin.end || header.end > segment.end) return false;
     twin.note(header, indexIntervalBytes);
+    if (header.base === gapless.end) gapless = { bytes: twin.bytes, end: twin.end };
     return true;
   });
   await orDamage(walk);
   if (segment.cuts !== cuts) return rebuildIndex(ports, segment, indexIntervalBytes);
   segment.isIndexPartial = twin.bytes < upTo;
-  for (const { relative, position } of old.between(twin.bytes, upTo)) twin.offsets.add(relative, position);
+  if (segment.isIndexPartial) {
+    // In a damaged file, the batches after a jump in offsets may be a misplaced block.
+    twin.offsets.truncate(gapless.bytes);
+    twin.times.truncate(gapless.end - segment.base);
+    for (const { relative, position } of old.between(gapless.bytes, upTo)) twin.offsets.add(relative, position);
+  }
   if (segment.indexedFrom === 0) {
     // A rebuild of a distrusted index: entries added meanwhile lie behind `upTo` and are lost, which only costs time.
     segment.offsets = twin.offsets;

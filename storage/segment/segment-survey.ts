@@ -181,7 +181,8 @@ class Walk {
     if (suspect !== undefined && intact !== null && intact.base > suspect.offset) {
       const to = at.position + intact.bytes;
       const nextBase = to === anchor.position ? anchor.offset : (await headerAt(this.#window, to))?.base;
-      if (nextBase === intact.end) return { position: at.position, offset: offset(intact.base) };
+      const isOutvoted = nextBase !== undefined && intact.end < nextBase && nextBase < at.offset;
+      if (nextBase === intact.end || isOutvoted) return { position: at.position, offset: offset(intact.base) };
     }
     const lowest = suspect?.offset ?? at.offset;
     const next = await nextBoundary(this.#window, { ...at, offset: lowest }, anchor, hasGaps);

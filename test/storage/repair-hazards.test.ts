@@ -138,6 +138,25 @@ describe('a compacted log whose donors are damaged too', () => {
   });
 });
 
+describe('a survey', () => {
+  it("takes no anchor from another log's batches that a rebuilt index has met", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { indexIntervalBytes: 100 });
+    const foreign = [4, 6, 8, 10].map((base) => makeBatch(base, 1, { records: 2, bytes: 330, fill: 255 }).bytes);
+    overwriteAtRest(copy.disk, pathOf(copy), 0, Buffer.concat(foreign));
+    await expect(copy.run(read(copy.log, 9))).rejects.toBeInstanceOf(LogFailed);
+    await copy.heal([donor]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
+  it('blames the one batch of a compacted log that contradicts the next two', async () => {
+    const thinned = BATCHES.filter((_, index) => index % 2 === 0);
+    const [copy] = await Copy.many(1, thinned, { ...NO_INDEX, compact: true });
+    copy.flip(thinned[1], 7, 4);
+    await copy.verify();
+    expect(copy.holes).toEqual([[2, 8]]);
+  });
+});
+
 describe('a rewrite', () => {
   it('quarantines a buried batch whose origin nothing proves', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
