@@ -3,7 +3,7 @@ import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
-import { isServedElsewhere, isUncommitted } from '../partition/index.ts';
+import { isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
 import type { Hosting } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -73,11 +73,6 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
       `its damage cannot be repaired: ${outcome.error ?? 'its peers run an older release'}`,
     );
   };
-}
-
-function partitionOf(group: GroupId): [topicId: string, index: number] {
-  const [topicId = '', index] = group.split(':');
-  return [topicId, Number(index)];
 }
 
 function replicasOf(image: MetadataImage, group: GroupId): readonly NodeId[] {

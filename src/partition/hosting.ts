@@ -100,6 +100,12 @@ export function partitionGroup(topicId: string, index: number): GroupId {
   return groupId(`${topicId}:${index}`);
 }
 
+/** The inverse of {@link partitionGroup}. */
+export function partitionOf(group: GroupId): [topicId: string, index: number] {
+  const [topicId = '', index] = group.split(':');
+  return [topicId, Number(index)];
+}
+
 /** Names of files end at 255 bytes; a topic's may have 249 of them, its id 22, the number of a partition 10. */
 const TOPIC_CHARACTERS_MAX = 200;
 

@@ -21,7 +21,7 @@ export { Partition } from './partition.ts';
 export type { PartitionHooks, PartitionId, ReaderView, Watcher } from './partition.ts';
 export type { Leading } from './partition-writes.ts';
 export { AT_ONCE_MAX } from './deferred-assignments.ts';
-export { Hosting, logDirectory, partitionGroup } from './hosting.ts';
+export { Hosting, logDirectory, partitionGroup, partitionOf } from './hosting.ts';
 export type { HostingOptions, ReplicaSpec } from './hosting.ts';
 export type { ReplicaStage } from './replica-stage.ts';
 export { partitionSettings } from './partition-settings.ts';

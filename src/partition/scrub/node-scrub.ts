@@ -10,7 +10,7 @@ import type { Ports } from '../../platform/ports/index.ts';
 import { SCRUB_DEFAULTS, Scrubber } from '../../replication/repair/index.ts';
 import type { LogRepairs } from '../../replication/repair/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
-import { partitionGroup } from '../hosting.ts';
+import { partitionGroup, partitionOf } from '../hosting.ts';
 import type { Hosting } from '../hosting.ts';
 
 interface ScrubbedNode {
@@ -28,9 +28,9 @@ export interface GroupName {
 }
 
 function placeOf(image: MetadataImage, group: GroupId): { topic: Topic; record: PartitionRecord } | null {
-  const [topicId = '', index] = group.split(':');
+  const [topicId, index] = partitionOf(group);
   const topic = image.topicsById.get(topicId);
-  const record = topic?.partitions[Number(index)];
+  const record = topic?.partitions[index];
   return topic === undefined || record === undefined ? null : { topic, record };
 }
 
@@ -71,8 +71,7 @@ export function nodeScrubber(node: ScrubbedNode): Scrubber {
     snapshots: (group) => (group === METADATA_GROUP ? snapshots : null),
     replica(group) {
       if (group === METADATA_GROUP) return node.metadata?.replica ?? 'the node is starting';
-      const [topicId = '', index] = group.split(':');
-      const partition = node.hosting.partition(topicId, Number(index));
+      const partition = node.hosting.partition(...partitionOf(group));
       return partition === null ? 'the replica is not open' : (partition.failed ?? partition.replica);
     },
   });
