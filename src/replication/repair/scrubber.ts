@@ -33,6 +33,9 @@ const SLEEP_MAX_MS = 3_600_000;
 const STEP_BYTES = 256 << 10;
 /** What a group costs at least, so that thousands of empty ones are throttled too. */
 const GROUP_BYTES = 32 << 10;
+/** A pass aims to take this part of the interval, but reads at least at the minimum rate. */
+const PASS_SHARE = 1 / 7;
+const BYTES_PER_SECOND_MIN = 1 << 20;
 const MISMATCHES_MAX = 100;
 
 export interface ScrubberPorts extends VerifyServicePorts, ScrubFilePorts {
@@ -67,6 +70,7 @@ export class Scrubber {
   #state: ScrubState = { startedAt: null, scrubbedAt: null, cursor: null, unfinished: [], holes: [], mismatches: [] };
   #stage: 'new' | 'loading' | 'running' | 'stopped' = 'new';
   #savedAt = 0;
+  #bytesPerSecond = BYTES_PER_SECOND_MIN;
   #recheck: Timer | 'running' | null = null;
 
   constructor(ports: ScrubberPorts) {
@@ -146,6 +150,7 @@ export class Scrubber {
       Object.assign(state, { startedAt: clock.wallNow(), cursor: '', unfinished: [] });
     const { cursor } = state;
     if (cursor === null && state.unfinished.length === 0) return;
+    this.#bytesPerSecond = this.#neededRate();
     const silent = new Set<NodeId>();
     for (const entry of [...state.unfinished]) if (!(await this.#scrub(entry, silent))) return;
     for (const group of groups().toSorted()) {
@@ -196,10 +201,20 @@ export class Scrubber {
     return false;
   }
 
+  /** Reading faster than the interval needs would only cost clients latency. */
+  #neededRate(): number {
+    const { groups, replica, settings } = this.#ports;
+    let bytes = 0;
+    for (const each of groups().map(replica))
+      bytes += GROUP_BYTES + (typeof each === 'string' ? 0 : 2 * each.log.sizeBytes);
+    const needed = (1000 * bytes) / (PASS_SHARE * settings.intervalMs);
+    return Math.min(settings.bytesPerSecond, Math.max(BYTES_PER_SECOND_MIN, needed));
+  }
+
   async #pace(bytes: number): Promise<boolean> {
-    const { clock, settings } = this.#ports;
+    const { clock } = this.#ports;
     if (clock.now() - this.#savedAt >= SAVE_MS) await this.#save();
-    return this.#sleep((1000 * bytes) / settings.bytesPerSecond);
+    return this.#sleep((1000 * bytes) / this.#bytesPerSecond);
   }
 
   /** False: the scrubber has stopped. */
