@@ -1,4 +1,4 @@
-/** Outcomes of Flotilla beside those of Kafka, and the table that docs/clients-reference.md shows. */
+/** Outcomes of Flotilla beside those of Kafka, and the table that docs/reference/kafka.md shows. */
 import { isDeepStrictEqual } from 'node:util';
 import { BEHAVIOURS } from './behaviour.ts';
 import type { Behaviour, Outcome, Outcomes } from './behaviour.ts';

@@ -9,7 +9,7 @@
  *   --record              keeps what that Kafka did in kafka-outcomes.json
  *   --kill SECONDS        a node dies (kill -9) every so many seconds, one after the other: outcomes must be the same
  *   --transactions        instead: transactions a second with Kafka's own client, for --seconds (default 15) with each system
- *   --table               only prints the table for docs/clients-reference.md, from the last run
+ *   --table               only prints the table for docs/reference/kafka.md, from the last run
  *
  * `npm run task -- interop PROTOCOL [ARGUMENT …]` runs the suite in `interop/PROTOCOL` instead, and `protocols` runs all of those.
  *

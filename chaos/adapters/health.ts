@@ -14,7 +14,7 @@ const LOOK_MS = 100;
 const AFTERMATH_MS = 8000;
 /** A link counts as broken after 7 s of silence. Keep-alives and reconnects can stretch a fault of half that length so far. */
 const DEMOTING_FAULT_MS = 3500;
-/** A demotion ends 10 s after its fault (docs/operations.md), and the last report of the fault is valid for 4 s. */
+/** A demotion ends 10 s after its fault (docs/operate/operations.md), and the last report of the fault is valid for 4 s. */
 const DEMOTION_AFTERMATH_MS = 14_000;
 
 interface Span {

@@ -1,4 +1,4 @@
-# Three nodes without TLS or authentication. See docs/deployment.md.
+# Three nodes without TLS or authentication. See docs/operate/deployment.md.
 # Clients on the host use 127.0.0.1:19092; containers on this network use flotilla-1:9092.
 name: flotilla
 

@@ -1,4 +1,4 @@
-# Three nodes without TLS or authentication, for Kubernetes 1.28 or later. See docs/deployment.md.
+# Three nodes without TLS or authentication, for Kubernetes 1.28 or later. See docs/operate/deployment.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -96,7 +96,7 @@ spec:
             # Besides Kafka's: a list of amqp, rocketmq, stomp and beanstalk, or all.
             - name: FLOTILLA_PROTOCOLS
               value: none
-            # One for each requested core, with at least 512Mi each. See docs/workers.md before you lower it.
+            # One for each requested core, with at least 512Mi each. See docs/operate/workers.md before you lower it.
             - name: FLOTILLA_WORKERS
               value: '1'
             - name: FLOTILLA_VOTERS

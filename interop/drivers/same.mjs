@@ -38,7 +38,7 @@ export const sameBehaviours = (client) => ({
     const member = await client.follow(brokers, topic);
     await client.withProducer(brokers, client.oneInFlight, async (producer) => {
       for (let at = 0; at < STEADY.records; at += 1) {
-        // Who leaves the partition to kafkajs loses records here: see docs/clients.md.
+        // Who leaves the partition to kafkajs loses records here: see docs/protocols/kafka.md.
         await client.sendOne(producer, topic, String(at), at % 3);
         await new Promise((resolve) => setTimeout(resolve, STEADY.everyMs));
       }

@@ -145,7 +145,7 @@ function translateSecurity(file: Translation): void {
     if (type.toUpperCase() === 'PEM') file.derive(setting, location);
     else if (location !== undefined)
       file.problems.push(
-        `ssl.${store}.location is a ${type} store: convert it to PEM (docs/tls.md) and set ${setting}`,
+        `ssl.${store}.location is a ${type} store: convert it to PEM (docs/operate/tls.md) and set ${setting}`,
       );
   }
   const versions = itemsOf(file.take('ssl.enabled.protocols'));
@@ -175,7 +175,9 @@ function reportUnused(file: Translation): void {
     } else if (isTypo && (SECURITY_KEY.test(similar) || similar.endsWith('listeners')))
       file.problems.push(`unknown setting "${key}"; did you mean ${similar}?`);
     else if (SECURITY_KEY.test(key))
-      file.problems.push(`the security setting ${key} is not supported: replace it (docs/settings.md) or remove it`);
+      file.problems.push(
+        `the security setting ${key} is not supported: replace it (docs/reference/settings.md) or remove it`,
+      );
     else ignored.push(key);
   }
   if (ignored.length > 0)

@@ -144,7 +144,7 @@ async function openTls({ config, settings }: Configured, real: RealPorts): Promi
     return tls;
   } catch (error) {
     if (!(error instanceof TlsFileError)) throw error;
-    return refuse(CONFIG, error.message, 'see docs/tls.md', real);
+    return refuse(CONFIG, error.message, 'see docs/operate/tls.md', real);
   }
 }
 

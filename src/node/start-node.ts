@@ -211,7 +211,7 @@ function refusalOf(refusal: StoreRefusal): StartRefused {
         65,
         `${refusal.path}${refusal.position === null ? '' : ` at byte ${refusal.position}`} is damaged: ${refusal.reason}`,
         'move the data directory away and start with an empty one: the node copies everything from its peers. ' +
-          'Without peers, restore a backup or see docs/durability.md',
+          'Without peers, restore a backup or see docs/operate/durability.md',
       );
     case 'disk':
       return refused(

@@ -1,4 +1,4 @@
-/** The example files are what docs/clusters.md shows for three machines: they must be valid, and agree with each other. */
+/** The example files are what docs/operate/clusters.md shows for three machines: they must be valid, and agree with each other. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Runs the procedures of docs/mirroring.md as written, under transactions, and compares the topics with the producers' own record. */
+/** Runs the procedures of docs/operate/mirroring.md as written, under transactions, and compares the topics with the producers' own record. */
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const PATIENCE_MS = 60_000;
 const transactionTimeoutMs = 900_000;
 const directory = mkdtempSync(join(tmpdir(), 'flotilla-mirror-'));
 const clients: KafkaClient[] = [];
-const steps = (heading: string): string[] => manualBlocks('mirroring.md', heading);
+const steps = (heading: string): string[] => manualBlocks('operate/mirroring.md', heading);
 
 afterAll(() => {
   for (const client of clients) client.close();

@@ -1,4 +1,4 @@
-/** On a real node, a message that is sent over each protocol is read over all the others, as docs/protocols.md maps it. */
+/** On a real node, a message that is sent over each protocol is read over all the others, as docs/protocols/across-protocols.md maps it. */
 import { connect as dial } from 'node:net';
 import { connect as connectAmqp } from 'amqplib';
 import kafkajs from 'kafkajs';

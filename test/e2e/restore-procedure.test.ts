@@ -84,7 +84,7 @@ it('rebuilds a cluster, and another from the same backup after damage', { timeou
       replace: { '/var/backups/flotilla': repository },
       environment: { FLOTILLA_BOOTSTRAP: address },
     };
-    for (const block of manualBlocks('restore.md', heading)) await runBlock(block, shell);
+    for (const block of manualBlocks('operate/restore.md', heading)) await runBlock(block, shell);
     const lines = (
       await runBlock('flotilla consume orders --from beginning --until end --isolation committed', shell)
     ).split('\n');

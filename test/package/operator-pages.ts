@@ -7,7 +7,12 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { Reader, stepsOf } from './page-runner.ts';
 
-export const OPERATOR_PAGES = ['docs/clusters.md', 'docs/operations.md', 'docs/security.md', 'docs/tls.md'];
+export const OPERATOR_PAGES = [
+  'docs/operate/clusters.md',
+  'docs/operate/operations.md',
+  'docs/operate/security.md',
+  'docs/operate/tls.md',
+];
 const VOTERS = [1, 2, 3];
 
 class Operator extends Reader {

@@ -42,7 +42,7 @@ function refuses(address: string): Promise<boolean> {
 
 describe('startCluster() with real nodes', () => {
   it.each(['## With a real cluster', '### Duplicate deliveries'])('the example under "%s" passes', async (heading) => {
-    const section = readFileSync(join(root, 'docs/testing.md'), 'utf8').split(heading)[1] ?? '';
+    const section = readFileSync(join(root, 'docs/start/testing.md'), 'utf8').split(heading)[1] ?? '';
     const program = /```js\n(?<program>.*?)```/s.exec(section)?.groups?.['program'] ?? '';
     const { code, stdout, stderr } = await run(program);
     expect(code, stdout + stderr).toBe(0);

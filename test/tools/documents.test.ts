@@ -100,33 +100,33 @@ const topicDefaults = TOPIC_CONFIGS.filter(({ clusterKey }) => clusterKey !== nu
 /** Page, header of the table, rows. */
 const tables: readonly (readonly [page: string, header: string, rows: readonly string[]])[] = [
   [
-    'docs/settings.md',
+    'docs/reference/settings.md',
     '| setting | default | allowed | meaning |',
     Object.entries<Setting>(SETTINGS).map(([key, { kind, default: value, doc }]) =>
       row(code(key), defaultOf(value), allowedSetting(kind), doc),
     ),
   ],
-  ['docs/settings.md', '| topic config | default | allowed | meaning |', TOPIC_CONFIGS.map(configRow)],
+  ['docs/reference/settings.md', '| topic config | default | allowed | meaning |', TOPIC_CONFIGS.map(configRow)],
   [
-    'docs/settings.md',
+    'docs/reference/settings.md',
     '| broker config | default | allowed | meaning |',
     CLUSTER_CONFIGS.filter(({ key }) => topicDefaults.every(({ clusterKey }) => clusterKey !== key)).map(configRow),
   ],
   [
-    'docs/settings.md',
+    'docs/reference/settings.md',
     '| broker config | default of the topic config |',
     topicDefaults.map(({ key, clusterKey }) => row(code(clusterKey ?? ''), code(key))),
   ],
-  ['docs/settings.md', '| group config | default | allowed | meaning |', GROUP_CONFIGS.map(configRow)],
+  ['docs/reference/settings.md', '| group config | default | allowed | meaning |', GROUP_CONFIGS.map(configRow)],
   [
-    'docs/clients-reference.md',
+    'docs/reference/kafka.md',
     '| key | request | versions |',
     SERVED_APIS.toSorted((left, right) => left.schema.key - right.schema.key).map(({ schema, accepted: [low, high] }) =>
       row(String(schema.key), schema.name, low === high ? String(low) : `${low} to ${high}`),
     ),
   ],
   [
-    'docs/monitoring.md',
+    'docs/operate/monitoring.md',
     '| metric | type | meaning |',
     [
       ...['node-metrics', 'integrity-view']
@@ -186,9 +186,9 @@ describe('documents', () => {
     expect(rowsUnder(read(page), header)).toEqual(rows);
   });
 
-  it('docs/cli.md has every command with its options', () => {
+  it('docs/reference/cli.md has every command with its options', () => {
     const header = '| option | meaning |';
-    const [start = '', ...sections] = read('docs/cli.md').split(/^### /m);
+    const [start = '', ...sections] = read('docs/reference/cli.md').split(/^### /m);
     const shared = rowsUnder(start, header);
     const inherited = [...shared, ...rowsUnder(start, '| option of a queue | meaning |')];
     const documented = sections.map((section) => ({
@@ -207,14 +207,14 @@ describe('documents', () => {
     expect(all.find(({ usage }) => usage === 'flotilla cluster quorum')?.options).toEqual(shared);
   });
 
-  it('docs/cli.md has every exit code', () => {
-    const rows = rowsUnder(read('docs/cli.md'), '| exit code | meaning |');
+  it('docs/reference/cli.md has every exit code', () => {
+    const rows = rowsUnder(read('docs/reference/cli.md'), '| exit code | meaning |');
     expect(rows.map((each) => Number(each.split('|')[1]))).toEqual(Object.values(EXIT));
   });
 
-  it('docs/testing-reference.md has everything that a simulated cluster can do', () => {
+  it('docs/reference/testing.md has everything that a simulated cluster can do', () => {
     const members = Object.getOwnPropertyNames(TestCluster.prototype).filter((name) => name !== 'constructor');
-    const page = read('docs/testing-reference.md');
+    const page = read('docs/reference/testing.md');
     expect(members.filter((name) => !page.includes(`cluster.${name}(`))).toEqual([]);
   });
 });

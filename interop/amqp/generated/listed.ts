@@ -1,5 +1,5 @@
 /**
- * Keeps a sequence clear of the differences in docs/amqp-reference.md. It decides from what the client has done and seen, and never from
+ * Keeps a sequence clear of the differences in docs/reference/amqp.md. It decides from what the client has done and seen, and never from
  * the outcome that is about to be compared.
  */
 import type { Held } from './observed-channel.ts';

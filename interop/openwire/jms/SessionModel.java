@@ -4,7 +4,7 @@ import java.util.function.IntPredicate;
 
 /**
  * Predicts what a session's pulling consumers receive. The servers differ only where `isActiveMq` is read, and
- * docs/openwire-reference.md lists each such rule.
+ * docs/reference/openwire.md lists each such rule.
  */
 class SessionModel {
   static class Entry {

@@ -1,5 +1,5 @@
 /**
- * Maps a message's properties to record headers and back. docs/amqp-reference.md has the table.
+ * Maps a message's properties to record headers and back. docs/reference/amqp.md has the table.
  * A persistent message without other properties has no headers, and a record without headers is delivered as such a message.
  */
 import type { RecordHeader } from '../../../storage/batch/index.ts';

@@ -1,4 +1,4 @@
-/** Converts between JMS messages and records. docs/openwire-reference.md has the table. */
+/** Converts between JMS messages and records. docs/reference/openwire.md has the table. */
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { decompressZlib } from '../../../storage/compression/index.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the headers of a frame that have no effect here, for the log and `flotilla doctor`. Clients send headers meant for several
- * brokers, and an ERROR would close their connection. docs/stomp-reference.md has the tables.
+ * brokers, and an ERROR would close their connection. docs/reference/stomp.md has the tables.
  */
 import { namesRabbitMq } from './destination.ts';
 import { wholeNumber } from './frame.ts';

@@ -1,4 +1,4 @@
-/** Converts between the headers of SEND and MESSAGE frames and those of records. docs/stomp-reference.md has the table. */
+/** Converts between the headers of SEND and MESSAGE frames and those of records. docs/reference/stomp.md has the table. */
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import * as message from '../../message/index.ts';

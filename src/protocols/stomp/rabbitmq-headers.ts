@@ -1,4 +1,4 @@
-/** The headers that have RabbitMQ's meaning on its destinations, `/exchange/` and `/amq/queue/`. docs/stomp-reference.md has the table. */
+/** The headers that have RabbitMQ's meaning on its destinations, `/exchange/` and `/amq/queue/`. docs/reference/stomp.md has the table. */
 import { DURATION_MAX_MS } from '../../message/index.ts';
 import type { QueueDeclaration, RoutedMessage } from '../../queue/routing/index.ts';
 import { quoted, refusal, wholeNumber } from './frame.ts';

@@ -117,7 +117,7 @@ async function checkStatefulSet() {
 /** The unit's command with the configuration file that the manual shows. */
 async function checkUnit() {
   const command = /^ExecStart=(.*)$/m.exec(read('systemd/flotilla.service'))[1].split(' ');
-  const config = parse(/```yaml node1.yaml\n(.*?)```/s.exec(read('../docs/clusters.md'))[1]);
+  const config = parse(/```yaml node1.yaml\n(.*?)```/s.exec(read('../docs/operate/clusters.md'))[1]);
   const hosts = config.voters.map((voter) => voter.split(/[@:]/)[1]);
   const stops = hosts.map((host, at) => {
     const file = join(directory, `${host}.yaml`);

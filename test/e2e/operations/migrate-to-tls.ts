@@ -1,4 +1,4 @@
-/** `npm run task -- tls:migrate`: the three rounds of docs/tls.md on real processes, under an idempotent acks=all producer. */
+/** `npm run task -- tls:migrate`: the three rounds of docs/operate/tls.md on real processes, under an idempotent acks=all producer. */
 import { deepEqual, equal } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

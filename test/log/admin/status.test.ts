@@ -60,7 +60,7 @@ describe('status', () => {
     expect(JSON.parse(body)).toEqual({ logs: [plain.status(), counter.status()] });
     const metrics = await nodes.run(request(nodes, 'GET /metrics HTTP/1.1\r\n\r\n'));
     expect(metrics).toContain('flotilla_embedded_commands_total{log="counter"} 1\n');
-    const page = readFileSync(new URL('../../../docs/library-reference.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../docs/reference/log.md', import.meta.url), 'utf8');
     const rows = [...metrics.matchAll(/# HELP (\S+) (.*)\n# TYPE \S+ (\w+)/g)].map(
       ([, name, help, type]) => `| \`${name}\` | ${type} | ${help} |`,
     );

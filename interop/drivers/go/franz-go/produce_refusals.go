@@ -92,7 +92,7 @@ func gzipped(plain []byte) []byte {
 	return packed.Bytes()
 }
 
-// Where Flotilla answers otherwise on purpose: docs/clients-reference.md.
+// Where Flotilla answers otherwise on purpose: docs/reference/kafka.md.
 var notCompared = []string{"fuzz-byte-fixed-crc-5", "gzip-second-member-garbage"}
 
 // Each broken, lying or odd batch that Kafka's own classes judged (test/fixtures/wire), to a partition of its own; named is what is

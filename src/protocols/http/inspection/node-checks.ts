@@ -1,4 +1,4 @@
-/** The checks of `flotilla doctor` that a node runs on itself. docs/troubleshooting.md lists the thresholds. */
+/** The checks of `flotilla doctor` that a node runs on itself. docs/operate/troubleshooting.md lists the thresholds. */
 import { countMachines, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
 import { openListeners, plaintextLogins } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
