@@ -27,8 +27,9 @@ export function httpAnswerers(node: ClusterNode): HttpPorts {
   });
 }
 
+/** The pseudo-header `:port` selects the management API or the schema registry. */
 export async function serveHttp(node: ClusterNode): Promise<void> {
-  const answerer = adminAnswerer(node);
+  const answerers = httpAnswerers(node);
   await node.options.ports.network.listen('0.0.0.0', HTTP_PORT, (connection) => {
     const closeListeners: (() => void)[] = [];
     const socket = {
@@ -40,7 +41,7 @@ export async function serveHttp(node: ClusterNode): Promise<void> {
     const streams = framedHttp2.serve(connection, {
       streamsMax: Infinity,
       selfSignedTls: false,
-      onStream: (stream) => void answer(answerer, stream, connection, socket),
+      onStream: (stream) => void answer(answerers, stream, connection, socket),
       onError: () => connection.destroy(),
     });
     return {
@@ -59,12 +60,12 @@ export async function serveHttp(node: ClusterNode): Promise<void> {
 
 /** The streams have no flow control, so a body that must wait pauses the whole connection. */
 async function answer(
-  answerer: HttpAnswerer,
+  answerers: HttpPorts,
   stream: Http2Stream,
   connection: Connection,
   socket: HttpSocket & { bytesOut: number },
 ): Promise<void> {
-  const { ':method': method = '', ':path': target = '', ...headers } = stream.headers as Record<string, string>;
+  const { ':method': method = '', ':path': target = '', ':port': port = 'admin', ...headers } = stream.headers as Record<string, string>;
   let isGone = false;
   stream.onClose(() => (isGone = true));
   const readBody = (bytesMax: number, onProgress?: BodyProgress): Promise<Buffer | null> =>
@@ -87,7 +88,7 @@ async function answer(
       });
     });
   const request = { method, target, remote: connection.remote, socket, headers, readBody, isGone: () => isGone };
-  const { status, body, onSent } = await answerer(request);
+  const { status, body, onSent } = await answerers[port as keyof HttpPorts](request);
   const write = (chunk: string | Uint8Array): Promise<boolean> => {
     socket.bytesOut += chunk.length;
     return new Promise((resolve) => stream.write(Buffer.from(chunk), () => resolve(!isGone)));
