@@ -65,7 +65,12 @@ async function answer(
   connection: Connection,
   socket: HttpSocket & { bytesOut: number },
 ): Promise<void> {
-  const { ':method': method = '', ':path': target = '', ':port': port = 'admin', ...headers } = stream.headers as Record<string, string>;
+  const {
+    ':method': method = '',
+    ':path': target = '',
+    ':port': port = 'admin',
+    ...headers
+  } = stream.headers as Record<string, string>;
   let isGone = false;
   stream.onClose(() => (isGone = true));
   const readBody = (bytesMax: number, onProgress?: BodyProgress): Promise<Buffer | null> =>

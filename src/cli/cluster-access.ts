@@ -170,11 +170,10 @@ export class ClusterAccess {
 
   /** Refuses a topic that does not exist, naming the one that may be meant. */
   async requireTopic(name: string): Promise<void> {
-    const names = await this.topicNames();
-    if (names.includes(name)) return;
-    // The listing omits forbidden topics. Asking by name reports the denial.
+    // The listing omits forbidden topics, and those that a stale node does not know. Asking by name reports both.
     if (invalidTopicName(name) === null) await this.kafka.refresh([name]);
-    throw unknownName('topic', name, names);
+    const names = await this.topicNames();
+    if (!names.includes(name)) throw unknownName('topic', name, names);
   }
 
   async #anyStatus(): Promise<ClusterStatusView> {

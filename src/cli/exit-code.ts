@@ -55,6 +55,7 @@ const NEXT: Partial<Record<ErrorName, string>> = {
   INVALID_REPLICATION_FACTOR:
     'the replication factor cannot exceed the number of machines: see `flotilla cluster status`',
   NOT_ENOUGH_REPLICAS: 'fewer replicas are in sync than min.insync.replicas: see `flotilla cluster status`',
+  LEADER_NOT_AVAILABLE: 'retry, or see `flotilla cluster status`',
   PREFERRED_LEADER_NOT_AVAILABLE:
     'the preferred replica must be running and in the ISR: see `flotilla partition describe`',
   ELIGIBLE_LEADERS_NOT_AVAILABLE:
@@ -75,7 +76,7 @@ export function cliErrorOf(error: ClientError): CliError {
         EXIT.unreachable,
         `cannot reach the cluster${tried}: ${error.message}`,
         /connection (reset|closed by)/.test(error.message)
-          ? 'check that the --tls and --sasl options, or the --profile, match the listener; the node log names the cause'
+          ? 'check that the --tls and --sasl options, or the --profile, match the listener, and that the node is ready; the node log names the cause'
           : 'start a cluster with `flotilla up`, or pass broker addresses with --bootstrap host:port',
         { cause: error },
       );

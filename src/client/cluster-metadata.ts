@@ -1,4 +1,5 @@
 /** What a client knows of a cluster: brokers, topics, who leads what. A value; the client replaces it. */
+import { ERROR_CODES } from '../kafka-wire/index.ts';
 import type { Decoded, metadata } from '../kafka-wire/index.ts';
 import type { Address } from './address.ts';
 
@@ -59,14 +60,21 @@ function newerOf(known: KnownTopic | undefined, told: KnownTopic): KnownTopic {
   return { ...told, partitions };
 }
 
+/** The node cannot tell whether the topic exists. */
+export function isUndecided({ errorCode }: Response['topics'][number]): boolean {
+  return errorCode === ERROR_CODES.LEADER_NOT_AVAILABLE.code;
+}
+
 /** The metadata after an answer: brokers as answered, topics of the answer over those known before. */
 export function metadataAfter(before: ClusterMetadata, response: Response, whole: boolean): ClusterMetadata {
   const topics = new Map(whole ? [] : before.topics);
   for (const topic of response.topics) {
     if (topic.name === null) continue;
     if (topic.errorCode === 0) topics.set(topic.name, newerOf(topics.get(topic.name), knownTopic(topic)));
-    else topics.delete(topic.name);
+    else if (!isUndecided(topic)) topics.delete(topic.name);
   }
+  // A restarted node may know no brokers either, and the client needs them to find a better node.
+  if (response.brokers.length === 0 && response.topics.some(isUndecided)) return { ...before, topics };
   const brokers = new Map(response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
   return {
     clusterId: response.clusterId,

@@ -25,7 +25,7 @@ import { afterInput } from './deadlines.ts';
 import { checkNode } from './first-node.ts';
 import type { FirstNode } from './first-node.ts';
 import { hedge, HEDGE_MS } from './hedge.ts';
-import { metadataAfter, NO_METADATA } from './cluster-metadata.ts';
+import { isUndecided, metadataAfter, NO_METADATA } from './cluster-metadata.ts';
 import type { ClusterMetadata, KnownPartition, KnownTopic } from './cluster-metadata.ts';
 import { Silences } from './silences.ts';
 
@@ -49,6 +49,7 @@ const DEFAULTS = { requestTimeoutMs: 10_000, connectTimeoutMs: 3000, callTimeout
 /** Lets the last attempt of a call report its own error, which says more than a timeout. */
 const LAST_ATTEMPT_MS = 100;
 
+const UNDECIDED = `the node's metadata may be out of date, so it cannot tell whether the topic exists`;
 const NAME_RULE = `a name has 1 to 249 ASCII letters, digits, '.', '_' and '-', and is not '.' or '..'`;
 
 export class KafkaClient {
@@ -210,7 +211,8 @@ export class KafkaClient {
     this.#metadata = metadataAfter(this.#metadata, response, topics === null);
     // A node that is cut off never learns of the new leader, so the next request goes to another.
     const lacksLeader = response.topics.some(({ partitions }) => partitions.some(({ leaderId }) => leaderId < 0));
-    if (lacksLeader && this.#answeredBy !== null) this.#silences.note(this.#answeredBy);
+    const undecided = response.topics.filter(isUndecided);
+    if ((lacksLeader || undecided.length > 0) && this.#answeredBy !== null) this.#silences.note(this.#answeredBy);
     for (const { name, errorCode } of response.topics) {
       if (errorCode === ERROR_CODES.TOPIC_AUTHORIZATION_FAILED.code)
         throw refusal(errorCode, `topic ${name ?? '?'}`, 'the user has no permission on this topic: add an ACL');
@@ -219,6 +221,9 @@ export class KafkaClient {
       // Not there (yet): that is an answer, seen in the metadata. Anything else is refused.
       if (errorCode !== 0 && errorCode !== 3 && errorCode !== 5) throw refusal(errorCode, `topic ${name ?? '?'}`);
     }
+    // Callers take a topic that is absent from the result for deleted. While it is being created, Kafka sends the same error.
+    const unknown = create ? undefined : undecided.find(({ name }) => !this.#metadata.topics.has(name ?? ''));
+    if (unknown !== undefined) throw refusal(unknown.errorCode, `topic ${unknown.name ?? '?'}`, UNDECIDED);
     return this.#metadata;
   }
 

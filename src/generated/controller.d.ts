@@ -902,6 +902,9 @@ export namespace flotilla {
             /** HeartbeatAnswer demoted. */
             demoted: boolean;
 
+            /** HeartbeatAnswer metadataEnd. */
+            metadataEnd: number;
+
             /**
              * Encodes the specified HeartbeatAnswer message. Does not implicitly {@link flotilla.controller.HeartbeatAnswer.verify|verify} messages.
              * @param message HeartbeatAnswer message or plain object to encode
@@ -940,6 +943,9 @@ export namespace flotilla {
 
                 /** HeartbeatAnswer demoted */
                 demoted?: (boolean|null);
+
+                /** HeartbeatAnswer metadataEnd */
+                metadataEnd?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1355,6 +1355,7 @@ export const flotilla = $root.flotilla = (() => {
             HeartbeatAnswer.prototype.mayStop = false;
             HeartbeatAnswer.prototype.lowOnSpace = $util.emptyArray;
             HeartbeatAnswer.prototype.demoted = false;
+            HeartbeatAnswer.prototype.metadataEnd = 0;
             HeartbeatAnswer.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1372,6 +1373,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 4, wireType 2 =*/34).uint32s(message.lowOnSpace);
                 if (message.demoted != null && $Object.hasOwnProperty.call(message, "demoted") && message.demoted !== false)
                     writer.uint32(/* id 5, wireType 0 =*/40).bool(message.demoted);
+                if (message.metadataEnd != null && $Object.hasOwnProperty.call(message, "metadataEnd") && (typeof message.metadataEnd === "object" ? message.metadataEnd.low || message.metadataEnd.high : message.metadataEnd !== 0))
+                    writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.metadataEnd);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1449,6 +1452,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.demoted = value;
                             else
                                 delete message.demoted;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.metadataEnd = value;
+                            else
+                                delete message.metadataEnd;
                             continue;
                         }
                     }

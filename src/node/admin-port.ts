@@ -19,6 +19,7 @@ import { loadAmqpMessages } from './protocol-servers.ts';
 type ReadMetrics = () => Promise<readonly MetricSample[]>;
 
 export interface AdminPortOptions extends Pick<Api.ApiOptions, 'faultController' | 'readConsoleFile'> {
+  /** False while the machine's other workers start. */
   readonly isReady: () => boolean;
   /** Replaces the node's own metrics at /metrics. */
   readonly machineMetrics?: ReadMetrics | undefined;

@@ -8,15 +8,14 @@ import type { ClockPeers } from '../replication/time/index.ts';
 const CLOCK_REPORT = reportMethod<null, number>('clock', 1000);
 
 export function clockPeers(node: NodeServices): ClockPeers {
-  const { config, ports, incarnation } = node.options;
+  const { config, ports } = node.options;
   return {
     rpc: node.rpc,
     log: ports.log,
     machine: config.machine,
     isSole: () => {
       const image = node.image();
-      // The image is current once it has this process's registration.
-      if (image.brokers.get(config.node)?.incarnation !== incarnation) return false;
+      if (!node.serving.isRegistered()) return false;
       return countMachines(image, [...image.brokers.keys(), ...image.voters.map((voter) => voter.node)]) === 1;
     },
     recordedTime: () => node.metadata?.recoveredTime ?? 0,

@@ -33,6 +33,7 @@ import {
   TopicChanges,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { NodeServing } from '../cluster/serving/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import { Coordinators } from '../coordinators/index.ts';
 import {
@@ -83,8 +84,7 @@ import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
 import { logQueueWarnings } from './queue-warnings.ts';
-import type { QueueError } from '../queue/service/index.ts';
-import { FENCED, ProtocolGate } from './protocol-gate.ts';
+import { protocolGate } from './protocol-gate.ts';
 import { lazySchemas } from './lazy-schemas.ts';
 import { loadProtocol } from './protocol-servers.ts';
 import { FeatureLevels } from './feature-levels.ts';
@@ -128,6 +128,7 @@ export class ClusterNode implements NodeServices {
   readonly lifecycle: BrokerLifecycle;
   readonly clients: ClientServer;
   readonly health: HealthMonitor;
+  readonly serving: NodeServing;
   readonly server: KafkaServer;
   readonly #owner: GroupOwner;
   readonly #client: ControllerClient;
@@ -142,13 +143,12 @@ export class ClusterNode implements NodeServices {
   readonly #requests: ControllerRequests;
   readonly #voters: VoterReconciler;
   readonly protocols: Record<string, ProtocolServer>;
-  readonly #gate: ProtocolGate;
+  readonly #updateGate: () => void;
   /** The bound port of each protocol. */
   readonly #boundPorts = new Map<string, number>();
   #metadata: MetadataGroup | null = null;
   #metadataLeader: { readonly leader: NodeId | null; readonly term: Term | null } = { leader: null, term: null };
   lowOnSpace: readonly NodeId[] = [];
-  #serving = false;
   #stopped = false;
 
   constructor(options: ClusterNodeOptions) {
@@ -166,6 +166,7 @@ export class ClusterNode implements NodeServices {
     this.transport = createPeerTransport(transportOptions(config, ports, store, incarnation), this.#peerEvents());
     this.transport.onRoom(() => this.replicas.onRoom());
     const life = { node: config.node, incarnation };
+    this.serving = this.#makeServing(life);
     this.rpc = this.#makeRpc(life);
     this.#discovery = new VoterDiscovery(options, this.transport, this.rpc, () => this.#connectPeers(this.image()));
     this.#bootstrap = this.#makeBootstrap(self);
@@ -208,7 +209,7 @@ export class ClusterNode implements NodeServices {
     this.security = this.#makeSecurity();
     this.queues = this.#makeQueues(producerIds);
     const context = { ...this.#queueContext(), security: this.security };
-    this.operations = new NodeOperations({ ...context, fencedError: () => this.fencedError });
+    this.operations = new NodeOperations({ ...context, serving: this.serving });
     this.halfMessages = this.#makeHalfMessages();
     this.routing = this.#makeRouting();
     this.#forwarding = new Forwarding({ ...context, exchanges: this.routing.router });
@@ -216,7 +217,7 @@ export class ClusterNode implements NodeServices {
     this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };
-    this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
+    this.#updateGate = protocolGate(this.serving, this.protocols, sink);
     this.health = new HealthMonitor(this, () => this.#onHealth());
     this.scrub = nodeScrubber(this);
     this.maintenance = new LogMaintenance(options, image, this);
@@ -229,6 +230,15 @@ export class ClusterNode implements NodeServices {
     return new Bootstrap(self, store, configured, (voters) => {
       this.#metadata?.replica.input({ kind: 'bootstrap', voters });
     });
+  }
+
+  #makeServing(self: BrokerLife): NodeServing {
+    const { config, ports } = this.options;
+    const onChange = (): void => {
+      this.#updateGate();
+      if (this.serving.hasStarted && !this.#stopped) this.options.onReady();
+    };
+    return new NodeServing(this, { self, clock: ports.clock, sessionMs: config.timing.brokerSession, onChange });
   }
 
   #makeRpc(self: BrokerLife): Rpc {
@@ -272,12 +282,12 @@ export class ClusterNode implements NodeServices {
   }
 
   #makeSecurity(): Security {
-    const { config, ports, incarnation } = this.options;
+    const { config, ports } = this.options;
     return new Security(config.security, {
       ports,
       commands: this.commands(),
       image: () => this.image(),
-      isCurrent: (image) => image.brokers.get(config.node)?.incarnation === incarnation,
+      isCurrent: this.serving.isRegistered,
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
     });
   }
@@ -347,6 +357,7 @@ export class ClusterNode implements NodeServices {
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
       onIgnored: (ignored) => this.ignoredOptions.report(ignored),
       lacksCoordinator: commitFallback(config, ports.log, () => this.image()),
+      serving: this.serving,
       sessionMs: config.timing.brokerSession,
       heardAt: () => this.lifecycle.heardAt,
       leasedAt: () => this.lifecycle.leasedAt,
@@ -393,7 +404,7 @@ export class ClusterNode implements NodeServices {
         now: () => ports.clock.now(),
         sink: ports.log,
         mayTakeMore: () => !this.replicas.isBacklogged(),
-        inSession: () => ports.clock.now() - this.lifecycle.heardAt < config.timing.brokerSession,
+        inSession: () => this.serving.hasSession,
         onLeadership: (partition) => this.coordinators.onLeadership(partition),
         onProposeIsr: (partition, proposal) => {
           const { topicId, index } = partition.id;
@@ -477,14 +488,6 @@ export class ClusterNode implements NodeServices {
     return this.#metadata;
   }
 
-  get fencedError(): QueueError | null {
-    return this.#gate.isClosed ? FENCED : null;
-  }
-
-  get isFenced(): boolean {
-    return this.#gate.isFenced || this.health.isOutdated;
-  }
-
   get metadataLeader(): NodeId | null {
     return this.#metadataLeader.leader;
   }
@@ -565,7 +568,8 @@ export class ClusterNode implements NodeServices {
     if (this.#stopped) return;
     this.#stopped = true;
     const { config, ports } = this.options;
-    const served = this.#serving;
+    const served = this.lifecycle.state === 'serving';
+    this.serving.leave();
     this.health.stop();
     const commits = this.queues.committer.stop();
     if (commits !== null) await commits;
@@ -691,7 +695,7 @@ export class ClusterNode implements NodeServices {
     this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.lifecycle.onApplied();
     this.#waiters.onImage();
-    this.#maybeReady(image);
+    this.serving.onImage(image);
   }
 
   #startReplica(spec: ReplicaSpec): Replica {
@@ -719,22 +723,14 @@ export class ClusterNode implements NodeServices {
 
   #onLifecycle(state: LifecycleState): void {
     this.options.ports.log.log('info', 'broker state', { state });
-    this.#serving = state === 'serving';
-    this.#gate.onState(state);
-    if (this.#serving) this.#discovery.stop();
-    if (this.#serving) this.scrub.start();
+    this.serving.onLifecycle();
+    if (state === 'serving') this.#discovery.stop();
+    if (state === 'serving') this.scrub.start();
     if (state === 'superseded') this.options.onEnd({ kind: 'superseded' });
-    this.#maybeReady(this.image());
   }
 
   #onHealth(): void {
-    this.#gate.setSidelined(this.health.isSidelined);
-    if (this.health.isSidelined) this.#voters.giveWay();
-  }
-
-  #maybeReady(image: MetadataImage): void {
-    const broker = image.brokers.get(this.options.config.node);
-    const unfenced = broker !== undefined && !broker.fenced && broker.incarnation === this.options.incarnation;
-    if (this.#serving && unfenced && !this.#stopped) this.options.onReady();
+    this.#updateGate();
+    if (this.serving.admission.handsOver) this.#voters.giveWay();
   }
 }

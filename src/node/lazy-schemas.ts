@@ -24,7 +24,7 @@ function inlineWorker(): JobWorker {
 }
 
 export function lazySchemas(node: NodeServices): SchemaService {
-  const { config, ports, incarnation } = node.options;
+  const { ports } = node.options;
   let service: SchemaService | null = null;
   const open = async (): Promise<SchemaService> => {
     const { createRegistry, JOB_MS_MAX } = preloaded?.registry ?? (await importRegistry());
@@ -34,7 +34,7 @@ export function lazySchemas(node: NodeServices): SchemaService {
       security: node.security,
       image: () => node.image(),
       commands: () => node.commands(),
-      isRegistered: (image) => image.brokers.get(config.node)?.incarnation === incarnation,
+      isRegistered: node.serving.isRegistered,
       untilApplied: (applied, timeoutMs) => node.untilApplied(applied, timeoutMs),
     }));
   };

@@ -300,14 +300,13 @@ async function openHttpPorts(
   served: Parameters<typeof openHttp>[0],
   { hooks, link }: Role,
   log: LogSink,
-  isReady: () => boolean,
 ): Promise<readonly Listener[]> {
   const { node } = served.running;
   const { config } = node.options;
   const isFirst = config.machine === config.node;
   const machine = isFirst ? link : null;
   const { admin, management, schemaRegistry, ownMetrics } = httpPorts(node, {
-    isReady: () => isReady() && machine?.isMachineReady !== false,
+    isReady: () => machine?.isMachineReady !== false,
     machineMetrics: machine?.machineMetrics.bind(machine),
     openFileLimit,
     faultController: hooks.faultController ?? null,
@@ -333,8 +332,7 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
   const { running } = started;
   hooks.onStarted?.(running);
   const saveRebalances = persistRebalances(running.node.coordinators.groups.rebalances, config.dataDirectory, ports);
-  let ready = false;
-  const listeners = await openHttpPorts({ real, tls, running }, role, ports.log, () => ready);
+  const listeners = await openHttpPorts({ real, tls, running }, role, ports.log);
   shutdownOnSignals(
     real,
     stay,
@@ -354,7 +352,6 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
     refuse(end.kind === 'damaged' ? DATA : CONFIG, message, next, real);
   });
   await watchVoters(running, config, real.ports.log);
-  ready = true;
   report({
     kind: 'ready',
     clusterId: running.node.image().clusterId ?? '',

@@ -26,6 +26,7 @@ import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../sto
 import type { LogFailure, LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
 import { commitIsrSize, isOfflineReplica, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
+import { isRegistered } from '../cluster/serving/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { BackgroundLoads } from './background-loads.ts';
@@ -261,8 +262,7 @@ export class Hosting {
   /** Brings what is hosted in line with `image`. Ignored until the image holds this life's registration, and once closed. */
   apply(image: MetadataImage): void {
     if (this.#closed) return;
-    const broker = image.brokers.get(this.#options.self);
-    if (broker === undefined || broker.incarnation !== this.#options.incarnation) return;
+    if (!isRegistered(image, this.#options.self, this.#options.incarnation)) return;
     const previous = this.#image;
     this.#image = image;
     const changes = topicChanges(previous, image);

@@ -8,6 +8,7 @@ import type { Store } from '../../storage/index.ts';
 import type { CommandPort } from '../cluster/controller/index.ts';
 import type { MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
 import type { HeldNames, MetadataImage } from '../cluster/metadata/index.ts';
+import type { Serving } from '../cluster/serving/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
 import type { MirrorService } from '../mirror/index.ts';
@@ -17,7 +18,7 @@ import type { QueueEngine } from '../queue/engine/index.ts';
 import type { NodeOperations } from '../queue/operations/index.ts';
 import type { NodeHalfMessages } from '../queue/rocketmq/half/index.ts';
 import type { RoutingService } from '../queue/routing/index.ts';
-import type { QueueError, QueueService } from '../queue/service/index.ts';
+import type { QueueService } from '../queue/service/index.ts';
 import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
@@ -34,12 +35,6 @@ export interface ClusterPorts extends Ports {
 }
 
 export interface NodeHealth {
-  /** False from the moment when the controller may have fenced it, which is before it notices why. */
-  readonly hasSession: boolean;
-  /** It reaches no majority of the voters. They may be down, or it may be cut off. */
-  readonly isIsolated: boolean;
-  /** The cluster works, and has demoted this node or gone on without it. */
-  readonly isSidelined: boolean;
   /** The peers from which no data has come lately. */
   readonly silent: readonly NodeId[];
 }
@@ -75,10 +70,7 @@ export interface NodeServices {
   readonly metadata: MetadataGroup | null;
   readonly history: MetadataHistory;
   readonly metadataLeader: NodeId | null;
-  /** Set while the node stays fenced. Its metadata may be stale, so a consumer could wait here for ever. */
-  readonly fencedError: QueueError | null;
-  /** Unlike a node that is only demoted, it must not name itself to Kafka clients. */
-  readonly isFenced: boolean;
+  readonly serving: Serving;
   readonly health: NodeHealth;
   image(): MetadataImage;
   commands(): CommandPort;

@@ -54,6 +54,7 @@ async function start(settings, host = 'node1') {
   const { config } = node.options;
   const answer = serveRoutes(routes, {
     security: node.security,
+    serving: node.serving,
     options: { ...node.options, config: { ...config, admin: { ...config.admin, host } } },
   });
   const audit = [];

@@ -153,7 +153,7 @@ export async function startOperationRig() {
     if (!unchanged.has(isQueue)) unchanged.set(isQueue, await create(isQueue));
     const topic = unchanged.get(isQueue) + (request.suffix ?? '');
     const error = { kind: 'error', code: 'unavailable', message: 'this node is fenced' };
-    const fence = vi.spyOn(node, 'fencedError', 'get').mockReturnValue(isFenced ? error : null);
+    const fence = vi.spyOn(node.serving, 'queueRefusal', 'get').mockReturnValue(isFenced ? error : null);
     cluster.takeAudit();
     const response = await senders[port](request, user, { topic, group });
     fence.mockRestore();

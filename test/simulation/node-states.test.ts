@@ -11,7 +11,11 @@ import { tell } from './story.ts';
 
 await loadSchemaRegistry();
 
-const SETTINGS = [`protocols=${LOOKUP_PROTOCOLS.join()},stomp`, 'amqp.guest.loopback.only=false', 'disk.stall.timeout.ms=20000'];
+const SETTINGS = [
+  `protocols=${LOOKUP_PROTOCOLS.join()},stomp`,
+  'amqp.guest.loopback.only=false',
+  'disk.stall.timeout.ms=20000',
+];
 const BY_NAME: Readonly<Record<string, Lookup>> = {
   ...LOOKUPS,
   STOMP: overWire(
@@ -87,7 +91,10 @@ it.each(Object.keys(STATES))('a node that is %s', (state) =>
     const rows = Object.entries({ ...BY_NAME, ...OTHERS }).map(async ([port, lookup]) => {
       const names = port in BY_NAME ? ['known', 'unknown'] : ['known'];
       const responses = await Promise.all(names.map((name) => lookup({ user, node, name, timeoutMs: 300 })));
-      return `${[port, ...responses].map((cell) => cell.padEnd(26)).join('').trimEnd()}\n`;
+      return `${[port, ...responses]
+        .map((cell) => cell.padEnd(26))
+        .join('')
+        .trimEnd()}\n`;
     });
     const table = (await cluster.wait(Promise.all(rows))).join('');
     await expect(table).toMatchFileSnapshot(`node-states/${state}.txt`);

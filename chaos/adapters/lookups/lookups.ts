@@ -45,7 +45,10 @@ export function overWire<Client extends WireClient>(
 function overKafka(ask: (client: KafkaClient, name: string) => Promise<number | boolean | undefined>): Lookup {
   return async (question) => {
     const { user, node, name } = question;
-    const client = new KafkaClient(user.ports, { bootstrap: [{ host: `node${node}`, port: 9092 }], clientId: 'lookup' });
+    const client = new KafkaClient(user.ports, {
+      bootstrap: [{ host: `node${node}`, port: 9092 }],
+      clientId: 'lookup',
+    });
     const asked = orClientError(ask(client, name)).then((code) => {
       if (code instanceof ClientError) return 'closed';
       if (code === 0 || code === true) return 'ok';
@@ -146,7 +149,11 @@ export const LOOKUPS: Readonly<Record<string, Lookup>> = {
     'rocketmq.grpc',
     () => new GrpcClient(),
     async (client, name) => {
-      const { code } = await client.call('QueryAssignment', { topic: { name }, group: { name: 'g' }, endpoints: ENDPOINTS });
+      const { code } = await client.call('QueryAssignment', {
+        topic: { name },
+        group: { name: 'g' },
+        endpoints: ENDPOINTS,
+      });
       return code === 'TOPIC_NOT_FOUND' ? MISSING : code.replace(/^OK$/, 'ok');
     },
   ),

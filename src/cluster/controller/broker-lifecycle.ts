@@ -91,6 +91,9 @@ export class BrokerLifecycle {
   /** What the last answered heartbeat reported. */
   #reported: MetadataImage | null = null;
   #heardAt = Number.NEGATIVE_INFINITY;
+  #metadataAt = Number.NEGATIVE_INFINITY;
+  /** When a heartbeat left whose response named metadata that is not applied yet. */
+  #awaitedMetadata: { readonly at: number; readonly end: number } | null = null;
   /** Why the last registration was refused; it is then tried less often. */
   #refused: string | null = null;
   #nextAt = 0;
@@ -116,6 +119,11 @@ export class BrokerLifecycle {
     return this.#heardAt;
   }
 
+  /** The image has all metadata that was committed before this time. A session alone does not show that. */
+  get metadataAt(): number {
+    return this.#metadataAt;
+  }
+
   /** Begins; returns at once. Once only. */
   start(): void {
     if (this.#running) return;
@@ -125,6 +133,7 @@ export class BrokerLifecycle {
 
   /** Metadata was applied, or readiness changed: the controller hears of it soon, if it may be waiting for that. */
   onApplied(): void {
+    if (this.#awaitedMetadata !== null) this.#confirmMetadata(this.#awaitedMetadata.at, this.#awaitedMetadata.end);
     if (!this.#isEager()) return;
     this.#idleRounds = 0;
     this.#wakeWithin(this.#settings.eagerInterval);
@@ -244,12 +253,18 @@ export class BrokerLifecycle {
       return;
     }
     if (!answer.value.fenced) this.#heardAt = began;
+    this.#confirmMetadata(began, answer.value.metadataEnd ?? 0);
     this.answeredAt = this.#ports.clock.now();
     this.isDemoted = answer.value.demoted === true;
     if (!answer.value.fenced && !this.isDemoted) this.leasedAt = began;
     this.#ports.space?.onLowNodes(answer.value.lowOnSpace ?? []);
     if (!command.wantsShutdown) this.#become(answer.value.fenced ? 'fenced' : 'serving');
     else this.#become(answer.value.mayStop ? 'stopped' : 'leaving');
+  }
+
+  #confirmMetadata(at: number, end: number): void {
+    if (this.#ports.image().end < end) this.#awaitedMetadata ??= { at, end };
+    else [this.#metadataAt, this.#awaitedMetadata] = [at, null];
   }
 
   #onRefusal(refused: Refusal): void {

@@ -354,6 +354,8 @@ export interface Answers {
     readonly fenced: boolean;
     readonly mayStop: boolean;
     readonly demoted?: boolean;
+    /** The end of the committed metadata, if the sender has applied less. From feature level 5. */
+    readonly metadataEnd?: number;
     /** The nodes that have as little disk space as the sender, or less; absent if no node is low on space. */
     readonly lowOnSpace?: readonly NodeId[];
   }>;

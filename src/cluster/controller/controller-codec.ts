@@ -219,6 +219,7 @@ function readAnswer(command: RemoteCommand, reply: ReplyMessage): AnswerOf<Remot
     return readResult(heartbeat.refusal, {
       fenced: heartbeat.fenced ?? false,
       mayStop: heartbeat.mayStop ?? false,
+      ...(heartbeat.metadataEnd ? { metadataEnd: heartbeat.metadataEnd } : {}),
       ...(heartbeat.demoted === true && { demoted: true }),
       ...(heartbeat.lowOnSpace?.length ? { lowOnSpace: heartbeat.lowOnSpace.map(nodeId) } : {}),
     });

@@ -110,8 +110,15 @@ export function decideHeartbeat(
   if (found.kind === 'refused') return { records: [], answer: found };
   const broker = found.broker;
   const lowOnSpace = context.lowOnSpace(command.diskFull === true ? 'diskFull' : 'lowOnSpace');
+  const isBehind = command.appliedEnd < image.end && image.featureLevel >= FeatureLevel.V5;
   const answer = (fenced: boolean, mayStop: boolean): Answers['broker-heartbeat'] =>
-    done({ fenced, mayStop, ...(lowOnSpace.length > 0 && { lowOnSpace }), ...(broker.demotion && { demoted: true }) });
+    done({
+      fenced,
+      mayStop,
+      ...(lowOnSpace.length > 0 && { lowOnSpace }),
+      ...(broker.demotion && { demoted: true }),
+      ...(isBehind && { metadataEnd: image.end }),
+    });
   if (command.wantsShutdown) {
     if (broker.fenced) return { records: [], answer: answer(true, true) };
     if (!broker.leaving) return { records: leaveRecords(image, broker, context), answer: answer(false, false) };

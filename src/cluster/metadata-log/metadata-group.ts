@@ -28,6 +28,7 @@ import type { PeerTransport } from '../../replication/peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { readSnapshotChunk, recoverLog, Replica, resetLog, scanLog } from '../../replication/replica/index.ts';
 import type { Notice, SnapshotSender, TurnQueue } from '../../replication/replica/index.ts';
+import { isRegistered } from '../serving/index.ts';
 import type { MetadataHistory } from './metadata-history.ts';
 import { MetadataMachine } from './metadata-machine.ts';
 import { logPartitionChanges } from './partition-change-log.ts';
@@ -156,8 +157,7 @@ export class MetadataGroup implements SnapshotSender {
       onRecords: (before, after, records) => {
         // Records before this process registered are history that it replays.
         const { self, incarnation } = options.config;
-        if (after.brokers.get(self.node)?.incarnation === incarnation)
-          logPartitionChanges(before, after, records, options.sink);
+        if (isRegistered(after, self.node, incarnation)) logPartitionChanges(before, after, records, options.sink);
       },
       fatal: options.fatal,
     });

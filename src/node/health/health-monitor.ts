@@ -8,6 +8,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { BrokerLifecycle, Controller, HealthReport } from '../../cluster/controller/index.ts';
 import { countMachines, machineOf } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { HealthFacts, VoterReach } from '../../cluster/serving/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { NodeHealth, NodeServices } from '../../protocols/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
@@ -35,6 +36,7 @@ const REPORT_HEALTH = defineMethod<HealthReport, PeerView>('cluster.health', {
 /** Durations, in session timeouts. An idle data lane carries one keep-alive in each. */
 const TICK = 0.25;
 const HEARD = 0.3;
+const MISSING = 0.75;
 const SILENT = 1.5;
 const VIEW_VALID = 2;
 /** The controller has had time to demote one end of a link. */
@@ -42,16 +44,16 @@ const UNRESOLVED = 6;
 /** Asked besides the voters, of which there may be only one. */
 const WITNESSES = 3;
 
-export interface MonitoredNode extends Pick<NodeServices, 'options' | 'transport' | 'rpc' | 'clients' | 'image'> {
-  readonly lifecycle: Pick<BrokerLifecycle, 'heardAt' | 'answeredAt' | 'isDemoted'>;
+export interface MonitoredNode extends Pick<
+  NodeServices,
+  'options' | 'transport' | 'rpc' | 'clients' | 'image' | 'serving'
+> {
+  readonly lifecycle: Pick<BrokerLifecycle, 'answeredAt' | 'isDemoted'>;
   readonly controller: Pick<Controller, 'onHealthReport'>;
 }
 
 export class HealthMonitor implements NodeHealth {
-  isIsolated = false;
-  isSidelined = false;
-  /** It reaches no controller, and a peer says that it is fenced or demoted. */
-  isOutdated = false;
+  facts: HealthFacts = { isIsolated: false, isOutdated: false, isDemoted: false };
   silent: readonly NodeId[] = [];
   readonly #node: MonitoredNode;
   readonly #onTick: () => void;
@@ -75,8 +77,16 @@ export class HealthMonitor implements NodeHealth {
     node.rpc.serve(REPORT_HEALTH, (report, from) => this.#onReport(from.node, report));
   }
 
-  get hasSession(): boolean {
-    return this.#isWithin(this.#node.lifecycle.heardAt, 1);
+  /** Does not wait for a tick, or for a link to count as silent. */
+  voterReach(): VoterReach {
+    const voters = this.#voters();
+    const missing = voters.filter((node) => {
+      const status = this.#node.transport.status(node);
+      return (
+        node !== this.#self && !(status?.connected === true && this.#isWithin(status.lastFrameAt ?? -Infinity, MISSING))
+      );
+    });
+    return { missing, hasMajority: 2 * missing.length < voters.length };
   }
 
   start(): void {
@@ -174,7 +184,7 @@ export class HealthMonitor implements NodeHealth {
     return {
       hears: [...brokers.keys()].filter((peer) => this.#hears(peer)),
       syncMs: report.disk === 'ok' ? null : this.#disk.measure(),
-      isCallerOut: this.hasSession && (caller?.fenced === true || caller?.demotion !== undefined),
+      isCallerOut: this.#node.serving.hasSession && (caller?.fenced === true || caller?.demotion !== undefined),
     };
   }
 
@@ -182,24 +192,23 @@ export class HealthMonitor implements NodeHealth {
     const { lifecycle, options } = this.#node;
     const voters = this.#voters();
     const isIsolated = !hasController && 2 * voters.filter((node) => silent.includes(node)).length >= voters.length;
-    if (isIsolated && !this.isIsolated)
+    if (isIsolated && !this.facts.isIsolated)
       options.ports.log.log('warn', 'this node reaches no majority of the voters', { silent: silent.join() });
-    this.isIsolated = isIsolated;
     this.silent = silent;
-    this.isOutdated = !hasController && [...this.#views.values()].some(({ isCallerOut }) => isCallerOut);
-    this.isSidelined = this.isOutdated || (hasController && lifecycle.isDemoted);
+    const isOutdated = !hasController && [...this.#views.values()].some(({ isCallerOut }) => isCallerOut);
+    this.facts = { isIsolated, isOutdated, isDemoted: hasController && lifecycle.isDemoted };
   }
 
   #closeStuck(image: MetadataImage, silent: readonly NodeId[]): void {
     const { clients, options } = this.#node;
+    const { isOutdated, isIsolated, isDemoted } = this.facts;
     const isUnresolved = (peer: NodeId): boolean =>
       image.brokers.get(peer)?.fenced === false && this.#isSilent(peer, UNRESOLVED);
     // An outdated node never learns of its demotion, which names the peers that miss its frames.
-    const isImpaired =
-      this.isOutdated || this.isIsolated || (this.isSidelined && silent.length > 0) || silent.some(isUnresolved);
-    if (!isImpaired) this.#stuck?.end(clients.connections.list());
-    this.#stuck = isImpaired ? (this.#stuck ?? new StuckClients()) : null;
-    const metadata = this.isOutdated ? 'outdated' : this.isIsolated ? 'frozen' : 'current';
+    const mayBeStuck = isOutdated || isIsolated || (isDemoted && silent.length > 0) || silent.some(isUnresolved);
+    if (!mayBeStuck) this.#stuck?.end(clients.connections.list());
+    this.#stuck = mayBeStuck ? (this.#stuck ?? new StuckClients()) : null;
+    const metadata = isOutdated ? 'outdated' : isIsolated ? 'frozen' : 'current';
     const closed = this.#stuck?.tick({ self: this.#self, image, silent, metadata }, clients.connections.list()) ?? 0;
     if (closed > 0)
       options.ports.log.log('warn', 'closed connections that wait for unreachable nodes', {

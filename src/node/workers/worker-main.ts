@@ -97,7 +97,8 @@ export class WorkerLink {
 
   /** A fenced worker closes its clients' connections, so it gets none until it serves again. */
   #confirm(): void {
-    const isAvailable = (): boolean => this.#node?.fencedError === null;
+    const isAvailable = (): boolean =>
+      this.#node !== null && this.#node.serving.admission.queueClients !== 'disconnect';
     send({ kind: 'confirmed', isAvailable: isAvailable() });
     if (isAvailable()) return;
     const timer = setInterval(() => {

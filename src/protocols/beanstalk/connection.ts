@@ -92,6 +92,7 @@ export class BeanstalkConnection implements ServerSession<Command> {
         buffers.push(Buffer.from(`${text}${reply.line}\r\n`, 'latin1'), reply.body);
         text = '\r\n';
       } else {
+        if (reply.code === 'unavailable') this.#connection.work.refuse();
         // The protocol has no room for a reason.
         const fields = { command: name, remote: this.#connection.remote, reason: reply.message };
         this.#server.log.log('warn', 'beanstalk command failed', fields);

@@ -180,7 +180,7 @@ export class Session {
 
   #atJob(id: number, work: (place: JobPlace) => Outcome): Outcome {
     const place = this.#server.ids.placeOf(id);
-    return place === null ? NOT_FOUND : work(place);
+    return place === null ? (this.#server.node.serving.absenceRefusal ?? NOT_FOUND) : work(place);
   }
 
   #withJob(id: number, respond: (job: PeekedMessage, topic: string) => Response): Outcome {

@@ -59,10 +59,12 @@ export function existingTubes(server: ServerState, all: ReadonlyMap<string, read
 
 /** The queues that can be tubes. */
 export async function allTubes(
-  { ids }: ServerState,
+  { ids, node }: ServerState,
   queues: Queues,
   operations: Operations,
 ): Promise<Result<Map<string, readonly Counts[]>>> {
+  const refusal = node.serving.listingRefusal;
+  if (refusal !== null) return refusal;
   const names = queues
     .list()
     .flatMap(({ topic }) => (ids.numberOf(topic) === null ? [] : (queueNameOfTopic(topic) ?? [])));

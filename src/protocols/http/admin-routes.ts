@@ -26,7 +26,7 @@ export function adminRoutes(
     get('/v1/quorum', onCluster('describe'), () => json(view.quorum())),
     get('/v1/brokers', onCluster('describe'), () => json(view.status().brokers)),
     get('/v1/config', onCluster('describe-configs'), () => json(view.config())),
-    get('/v1/topics', 'filtered', (call) => topics(view, call)),
+    { ...get('/v1/topics', 'filtered', (call) => topics(view, call)), listsMetadata: true },
     get('/v1/hosted', 'filtered', (call) =>
       json(view.hosted(null).filter(({ topic }) => call.allows('describe', 'topic', topic))),
     ),

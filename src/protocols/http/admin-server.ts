@@ -10,14 +10,16 @@ import type { TrackedAnswerer, TrackedRequest } from './http-connection.ts';
 import { challenge, logIn } from './http-login.ts';
 import type { SessionLookup } from './http-login.ts';
 import { failure } from './route.ts';
-import type { Route, RouteInput } from './route.ts';
+import type { Route, RouteCall, RouteInput } from './route.ts';
 import { foreignSite } from './site-check.ts';
 import type { SiteRules } from './site-check.ts';
+import { guardStaleResponse } from './stale-responses.ts';
 
 const TARGET_LENGTH_MAX = 2048;
 
 interface Access {
   readonly security: Security;
+  readonly serving: NodeServices['serving'];
   readonly site: SiteRules;
   readonly requiresLogin: boolean;
   readonly findSession: SessionLookup;
@@ -30,12 +32,12 @@ interface Match {
 
 export function serveRoutes(
   routes: readonly Route[],
-  { security, options }: Pick<NodeServices, 'security' | 'options'>,
+  { security, serving, options }: Pick<NodeServices, 'security' | 'serving' | 'options'>,
   findSession: SessionLookup = () => null,
 ): TrackedAnswerer {
   const { admin, listeners } = options.config;
   const site = siteRules(options.config, admin);
-  const access = { security, site, requiresLogin: adminRequiresLogin(listeners), findSession };
+  const access = { security, serving, site, requiresLogin: adminRequiresLogin(listeners), findSession };
   const table = new RouteTable(routes);
   return (request) => {
     const match = findRoute(table, request);
@@ -75,12 +77,11 @@ async function serveProtected(access: Access, request: TrackedRequest, match: Ma
     return failure(400, `the header flotilla-confirm: ${route.confirm} is missing`);
   if (route.method !== 'GET' && route.unaudited !== true)
     audit.change(caller, nameOf(route), { path: pathOf(request.target) });
-  return route.respond({
-    ...input,
-    request,
-    caller,
-    login,
-    allows: (operation, type, name) => authorizer.allows(caller, operation, type, name),
+  const allows: RouteCall['allows'] = (operation, type, name) => authorizer.allows(caller, operation, type, name);
+  return guardStaleResponse(access.serving, {
+    listsMetadata: route.listsMetadata === true,
+    respond: () => route.respond({ ...input, request, caller, login, allows }),
+    unavailable: (message) => failure(503, message, { 'retry-after': '1' }),
   });
 }
 

@@ -281,7 +281,7 @@ export interface AdminActions {
 
 /** What the node implements and the admin server shows. Synchronous, from memory. */
 export interface AdminView {
-  /** The broker is registered and unfenced, as this node sees it. */
+  /** The node is neither starting nor shutting down. */
   ready(): boolean;
   /** Why a load balancer should prefer other nodes; null if it need not. */
   impairment(checksMajority: boolean): string | null;

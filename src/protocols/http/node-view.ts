@@ -76,22 +76,22 @@ function writeFailure(node: ObservedNode): string | null {
 
 export class NodeView implements AdminView {
   readonly #node: ObservedNode;
-  readonly #isReady: () => boolean;
+  readonly #isMachineReady: () => boolean;
   #lag: LagReport = { entries: [], omitted: 0 };
 
-  constructor(node: ObservedNode, isReady: () => boolean) {
+  constructor(node: ObservedNode, isMachineReady: () => boolean) {
     this.#node = node;
-    this.#isReady = isReady;
+    this.#isMachineReady = isMachineReady;
   }
 
   ready(): boolean {
-    return this.#isReady();
+    return this.#node.serving.admission.readiness !== 'not-ready' && this.#isMachineReady();
   }
 
   impairment(checksMajority: boolean): string | null {
-    const { isSidelined, isIsolated } = this.#node.health;
-    if (isSidelined) return 'this node is demoted or cut off from the controller';
-    return checksMajority && isIsolated ? 'this node reaches no majority of the voters' : null;
+    const { readiness, description } = this.#node.serving.admission;
+    const fails = readiness === 'impaired' || (checksMajority && readiness === 'without-majority');
+    return fails ? `this node ${description}` : null;
   }
 
   unhealthy(): string | null {

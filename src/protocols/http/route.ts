@@ -36,6 +36,8 @@ export interface Route {
   readonly requires: Permission | 'public' | 'filtered';
   /** Served under every host name, because scrapers find nodes by service discovery. */
   readonly anyHost?: true;
+  /** Refused until the node has caught up after its start. */
+  readonly listsMetadata?: boolean;
   /** Required value of the header `flotilla-confirm`. */
   readonly confirm?: string;
   respond(call: RouteCall): HttpAnswer | Promise<HttpAnswer>;

@@ -27,11 +27,9 @@ export function verifyRoutes(node: ObservedNode): readonly Route[] {
   const jobs = new Map<string, VerifyJob>();
   let started = 0;
   const start = ({ query }: RouteCall): HttpAnswer => {
-    const { config, ports, incarnation } = node.options;
+    const { ports, incarnation } = node.options;
     const repair = query.get('repair') ?? 'false';
     if (repair !== 'true' && repair !== 'false') return failure(400, 'repair must be true or false');
-    if (node.image().brokers.get(config.node)?.incarnation !== incarnation)
-      return failure(503, 'the node has not loaded the current metadata; retry');
     const groups = groupsOf(node.image(), query);
     if ('status' in groups) return groups;
     for (const [id, job] of jobs) if (job.isAbandoned || (job.isDone && jobs.size >= KEPT_MAX)) jobs.delete(id);
@@ -58,7 +56,7 @@ export function verifyRoutes(node: ObservedNode): readonly Route[] {
   // It loads the disks of all nodes.
   const requires = onCluster('alter');
   return [
-    { method: 'POST', path: '/v1/verifications', requires, confirm: 'verify', respond: start },
+    { method: 'POST', path: '/v1/verifications', requires, confirm: 'verify', listsMetadata: true, respond: start },
     get('/v1/verifications/:id', requires, poll),
     { method: 'POST', path: '/v1/verifications/:id/cancel', requires, confirm: 'verify', respond: cancel },
   ];

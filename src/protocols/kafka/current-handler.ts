@@ -3,8 +3,7 @@
  * exist: they give up what they had to send there. So requests wait until the node has seen its own registration, behind which lies
  * everything that there was.
  *
- * Without a controller that does not come: then they are answered by what is known, {@link WAIT_MS} after the start.
- * Metadata then reports unknown topics as LEADER_NOT_AVAILABLE, which clients retry.
+ * Without a controller that does not come. {@link WAIT_MS} after the start, they get the retriable errors of `stale-responses.ts`.
  */
 import type { Millis } from '../../../raft/index.ts';
 import type { ApiHandler } from './server/index.ts';

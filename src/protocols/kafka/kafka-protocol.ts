@@ -16,7 +16,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
       self: config.node,
       clock: ports.clock,
       image: () => node.image(),
-      isImpaired: () => !node.health.hasSession || node.health.isSidelined,
+      serving: node.serving,
       partition: (topicId, index) => node.hosting.use(topicId, index),
     },
     commands: node.commands(),
@@ -24,8 +24,6 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     coordinators: node.coordinators,
     queues: node.queues,
     routing: node.routing,
-    fencedError: () => node.fencedError,
-    isFenced: () => node.isFenced,
     operations: node.operations,
     halfMessages: node.halfMessages,
     schemas: node.schemas,
@@ -43,7 +41,6 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     controller: () => usableController(node.image(), node.metadataLeader, config.node),
     controllerLevels: () => (node.metadataLeader === null ? null : node.versions.softwareOf(node.metadataLeader)),
     untilApplied: (applied, timeoutMs) => node.untilApplied(applied, timeoutMs),
-    isRegistered: (image) => image.brokers.get(config.node)?.incarnation === node.options.incarnation,
   });
 }
 

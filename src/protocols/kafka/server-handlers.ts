@@ -15,7 +15,7 @@ import type { NodeOperations } from '../../queue/operations/index.ts';
 import type { NodeHalfMessages } from '../../queue/rocketmq/half/index.ts';
 import type { SharePartitions } from '../../queue/share/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
-import type { QueueError, QueueService } from '../../queue/service/index.ts';
+import type { QueueService } from '../../queue/service/index.ts';
 import { currentHandlers } from './current-handler.ts';
 import { fixedSettings, nodeValues } from './described-settings.ts';
 import {
@@ -72,6 +72,7 @@ import type { Rpc } from '../../replication/rpc/index.ts';
 import type { SchemaService } from '../../schema/client/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { ClientServer } from '../../server/index.ts';
+import { guardStaleResponses } from './stale-responses.ts';
 import { autoCreate } from './auto-create.ts';
 import { secureHandlers } from './access/secure-handlers.ts';
 
@@ -82,8 +83,6 @@ export interface ServedBy {
   readonly coordinators: Coordinators;
   readonly queues: QueueService;
   readonly routing: RoutingService;
-  readonly fencedError: () => QueueError | null;
-  readonly isFenced: () => boolean;
   readonly operations: NodeOperations;
   readonly halfMessages: NodeHalfMessages;
   readonly schemas: SchemaService;
@@ -101,8 +100,6 @@ export interface ServedBy {
   readonly controller: () => NodeId | null;
   readonly controllerLevels: () => LevelRange | null;
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
-  /** Whether the image holds the registration of this life of the node. */
-  readonly isRegistered: (image: MetadataImage) => boolean;
 }
 
 /** As set for the cluster or this node while it runs, else as its configuration file says. */
@@ -140,8 +137,6 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     }),
     listOffsetsHandler(broker),
     metadataHandler(broker, {
-      isFenced: by.isFenced,
-      isStale: () => !by.isRegistered(broker.image()),
       autoCreateTopics: () => autoCreates(broker.image(), config),
       createTopics: autoCreate(commands, broker.image, by.heldNames),
       controller: by.controller,
@@ -185,10 +180,13 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     listOffsetsHandler(broker),
     ...sharePeerHandlers(broker, groups, by.shares),
   ]);
-  const current = currentHandlers(secureHandlers(handlers, by.security, broker.image), {
+  const guarded = secureHandlers(handlers, by.security, broker.image).map((each) =>
+    guardStaleResponses(each, broker.serving),
+  );
+  const current = currentHandlers(guarded, {
     now: () => broker.clock.now(),
-    isCurrent: () => by.isRegistered(broker.image()),
-    untilCurrent: (timeoutMs) => by.untilApplied(by.isRegistered, timeoutMs),
+    isCurrent: () => broker.serving.isRegistered(),
+    untilCurrent: (timeoutMs) => by.untilApplied(broker.serving.isRegistered, timeoutMs),
   });
   return [...current, apiVersionsHandler(handlers, () => broker.image().featureLevel)];
 }

@@ -19,6 +19,7 @@ import {
   groupOfTopic,
   invalidGroup,
   invalidTopic,
+  isCreatedOnUse,
   isRetryTopic,
   nameOf,
   REPLY_TOPIC,
@@ -75,7 +76,9 @@ export class Topics {
     const refusal = invalidTopic(name) ?? this.denied(name, operation);
     if (refusal !== null) return refusal;
     const topic = this.#node.image().topicsByName.get(topicOf(name));
-    if (topic === undefined || topic.internal) return queueError('not-found', `topic ${name} does not exist`);
+    // Callers treat a missing retry topic as empty, and its consumers must keep working on a last survivor.
+    const stale = topic === undefined && !isCreatedOnUse(name) ? this.#node.serving.absenceRefusal : null;
+    if (topic === undefined || topic.internal) return stale ?? queueError('not-found', `topic ${name} does not exist`);
     return topic.partitions.length > QUEUES_MAX
       ? queueError('invalid', `topic ${name} has more than ${QUEUES_MAX} partitions`)
       : ok(topic);

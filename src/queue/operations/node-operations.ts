@@ -1,8 +1,9 @@
 /** The queue operations of a node. None of them holds a timer or a file until it is used. */
+import type { Serving } from '../../cluster/serving/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Security } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
-import type { QueueError, Result, Source } from '../service/index.ts';
+import type { Result, Source } from '../service/index.ts';
 import { Lookup } from './lookup/index.ts';
 import type { AnyOperation, OperationContext, ServiceClass } from './operation.ts';
 import { runOperation } from './run.ts';
@@ -17,7 +18,7 @@ export interface Operations {
 
 export interface NodeOperationsOptions extends OperationContext {
   readonly security: Security;
-  readonly fencedError: () => QueueError | null;
+  readonly serving: Serving;
 }
 
 const TABLE: Readonly<Record<OperationName, AnyOperation>> = OPERATIONS;
@@ -39,9 +40,9 @@ export class NodeOperations {
 
   /** Changes and denials are audited under `request`. Cheap: make one per connection or request. */
   as(caller: Caller, request: string, { evenIfFenced = false } = {}): Operations {
-    const { security, fencedError } = this.#options;
+    const { security, serving } = this.#options;
     const access = new RequestAccess(security.authorizer, caller, request);
-    return this.#for({ caller, request, access, security, fencedError: evenIfFenced ? () => null : fencedError });
+    return this.#for({ caller, request, access, security, serving, evenIfFenced });
   }
 
   close(): Promise<void> {

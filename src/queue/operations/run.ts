@@ -1,5 +1,6 @@
 /** Runs an operation by the same rules for every port: permission, fencing, the topic, its own check, the feature level, audit. */
 import type { Topic } from '../../cluster/metadata/index.ts';
+import type { Serving } from '../../cluster/serving/index.ts';
 import { ANONYMOUS, operationOf } from '../../security/index.ts';
 import type { Action, Caller, RequestAccess, Security } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
@@ -13,7 +14,8 @@ export interface Client {
   readonly request: string;
   readonly access: RequestAccess;
   readonly security: Security;
-  readonly fencedError: () => QueueError | null;
+  readonly serving: Serving;
+  readonly evenIfFenced: boolean;
 }
 
 export interface Invocation extends Required<Source> {
@@ -80,9 +82,10 @@ export async function runOperation(
   const { permission } = operation;
   const isOwnFeature = permission.withoutVhostGrants ?? permission.withoutVhostGrantsFor?.(input) ?? false;
   const access = client && (isOwnFeature ? client.access.withoutVhostGrants() : client.access);
-  const refusal = (access && authorize(access, invocation)) ?? client?.fencedError();
+  const refusal =
+    (access && authorize(access, invocation)) ?? (client?.evenIfFenced === false ? client.serving.queueRefusal : null);
   const topic = refusal ?? topicOf(context, invocation);
-  if (topic.kind === 'error') return topic;
+  if (topic.kind === 'error') return topic.code === 'not-found' ? (client?.serving.absenceRefusal ?? topic) : topic;
   const call: Call = { context, topic: topic.value, group, access };
   const invalid = operation.check?.(call, input) ?? belowLevel(context, invocation);
   if (invalid !== null) return invalid;

@@ -3,6 +3,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
+import type { Serving } from '../../cluster/serving/index.ts';
 import type { Hosting } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Streams } from '../../replication/rpc/index.ts';
@@ -27,6 +28,7 @@ export interface RoutingContext {
   /** A client has set an option that has no effect. */
   readonly onIgnored: (ignored: IgnoredArgument & { readonly protocol: string; readonly resource: string }) => void;
   readonly lacksCoordinator: () => boolean;
+  readonly serving: Serving;
   readonly sessionMs: number;
   /** When this node sent the last heartbeat that found it unfenced. The controller waits `sessionMs` from then. */
   readonly heardAt: () => number;

@@ -16,7 +16,6 @@ import type { CallerParts, NodeParts } from './parts.ts';
 import { OrphanedDelays } from './lifecycle/orphaned-delays.ts';
 import { QueueKeepers } from './lifecycle/queue-keepers.ts';
 import { readStatistics, serveStatistics } from './queue-statistics.ts';
-import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { RoutedPublisher } from './exchanges/routed-publisher.ts';
 import { Routes } from './exchanges/routes.ts';
@@ -144,11 +143,8 @@ export class NodeRouting implements RoutingService {
 
   #connect(parts: CallerParts, vhost: string, onEnd?: (error: RoutingError) => void): RoutingResult<Owner> {
     const { context, lease } = this.#parts;
-    const { routing, brokers } = context.image();
-    if (!routing.vhosts.has(vhost))
-      return brokers.get(context.self)?.incarnation === context.incarnation
-        ? unknownVhost(vhost)
-        : routingError('unavailable', 'the node is starting');
+    const { routing } = context.image();
+    if (!routing.vhosts.has(vhost)) return context.serving.absenceRefusal ?? unknownVhost(vhost);
     const owner: ConnectionOwner = new ConnectionOwner(parts, vhost, this.#clients, () => {
       if (this.#owners.delete(owner) && this.#owners.size === 0) lease.keepAlive(false);
     });

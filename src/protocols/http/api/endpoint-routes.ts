@@ -19,6 +19,8 @@ import { input } from './schemas/index.ts';
 /** Short, so that a silent node costs a page one row and not its freshness. */
 const READ_TIMEOUT_MS = 2000;
 const UPLOAD_BYTES_MIN = 64 << 10;
+/** An operator needs these on a node that finds no controller. */
+const STATUS_PATHS = /^\/(cluster(?!\/reassignments)|connections|session)/;
 const NO_QUERY = input({});
 
 export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServices): readonly Route[] {
@@ -38,6 +40,7 @@ export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServ
     method: endpoint.method,
     path: API_ROOT + endpoint.path,
     requires: endpoint.requires,
+    listsMetadata: endpoint.method === 'GET' && !STATUS_PATHS.test(endpoint.path),
     unaudited: endpoint.audited !== true,
     respond: (call) => {
       const changes = endpoint.method !== 'GET' && endpoint.changesNothing !== true;
@@ -98,12 +101,6 @@ async function serve(
   } catch (error) {
     end();
     const { status, message, details } = explain(error, services);
-    const { isIsolated, isSidelined } = services.node.health;
-    if (status === 404 && (isIsolated || isSidelined))
-      return json(
-        { error: `${message}, but this node is cut off or demoted and may be outdated: use another node` },
-        503,
-      );
     if (status === 403 && call.login === null) return challenge(services.node.security, message);
     return json({ error: message, ...details }, status);
   }

@@ -73,7 +73,7 @@ export function accountOf({ node, caller }: QuotaCall): QuotaAccount {
 
 /** Resolves when the caller's quotas admit a request. A fenced node refuses it, because it may not know the leaders. */
 export function queuesOf(call: ApiCall, ...costs: readonly Cost[]): Promise<Queues> {
-  const queues = valueOf(call.node.fencedError ?? ok(call.node.queues.as(call.caller, requestName(call))));
+  const queues = valueOf(call.node.serving.queueRefusal ?? ok(call.node.queues.as(call.caller, requestName(call))));
   return untilAdmitted(call, [['request_rate', 1], ...costs]).then(() => queues);
 }
 

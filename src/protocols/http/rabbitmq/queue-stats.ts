@@ -61,7 +61,7 @@ function ratesAt(samples: Map<string, Sample>, key: string, statistics: QueueSta
 
 async function sample(call: Call, queues: readonly RoutedQueueInfo[]): Promise<(QueueStats | null)[]> {
   const { node } = call;
-  const all = valueOf(node.fencedError ?? (await node.routing.statistics(queues)));
+  const all = valueOf(node.serving.queueRefusal ?? (await node.routing.statistics(queues)));
   const [now, { topicsByName, routing }] = [node.options.ports.clock.now(), node.image()];
   const samples = SAMPLES.get(node) ?? new Map<string, Sample>();
   SAMPLES.set(node, samples);

@@ -14,7 +14,7 @@ export async function withSession<Value>(
   vhost: string,
   work: (session: Session) => Promise<RoutingResult<Value>>,
 ): Promise<Value> {
-  return valueOf(call.node.fencedError ?? (await inSession(call, vhost, work)));
+  return valueOf(call.node.serving.queueRefusal ?? (await inSession(call, vhost, work)));
 }
 
 /** Comes before any lookup, so that a caller without the right cannot tell what exists. */

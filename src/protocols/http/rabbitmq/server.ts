@@ -15,6 +15,7 @@ import { RequestSlots } from '../api/request-slots.ts';
 import type { TrackedAnswerer, TrackedRequest } from '../http-connection.ts';
 import type { RouteCall, RouteInput } from '../route.ts';
 import { foreignSite } from '../site-check.ts';
+import { guardStaleResponse } from '../stale-responses.ts';
 import { badRequest, ManagementError, managementErrorOf, notFound, unavailable } from './errors.ts';
 import { parseObject, refuseDeepNesting } from './fields.ts';
 import { logIn } from './login.ts';
@@ -25,6 +26,7 @@ import { unsupportedRoute } from './unsupported.ts';
 
 const TABLE = new RouteTable(MANAGEMENT_ROUTES, '/api');
 const TOO_MANY_LISTS = 'this node is sending too many long lists; retry, or ask for one page at a time';
+const STATUS_PATHS = /^\/(health|version|whoami)/;
 const RETRY = { 'retry-after': '1' };
 const HEADERS: Readonly<Record<number, HttpAnswer['headers']>> = {
   401: { 'www-authenticate': 'Basic realm="RabbitMQ Management"' },
@@ -40,6 +42,7 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
   const isGuestLocal = port?.settings['amqp.guest.loopback.only'] !== 'false';
   const slots = new RequestSlots('requests');
   const listSlots = new RequestSlots('long lists');
+  const refuse = (thrown: unknown): HttpAnswer => errorReply(thrown, services);
   const answer = async (request: TrackedRequest): Promise<HttpAnswer> => {
     const foreign = foreignSite(site, request, { method: request.method === 'HEAD' ? 'GET' : request.method });
     if (foreign !== null) {
@@ -61,15 +64,20 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
     const release = slots.take(caller);
     if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
     const allows: RouteCall['allows'] = (...permission) => node.security.authorizer.allows(caller, ...permission);
-    const served = await serve(route, services, { ...input, request, caller, login, allows }).finally(release);
+    const served = await guardStaleResponse(node.serving, {
+      listsMetadata: route.method === 'GET' && !STATUS_PATHS.test(route.path),
+      respond: () => serve(route, services, { ...input, request, caller, login, allows }).then(undefined, refuse),
+      unavailable: (message) => refuse(unavailable(message)),
+    }).finally(release);
     return limitStreams(served, listSlots, caller, services);
   };
-  return (request) =>
-    answer(request).then(undefined, (thrown: unknown) => {
-      const { status, error, message } =
-        thrown instanceof ManagementError ? thrown : managementErrorOf(explain(thrown, services));
-      return reply({ error, reason: message }, status, HEADERS[status]);
-    });
+  return (request) => answer(request).then(undefined, refuse);
+}
+
+function errorReply(thrown: unknown, services: ManagementServices): HttpAnswer {
+  const { status, error, message } =
+    thrown instanceof ManagementError ? thrown : managementErrorOf(explain(thrown, services));
+  return reply({ error, reason: message }, status, HEADERS[status]);
 }
 
 /** A long list stays in memory until it is sent. If it fails, the client gets incomplete JSON and the log has the cause. */

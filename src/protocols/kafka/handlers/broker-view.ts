@@ -4,11 +4,11 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../../cluster/metadata/index.ts';
+import type { Serving } from '../../../cluster/serving/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 
 export interface BrokerView {
-  /** This node may have been fenced, or is sidelined. */
-  readonly isImpaired?: () => boolean;
+  readonly serving: Serving;
   readonly self: NodeId;
   readonly clock: Clock;
   image(): MetadataImage;

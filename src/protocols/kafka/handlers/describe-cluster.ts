@@ -31,13 +31,14 @@ export function describeClusterHandler(broker: BrokerView, controller: () => Nod
         isFenced: fenced,
         ...(request.includeMachines && machine !== undefined && { machineId: machine }),
       }));
+    const isAvoided = !broker.serving.admission.isAuthoritative || broker.serving.staleness !== null;
     return respond({
       errorCode: 0,
       endpointType: BROKERS,
       clusterId,
       controllerId: controller() ?? -1,
       brokers,
-      impairedNodeId: request.includeMachines && broker.isImpaired?.() === true ? broker.self : -1,
+      impairedNodeId: request.includeMachines && isAvoided ? broker.self : -1,
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
     });
   });

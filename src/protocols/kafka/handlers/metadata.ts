@@ -27,10 +27,6 @@ export interface MetadataOptions {
   /** Begins to create topics; their names are valid. Errors show when the client asks again. */
   readonly createTopics: (names: readonly string[]) => void;
   readonly controller: () => NodeId | null;
-  /** True until this node has caught up after its start: a topic that it does not know may exist. */
-  readonly isStale?: () => boolean;
-  /** True while this node knows that it is fenced. Its image may not say so, if its disk is full. */
-  readonly isFenced?: () => boolean;
 }
 
 function partitionResponse(record: Partition, live: readonly number[], version: number): PartitionResponse {
@@ -92,7 +88,8 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       return [...image.topicsByName.values()]
         .filter(({ name }) => access?.allows('describe', 'topic', name) !== false)
         .map((topic) => topicResponse(topic, live, version));
-    const creates = request.allowAutoTopicCreation && options.autoCreateTopics();
+    const { staleness } = broker.serving;
+    const creates = request.allowAutoTopicCreation && options.autoCreateTopics() && staleness?.isIncomplete !== true;
     const denied = errorCode('TOPIC_AUTHORIZATION_FAILED');
     const wanted = new Set<string>();
     const asked = new Map((request.topics ?? []).map((topic) => [`${topic.topicId} ${topic.name ?? ''}`, topic]));
@@ -105,11 +102,12 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       if (topic !== undefined) return topicResponse(topic, live, version);
       // A node that is cut off does not learn of new topics.
       context.work?.refuse();
-      if (options.isStale?.() === true) return missing(name, topicId, errorCode('LEADER_NOT_AVAILABLE'), version);
       if (byId) return missing(null, topicId, errorCode('UNKNOWN_TOPIC_ID'), version);
       if (invalidTopicName(name) !== null)
         return missing(name, ZERO_UUID, errorCode('INVALID_TOPIC_EXCEPTION'), version);
-      if (creates && access?.deniesTopicCreation(name) === true) return missing(name, ZERO_UUID, denied, version);
+      // Clients give up after a denial, and the topic may exist.
+      if (creates && access?.deniesTopicCreation(name) === true)
+        return missing(name, ZERO_UUID, staleness === null ? denied : errorCode('LEADER_NOT_AVAILABLE'), version);
       if (!RESERVED_TOPICS.has(name)) wanted.add(name);
       return missing(name, ZERO_UUID, errorCode('UNKNOWN_TOPIC_OR_PARTITION'), version);
     });
@@ -118,22 +116,22 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
   };
   return apiHandler(API_TABLE.metadata, (request, context) => {
     const image = broker.image();
-    const [controller, isFenced] = [options.controller(), options.isFenced?.() === true];
+    const [controller, hidesSelf] = [options.controller(), !broker.serving.admission.advertisesSelf];
     const brokers = brokersOn(image, context.listener?.name)
-      .filter(({ node, fenced }) => !fenced && !(node === broker.self && isFenced))
+      .filter(({ node, fenced }) => !fenced && !(node === broker.self && hidesSelf))
       .map(({ node, kafka, rack }) => ({ nodeId: node, host: kafka.host, port: kafka.port, rack }));
     const known = topicsOf(
       request,
       context,
       brokers.map(({ nodeId }) => nodeId),
     );
-    const topics = isFenced && brokers.length > 0 ? known.map(withoutPartitionErrors) : known;
+    const topics = hidesSelf && brokers.length > 0 ? known.map(withoutPartitionErrors) : known;
     // The client will ask again, and this node may never learn of the new leaders.
-    if (isFenced && context.work !== undefined) context.work.reads = topics.flatMap(leaderless);
+    if (hidesSelf && context.work !== undefined) context.work.reads = topics.flatMap(leaderless);
     return respond({
       brokers,
       clusterId: image.clusterId,
-      controllerId: controller === broker.self && isFenced ? -1 : (controller ?? -1),
+      controllerId: controller === broker.self && hidesSelf ? -1 : (controller ?? -1),
       topics: request.includeTopicAuthorizedOperations ? topics.map(withOperations) : topics,
       errorCode: 0,
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),

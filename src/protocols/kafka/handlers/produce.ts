@@ -320,7 +320,7 @@ function* produceAll(producing: Producing, request: ProduceRequest): Appends {
 
 export function produceHandler(broker: BrokerView, coordinator: TransactionVerifier = NO_COORDINATOR): ApiHandler {
   const order = new AppendOrder();
-  const verifier = retriableWhileImpaired(coordinator, () => broker.isImpaired?.() === true);
+  const verifier = retriableWhileImpaired(coordinator, broker.serving);
   const handle = (request: ProduceRequest, context: RequestContext): Result | Promise<Result> => {
     const pending = new PendingProduce(broker, request, context);
     const acks = acknowledgementOf(request.acks) ?? 'leader';

@@ -2,6 +2,7 @@
  * What a leader asks the transaction coordinator before it appends the first batch of a transaction (KIP-890), so that nothing is
  * written into a transaction that is over, or that does not know of this partition.
  */
+import type { Serving } from '../../../cluster/serving/index.ts';
 import { errorCode } from '../../../kafka-wire/index.ts';
 
 export interface TransactionVerifier {
@@ -26,11 +27,12 @@ export const NO_COORDINATOR: TransactionVerifier = {
 };
 
 /** A node that is cut off may still take itself for the coordinator. A refusal from its outdated state would end a sound producer. */
-export function retriableWhileImpaired(verifier: TransactionVerifier, isImpaired: () => boolean): TransactionVerifier {
+export function retriableWhileImpaired(verifier: TransactionVerifier, serving: Serving): TransactionVerifier {
   return {
     async verify(request) {
       const codes = await verifier.verify(request);
-      return isImpaired() ? codes.map((code) => (code === 0 ? 0 : errorCode('COORDINATOR_NOT_AVAILABLE'))) : codes;
+      if (serving.admission.isAuthoritative) return codes;
+      return codes.map((code) => (code === 0 ? 0 : errorCode('COORDINATOR_NOT_AVAILABLE')));
     },
   };
 }

@@ -91,7 +91,7 @@ export class BrokerStatus {
     const [sent, pulled] = [known.map((status) => status.sent), known.map((status) => status.pulled)];
     const diskRatios = known.flatMap(({ diskRatio }) => diskRatio ?? []);
     return {
-      brokerActive: String(this.#node.fencedError === null),
+      brokerActive: String(this.#node.serving.queueRefusal === null),
       brokerVersion: String(VERSION),
       brokerVersionDesc: 'V5_0_0',
       flotillaVersion: FLOTILLA_VERSION,

@@ -41,7 +41,8 @@ export async function applyAudited(
 export function checkExchange(parts: OwnerParts, name: string): RoutingResult {
   const exists = findExchange(parts.context.image().routing, parts.vhost, name) !== undefined;
   return (
-    denied(parts.access, 'describe', resourceOf(parts, name)) ?? (exists ? OK : notFound('exchange', parts.vhost, name))
+    denied(parts.access, 'describe', resourceOf(parts, name)) ??
+    (exists ? OK : (parts.context.serving.absenceRefusal ?? notFound('exchange', parts.vhost, name)))
   );
 }
 

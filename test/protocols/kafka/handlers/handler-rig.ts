@@ -3,6 +3,7 @@
  * handler answers is known to fit it; partitions are real, over memory logs.
  */
 import { directoryId, incarnation, millis, nodeId, offset, term } from '../../../../raft/index.ts';
+import { ADMISSION } from '../../../../src/cluster/serving/admission.ts';
 import type { BrokerView } from '../../../../src/protocols/kafka/handlers/index.ts';
 import { applyRecords, emptyImage } from '../../../../src/cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../../../src/cluster/metadata/index.ts';
@@ -104,6 +105,7 @@ export class HandlerRig {
   }
 
   readonly broker: BrokerView = {
+    serving: { admission: ADMISSION.serving, staleness: null },
     self: nodeId(1),
     clock: this.clock,
     image: () => this.image,

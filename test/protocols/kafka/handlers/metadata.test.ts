@@ -1,6 +1,7 @@
 /** Metadata, DescribeTopicPartitions, DescribeCluster, DescribeConfigs, ApiVersions: what the image says, in the form of each version. */
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../../raft/index.ts';
+import { ADMISSION } from '../../../../src/cluster/serving/admission.ts';
 import {
   apiVersionsHandler,
   describeClusterHandler,
@@ -52,7 +53,7 @@ describe('metadata', () => {
   it('a fenced node names itself neither as a broker nor as a leader, although its image does', async () => {
     const rig = new HandlerRig();
     const options = { autoCreateTopics: () => false, createTopics() {}, controller: () => nodeId(1) };
-    const handler = metadataHandler(rig.broker, { ...options, isFenced: () => true });
+    const handler = metadataHandler({ ...rig.broker, serving: { admission: ADMISSION.fenced } }, options);
     const { brokers, topics, controllerId } = await rig.ask<MetadataAnswer>(handler, 12, { topics: null });
     expect(controllerId).toBe(-1);
     expect(brokers.map((each) => each.nodeId)).not.toContain(1);

@@ -270,7 +270,8 @@ export async function produceAll(
     topic,
     records.flatMap(({ partition }) => partition ?? []),
   );
-  if (call.node.health.isSidelined) throw new ApiError(503, 'this node is demoted or cut off: use another node');
+  const { queueClients, description } = call.node.serving.admission;
+  if (queueClients !== 'serve') throw new ApiError(503, `this node ${description}: use another node`);
   const sent = call.clients.withProducer(call.caller, async (producer, kafka) => {
     const known = kafka.metadata.topics.get(topic.name);
     if (known?.id !== topic.id || known.partitions.length !== topic.partitions.length)

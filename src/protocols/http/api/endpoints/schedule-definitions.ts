@@ -82,7 +82,7 @@ function changesOf(current: ScheduleStatus, wanted: ScheduleDefinition): string[
 export async function scheduleSteps(call: ApiCall, entries: readonly Entry[] = []): Promise<Step[]> {
   if (entries.length === 0) return [];
   // A fenced node must not plan as if there were no schedules.
-  const operations = valueOf(call.node.fencedError ?? ok(await operationsOf(call)));
+  const operations = valueOf(call.node.serving.queueRefusal ?? ok(await operationsOf(call)));
   const topics = [...new Set(entries.map(({ topic }) => topic))];
   for (const topic of topics) demand(call, 'write', 'topic', topic);
   const lists = new Map(

@@ -39,7 +39,6 @@ export function topicOf(call: ApiCall): Topic {
   const name = call.param('topic');
   const topic = call.node.image().topicsByName.get(name);
   if (topic !== undefined) return topic;
-  if (!call.view.ready()) throw new ApiError(503, 'the node is starting; retry');
   throw new ApiError(404, `unknown topic ${JSON.stringify(name)}`, { code: 'UNKNOWN_TOPIC_OR_PARTITION' });
 }
 

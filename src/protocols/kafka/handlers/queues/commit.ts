@@ -28,7 +28,7 @@ export function commitHandler(
         outOfRange('the number of acks', acks.length, 0, QUEUE_LIMITS.messages) ??
         reports.find((report) => report?.kind === 'error') ??
         outOfRange('the bytes of all results', reportBytes, 0, REPORT_LIMITS.request) ??
-        broker.fencedError();
+        broker.serving.queueRefusal;
       const result =
         (refusal && aborted(refusal)) ??
         (await broker.queues.as(context.caller, 'QueueCommit').commit({

@@ -47,7 +47,7 @@ export function halfMessageHandlers(broker: QueueBroker): readonly ApiHandler[] 
       async ({ transactionalId, topic, checkAfterMs, checkEveryMs, ...message }, { caller }) => {
         const options = { ...(checkAfterMs !== -1 && { checkAfterMs }), ...(checkEveryMs !== -1 && { checkEveryMs }) };
         const result =
-          broker.fencedError() ??
+          broker.serving.queueRefusal ??
           (await broker.halfMessages.as(caller, 'HalfPrepare').prepare(transactionalId, topic, message, options));
         return respond(result.kind === 'ok' ? { ...NO_ERROR, id: result.value } : statusOf(broker, topic, result));
       },
@@ -57,7 +57,7 @@ export function halfMessageHandlers(broker: QueueBroker): readonly ApiHandler[] 
       API_TABLE.halfDecide,
       async ({ transactionalId, id, commit }, { caller }) => {
         const result =
-          broker.fencedError() ??
+          broker.serving.queueRefusal ??
           (await broker.halfMessages
             .as(caller, 'HalfDecide')
             .decide(transactionalId, id, commit ? 'commit' : 'rollback'));
@@ -69,7 +69,7 @@ export function halfMessageHandlers(broker: QueueBroker): readonly ApiHandler[] 
       const result =
         outOfRange('maxMessages', max, 1, MESSAGE_BATCH_MAX) ??
         outOfRange('waitMs', waitMs, 0, QUEUE_LIMITS.waitMs) ??
-        broker.fencedError() ??
+        broker.serving.queueRefusal ??
         (await broker.halfMessages.as(caller, 'HalfCheckBacks').checkBacks(transactionalId, { max, waitMs }));
       return respond(
         result.kind === 'ok'

@@ -17,12 +17,11 @@ import type { ClientServer } from '../../../../server/index.ts';
 import { lacking } from '../../access/rule.ts';
 import type { BrokerView } from '../broker-view.ts';
 
-export interface QueueBroker extends Pick<BrokerView, 'clock' | 'image'> {
+export interface QueueBroker extends Pick<BrokerView, 'clock' | 'image' | 'serving'> {
   readonly queues: QueueService;
   readonly operations: NodeOperations;
   readonly halfMessages: NodeHalfMessages;
   readonly routing: RoutingService;
-  readonly fencedError: () => QueueError | null;
   readonly sessionMemory: ClientServer['sessions'];
   /** What a response should keep to, as memory is now. */
   readonly responseBytesLeft: () => number;
@@ -56,6 +55,8 @@ export function sourceOf({ topic, group }: { readonly topic: string; readonly gr
 /** An unknown topic is a retriable error, because this node may not have heard of it yet. */
 export function statusOf(broker: QueueBroker, topic: string | null, { code, message, lacks }: QueueError): Status {
   if (lacks !== undefined) return lacking(lacks.operation, lacks.type);
+  const stale = code === 'not-found' ? broker.serving.absenceRefusal : null;
+  if (stale !== null) return { errorCode: errorCode('LEADER_NOT_AVAILABLE'), errorMessage: stale.message };
   const isUnknown = code === 'not-found' && topic !== null && !broker.image().topicsByName.has(topic);
   return { errorCode: errorCode(isUnknown ? 'UNKNOWN_TOPIC_OR_PARTITION' : ERRORS[code]), errorMessage: message };
 }

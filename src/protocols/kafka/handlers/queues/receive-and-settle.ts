@@ -185,7 +185,7 @@ export function receiveAndSettleHandlers(broker: QueueBroker): readonly ApiHandl
   const consumers = new QueueConsumers(broker);
   return [
     apiHandler(API_TABLE.queueReceive, async (request, context) => {
-      const received = broker.fencedError() ?? (await consumers.receive(request, context));
+      const received = broker.serving.queueRefusal ?? (await consumers.receive(request, context));
       if (received.kind === 'error') return respond({ ...statusOf(broker, request.topic, received), messages: [] });
       return respond({ errorCode: 0, reports: reportSupport(broker, request), ...received.value });
     }),

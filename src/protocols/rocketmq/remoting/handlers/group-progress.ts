@@ -78,7 +78,8 @@ export const groupProgress: Handler = async (broker, client, request) => {
   if (described.kind === 'error') return described;
   const { exists, offsets, subscribed } = described.value;
   // With RocketMQ, tools get this code for the group's missing retry topic.
-  if (!exists && named.length === 0) return queueError('not-found', `group ${group} does not exist`);
+  if (!exists && named.length === 0)
+    return broker.node.serving.absenceRefusal ?? queueError('not-found', `group ${group} does not exist`);
   const consumed = [...offsets.map(({ topic }) => topic), ...subscribed.map(({ name }) => name)];
   const visible = consumed
     .flatMap((topic) => nameOf(topic) ?? [])

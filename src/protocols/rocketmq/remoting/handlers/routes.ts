@@ -42,7 +42,7 @@ export const route: Handler = async (broker, client, request) => {
   if (request.fault !== null) return request.fault;
   if (node.metadataLeader === null) await sleep(clock, CONTROLLER_WAIT_MS);
   // A node that does not vote remembers the last controller when it is cut off.
-  if (node.metadataLeader === null || node.health.isIsolated) {
+  if (node.metadataLeader === null || node.serving.state === 'isolated') {
     // Java clients try another name server only when the connection fails.
     client.connection.close({ kind: 'shutdown', message: 'this node cannot reach the controller' });
     return queueError('unavailable', 'this node cannot reach the controller');

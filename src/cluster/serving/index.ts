@@ -1,0 +1,5 @@
+/** Public API of the rules that say whether a node may serve. */
+export { NodeServing } from './node-serving.ts';
+export type { Serving, Staleness, VoterReach } from './node-serving.ts';
+export { isRegistered } from './node-state.ts';
+export type { HealthFacts, NodeState } from './node-state.ts';
