@@ -38,6 +38,8 @@ export interface LedgerBatch {
   readonly records: LedgerRecord[];
   /** Nodes that have appended it. */
   readonly nodes: Set<number>;
+  /** Those of them whose append has not completed. Recovery may take their copy for a torn write. */
+  readonly pending: Set<number>;
   /** An orphan was committed, and the leader of an unclean election lacks it. It belongs in a quarantine. */
   state: 'appended' | 'committed' | 'orphan';
 }
@@ -87,7 +89,9 @@ export class PartitionLedger {
     const batch = this.#batches.get(`${header.term}@${header.baseOffset}`);
     if (batch?.header.lastOffsetDelta !== header.lastOffsetDelta) return null;
     if (batch.header.crc === header.crc) return { batch, records: batch.records };
-    if (!this.isCompacted) return null;
+    if (!this.isCompacted || header.producerId !== batch.header.producerId) return null;
+    // Markers have no key or value to compare.
+    if (header.control && header.maxTimestamp !== batch.header.maxTimestamp) return null;
     const left = contentsOf(header, bytes);
     const records = batch.records.filter(({ offset, key, value }) =>
       left.some((each) => each.offset === offset && each.key === key && each.value === value),
@@ -95,18 +99,29 @@ export class PartitionLedger {
     return records.length === left.length ? { batch, records } : null;
   }
 
-  onAppend(node: number, { term, base, end }: BatchPosition, appended: Uint8Array): void {
+  onAppend(node: number, { term, base, end }: BatchPosition, appended: Uint8Array): LedgerBatch | null {
     const known = this.#batches.get(`${term}@${base}`);
-    if (known !== undefined) return void known.nodes.add(node);
+    known?.nodes.add(node);
+    if (known !== undefined) return known;
     const bytes = Buffer.from(appended);
     const header = readBatchHeader(bytes);
     // A hole mark or a gap.
-    if (header.recordCount <= 0) return;
-    const batch: LedgerBatch = { base, end, header, bytes, records: [], nodes: new Set([node]), state: 'appended' };
+    if (header.recordCount <= 0) return null;
+    const batch: LedgerBatch = {
+      base,
+      end,
+      header,
+      bytes,
+      records: [],
+      nodes: new Set([node]),
+      pending: new Set(),
+      state: 'appended',
+    };
     for (const content of contentsOf(header, bytes))
       batch.records.push({ ...content, batch, isObsolete: content.value === null, isReleased: false });
     this.#batches.set(`${term}@${base}`, batch);
     this.#uncommitted.add(batch);
+    return batch;
   }
 
   /** A leader deletes the records below `start`. D1 checks that it may. */
@@ -195,9 +210,13 @@ export class RecordLedger {
     this.#partitions.set(group, ledger);
     const persist = log.persist.bind(log);
     log.persist = (change, done) => {
-      for (const { position, bytes } of change.append) ledger.onAppend(number, position, bytes);
+      const batches = change.append.flatMap(({ position, bytes }) => ledger.onAppend(number, position, bytes) ?? []);
+      for (const { pending } of batches) pending.add(number);
       if (change.logStart !== null && replica.leads) ledger.onLogStart(change.logStart);
-      persist(change, done);
+      persist(change, () => {
+        for (const { pending } of batches) pending.delete(number);
+        done();
+      });
     };
     const followed = { ledger, highWatermark: 0, ledTerm: 0 };
     this.#followed.set(replica, followed);

@@ -1,5 +1,5 @@
 /**
- * The fault budget of the `rot` profile: one good copy of each batch. That copy must be synced, and on a replica that stays whether a
+ * The fault budget of the `rot` profile: one good copy of each batch. That copy must be synced, confirmed by its log, and on a replica that stays whether a
  * move under way completes or is cancelled. No node can notice damage between its last check and the removal of another copy.
  */
 import { DiskLog } from '../../storage/log/disk-log.ts';
@@ -72,7 +72,7 @@ export class CopyBudget extends Budget {
       const { disk } = this.#cluster.machine(other);
       return provenBy(
         partition,
-        copiesInLog(disk, partition).filter((copy) => isSynced(disk, copy)),
+        copiesInLog(disk, partition).filter((copy) => isSynced(disk, copy) && !copy.batch.pending.has(other)),
       );
     });
     kept.push(provenBy(partition, spared));

@@ -1,6 +1,6 @@
 /** The faults of the `rot` profile. Each kind of damage hits every replica of a partition, as far as `copy-budget.ts` allows. */
 import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
-import { copiesInLog, LOGS, segmentsOf } from '../checkers/index.ts';
+import { copiesInFile, copiesInLog, LOGS, segmentsOf } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
 import { duration, pick, running, shuffled } from '../nemesis/harm.ts';
 import { FAULTS } from '../nemesis/index.ts';
@@ -132,11 +132,14 @@ function everyCopy(context: RotContext): void {
   );
   if (partition === null) return;
   const batch = pick(random, partition.committed);
-  const copies = cluster.numbers().flatMap((node) =>
-    copiesInLog(cluster.machine(node).disk, partition)
+  const copies = cluster.numbers().flatMap((node) => {
+    const { disk } = cluster.machine(node);
+    // Also those that a misdirected write has put into another segment.
+    return segmentsOf(disk, partition)
+      .flatMap(({ path }) => copiesInFile(disk, partition, path))
       .filter((copy) => copy.batch === batch)
-      .map((copy) => ({ node, copy })),
-  );
+      .map((copy) => ({ node, copy }));
+  });
   if (!copies.every(({ node, copy }) => budget.isDetectable(node, partition, copy))) return;
   for (const { node, copy } of copies) {
     const damage = (random.below(2) === 0 ? headerBit : bodyBit)(context, node, copy, partition);

@@ -2,7 +2,7 @@
  * Damage that Kafka's batch format cannot show to a reader: its CRC covers neither the base offset nor the partition. See
  * docs/internals/formats.md.
  */
-import { nextBatch } from '../../storage/batch/index.ts';
+import { intactHeader, nextBatch } from '../../storage/batch/index.ts';
 import { copiesInLog, segmentsOf } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
 import type { SimDisk } from '../sim/index.ts';
@@ -23,12 +23,15 @@ export function movesWithinGap(disk: SimDisk, partition: PartitionLedger, { batc
   return base >= (batches[at - 1]?.end ?? 0) && base + batch.end - batch.base <= limit;
 }
 
-/** Whether `block`, written over `range`, has a whole batch where one of this log may begin, with an offset that may be right. */
+/** Whether `block`, written over `range`, leaves a whole batch where one of this log may begin, with an offset that may be right. */
 export function passesForOwn(disk: SimDisk, partition: PartitionLedger, range: ByteRange, block: Uint8Array): boolean {
-  const fits = (position: number, base: number): boolean => {
-    const at = position - range.from;
-    if (at < 0 || nextBatch(block, at).kind !== 'batch') return false;
-    return partition.isCompacted || Buffer.from(block).readBigInt64BE(at) === BigInt(base);
+  const file = Buffer.from(disk.cachedBytes(range.path) ?? []);
+  file.set(block, range.from);
+  const fits = (at: number, base: number): boolean => {
+    const next = at >= range.from && at < range.to ? nextBatch(file, at) : null;
+    // Two logs may have the same bytes after the block, so its last batch can be whole too.
+    if (next?.kind !== 'batch' || typeof intactHeader(file.subarray(at, at + next.size)) === 'string') return false;
+    return partition.isCompacted || file.readBigInt64BE(at) === BigInt(base);
   };
   if (segmentsOf(disk, partition).some(({ path, base }) => path === range.path && fits(0, base))) return true;
   return copiesInLog(disk, partition).some(
