@@ -96,4 +96,25 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
       expect(REPLICAS.filter((node) => TEXTS.every((text) => has(node, text)))).toEqual(REPLICAS);
     });
   });
+
+  it('an operator cannot give up a batch that the next leader will truncate', async () => {
+    await tell({ ...CLUSTER, settings: ['tail.max.bytes=0'] }, async (stage) => {
+      const { cluster } = stage;
+      const { write, flip, verify } = hands(stage);
+      await stage.topic('t', topic);
+      await write(TEXTS);
+      const leader = cluster.leader('t', 0);
+      const others = REPLICAS.filter((node) => node !== leader);
+      const { node } = cluster.node(leader);
+      // The operator is quicker than the repair in the background.
+      node.hosting.stepAside = () => undefined;
+      for (const other of others) cluster.replica(other, 't', 0).replica.log.persist = () => undefined;
+      await write(['<uncommitted>'], 1);
+      flip(leader, '<uncommitted>');
+      await verify(leader);
+      expect((await cluster.wait(node.losses.accept('t', 0))).error).toContain('is uncommitted');
+      for (const each of REPLICAS) cluster.kill(each);
+      cluster.startDead();
+    });
+  });
 });

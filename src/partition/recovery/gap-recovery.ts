@@ -27,6 +27,7 @@ import type { GapWriter } from './gap-writer.ts';
 import { refused } from './loss-outcome.ts';
 import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
 import { areWithin, findInterrupted, planGaps } from './plan-gaps.ts';
+import { isUncommitted } from './unfilled-holes.ts';
 
 const STEP_BYTES = 8 << 20;
 
@@ -183,6 +184,13 @@ export class GapRecovery {
     if (repair.error !== null) return refused(503, `the repair failed, so nothing was given up: ${repair.error}`);
     // Nobody may have been asked for damage that was found during the repair.
     if (unasked.has(self.node) || !areWithin(repair.holes, tried)) return changed();
+    // As a gap, the range would commit, and a producer's retry would be acknowledged as its duplicate.
+    const record = this.#ports.image().topicsById.get(request.topicId)?.partitions[request.index];
+    if (record !== undefined && isUncommitted(record, partition.highWatermark, repair))
+      return refused(
+        503,
+        'a damaged batch is uncommitted, and the next leader will truncate it: nothing was given up, retry',
+      );
     return {
       holes: repair.holes,
       unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
