@@ -30,7 +30,9 @@ export async function recoverReferenced(
   facts: LogFacts,
 ): Promise<void> {
   const lacksFirstFile = set.segments.length === 0 && (bases[0] ?? Infinity) > Math.max(set.end, facts.logStart);
-  if (lacksFirstFile && set.isRepairable()) {
+  // A file that is too short or may be another log's is not extended. The repair decides what of it is good.
+  const isBlocked = set.segments.at(-1)?.isDoubted === true && set.end < (bases[0] ?? referenced.end);
+  if ((lacksFirstFile || isBlocked) && set.isRepairable()) {
     const segment = new Segment(set.directory, emptySummary(set.end));
     await createIfMissing(set, segment);
     set.adopt(segment);

@@ -222,3 +222,20 @@ describe('damage to referenced batches', () => {
     expect(log.integrity.holes).toMatchObject([{ base: 5, end: 10 }]);
   });
 });
+
+describe('a checkpointed segment that has lost its end', () => {
+  it('keeps its intact batches although the journal refers to later ones', async () => {
+    const { rig, store, log } = await opened('short');
+    await rig.persist(log, { append: batches.slice(0, 3) });
+    await rig.run(store.checkpoint());
+    await rig.persist(log, { append: [batches[3]] });
+    rig.kill();
+    const file = await rig.run(rig.machine.ports().disk.open(segment(0), 'write'));
+    await rig.run(file.truncate(4000));
+    rig.kill();
+    const reopened = await rig.openLog(await rig.tryOpen({}, { isRepairable: () => true }), SMALL);
+    expect([reopened.failure, reopened.logEnd]).toEqual([null, 4]);
+    await rig.run(reopened.integrity.narrow());
+    expect(reopened.integrity.holes[0].base).toBe(2);
+  });
+});
