@@ -33,13 +33,21 @@ export interface Verified {
 /** All offsets of the range have `term` in the log that asks. */
 export interface CopyRequest extends OffsetRange {
   readonly term: Term;
+  /** If the donor's copy is damaged, it searches the damaged bytes for batches with these CRCs. */
+  readonly crcs?: readonly number[];
+}
+
+/** What is left of a header whose CRC was searched for. Its base offset may be damaged. */
+export interface HeaderTrace {
+  readonly crc: number;
+  readonly base: number;
 }
 
 export type CopyResponse =
   /** All that the log has from the request's base to `end`. Records up to `compacted` may have replaced some. */
   | { readonly kind: 'batches'; readonly end: Offset; readonly bytes: Uint8Array; readonly compacted: LogPosition }
   /** Up to `end`, its copy is damaged or deleted. */
-  | { readonly kind: 'missing'; readonly end: Offset }
+  | { readonly kind: 'missing'; readonly end: Offset; readonly traces?: readonly HeaderTrace[] }
   /** It ends before that offset, or has another term there. */
   | { readonly kind: 'absent' };
 

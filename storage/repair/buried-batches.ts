@@ -3,7 +3,7 @@
  *
  * They may be a misplaced block of another log, so they are used only with proof (`witnesses.ts`).
  */
-import { offset, present } from '../../raft/index.ts';
+import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { Donor, OffsetRange } from '../log-integrity.ts';
@@ -17,7 +17,7 @@ import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { donate } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { chainsOf, compareChain, isInPlace } from './witnesses.ts';
+import { chainsOf, compareChain, endsOf, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
 
 /** The usable batches, as the segment was when `find` searched it. */
 export class BuriedBatches implements PieceSource {
@@ -30,6 +30,8 @@ export class BuriedBatches implements PieceSource {
   readonly #found: FoundBatch[] = [];
   /** Either their base offset or that of a neighbour is damaged. */
   readonly #contradicted: FoundBatch[] = [];
+  /** All batches that the search met, damaged ones too, by the byte after them. */
+  readonly #byEnd = new Map<number, FoundBatch>();
 
   private constructor({ log }: RepairedLog, segment: Segment) {
     this.#log = log;
@@ -49,19 +51,37 @@ export class BuriedBatches implements PieceSource {
     const isNeeded = ({ header }: FoundBatch): boolean =>
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
-    const chains = chainsOf(await this.#search(window));
-    for (const chain of [...chains, ...this.#contradicted.map((batch) => [batch])]) {
+    const chains = [...chainsOf(await this.#search(window), true), ...this.#contradicted.map((batch) => [batch])];
+    for (const chain of chains) {
       if (!chain.some(isNeeded)) continue;
-      const { isConfirmed, usable } = await compareChain(target.log, chain, witnesses);
-      const needed = usable.filter(isNeeded);
-      const { position } = present(chain[0], 'a batch');
-      const hole = segment.holes.find(({ to }) => to > position);
+      const comparison = await compareChain(target.log, chain, witnesses);
+      // A misplaced block may end exactly where a batch of this log begins.
+      const parts = comparison === null ? chainsOf(chain, false) : [];
+      if (parts.length > 1) for (const part of parts) chains.push(part);
+      const needed = comparison?.usable.filter(isNeeded) ?? [];
+      const hole = segment.holes.find(({ to }) => to > endsOf(chain)[0].position);
       if (needed.length === 0 || hole === undefined) continue;
-      if (isConfirmed || (await isInPlace(target.log, window, chain, hole, witnesses)))
-        for (const batch of needed) this.#found.push(batch);
-      else this.hasDoubtful = true;
+      const unconfirmed = { chain, linked: await this.#linked(window, chain, hole), hole };
+      const isProven =
+        comparison?.isConfirmed === true || (await isInPlace(target.log, window, unconfirmed, witnesses));
+      const proven = isProven ? needed : await tracedByDonors(target.log, unconfirmed, needed, donors);
+      for (const batch of proven) this.#found.push(batch);
+      this.hasDoubtful ||= proven.length < needed.length;
     }
     this.#found.sort((left, right) => left.header.base - right.header.base);
+  }
+
+  async #linked(window: FileWindow, chain: readonly FoundBatch[], hole: SegmentHole): Promise<readonly FoundBatch[]> {
+    const linked = [...chain];
+    for (let step = 0; step < NEIGHBOURS; step += 1) {
+      const [first, last] = endsOf(linked);
+      const before = this.#byEnd.get(first.position);
+      if (before?.header.end === first.header.base) linked.unshift(before);
+      const position = last.position + last.header.bytes;
+      const header = position < hole.to ? await headerAt(window, position) : null;
+      if (header?.base === last.header.end) linked.push({ header, position });
+    }
+    return linked;
   }
 
   async *read(range: OffsetRange): AsyncGenerator<Piece> {
@@ -119,8 +139,10 @@ export class BuriedBatches implements PieceSource {
       ];
       const isPlaced = distances.includes(0) || distances.every((distance) => set.hasGaps && distance > 0);
       previous = { to, end: header.end };
-      // The survey has rejected the first one.
-      if (!isIntact || position === hole.from || misnamed(header, facts) !== null) continue;
+      this.#byEnd.set(to, { header, position });
+      // The survey has rejected the first one, but perhaps only because a later one contradicts its offset.
+      const isRejected = position === hole.from && !(set.hasGaps && header.base > hole.base && to < hole.to);
+      if (!isIntact || isRejected || misnamed(header, facts) !== null) continue;
       if (isPlaced) yield { header, position };
       else this.#contradicted.push({ header, position });
     }

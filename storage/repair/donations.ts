@@ -15,6 +15,7 @@ import type { LogFacts } from '../log/log-state.ts';
 import type { BatchRun } from '../replica-log.ts';
 import { readBatchHeader } from '../segment/batch-header.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
+import { findTraces } from './header-traces.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -53,7 +54,8 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
     run = await log.read(range.base, { end: facts.logEnd, bytesMax: COPY_BYTES, atLeastOne: true, failsAtHole: true });
   } catch (error) {
     if (!(error instanceof RangeDamaged)) throw error;
-    return { kind: 'missing', end: offset(Math.min(range.end, error.hole.end)) };
+    const traces = request.crcs && (await findTraces(log, error.hole.path, request.crcs));
+    return { kind: 'missing', end: offset(Math.min(range.end, error.hole.end)), ...(traces && { traces }) };
   }
   const found = batchesOf(run).flatMap((batch) => {
     const { base, end } = readBatchHeader(asBuffer(batch), 0);

@@ -6,8 +6,11 @@
  */
 import { offset } from '../../raft/index.ts';
 import type { Boundary } from '../segment/batch-boundaries.ts';
-import { isOriginal, readBatchHeader } from '../segment/batch-header.ts';
+import { BATCH_HEADER_BYTES, isOriginal, readBatchHeader } from '../segment/batch-header.ts';
+import { misnamed } from '../segment/batch-place.ts';
 import { isDamage } from '../segment/damage.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import { headerLookalikes } from '../segment/next-boundary.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Donations } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -52,6 +55,11 @@ async function writeStep(
   let at: Boundary = { position: hole.from, offset: hole.base };
   let written = hole.from;
   let unwritten: Buffer[] = [];
+  const flush = async (): Promise<void> => {
+    await requireNoStray(target, segment, hole, written, at);
+    await write(target, segment, cuts, Buffer.concat(unwritten), written);
+    [written, unwritten] = [at.position, []];
+  };
   for await (const { bytes } of donations.read(hole)) {
     if (bytes === null || !fits(segment, hole, at, bytes)) break;
     const { end, maxTimestamp } = readBatchHeader(bytes, 0);
@@ -60,12 +68,31 @@ async function writeStep(
     unwritten.push(bytes);
     at = { position: at.position + bytes.length, offset: offset(end) };
     if (at.position - hole.from >= bytesMax) break;
-    if (at.position - written < WRITE_BYTES) continue;
-    await write(target, segment, cuts, Buffer.concat(unwritten), written);
-    [written, unwritten] = [at.position, []];
+    if (at.position - written >= WRITE_BYTES) await flush();
   }
-  if (unwritten.length > 0) await write(target, segment, cuts, Buffer.concat(unwritten), written);
+  if (unwritten.length > 0) await flush();
   return at;
+}
+
+/** A misdirected write may have put the last copy of another damaged batch here. Only a rewrite would keep it. */
+async function requireNoStray(
+  { log }: RepairedLog,
+  segment: Segment,
+  hole: SegmentHole,
+  from: number,
+  to: Boundary,
+): Promise<void> {
+  const remaining = segment.holes.map((each) => (each.from === hole.from ? { ...each, base: to.offset } : each));
+  if (remaining.every(({ base, end }) => base === end)) return;
+  const window = await FileWindow.open(log.set.ports, segment.path);
+  await window.use(async () => {
+    for await (const position of headerLookalikes(window, from, to.position + BATCH_HEADER_BYTES - 1)) {
+      const header = await window.batchAt(position, hole.to);
+      if (typeof header === 'string' || misnamed(header, log.facts) !== null) continue;
+      if (remaining.some(({ base, end }) => base <= header.base && header.end <= end))
+        throw new RepairAbandoned('the hole may contain the last copy of another batch');
+    }
+  });
 }
 
 function fits(segment: Segment, hole: SegmentHole, at: Boundary, batch: Buffer): boolean {

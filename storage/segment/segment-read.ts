@@ -8,7 +8,9 @@
 import { assert, byteCount, offset, term } from '../../raft/index.ts';
 import type { BatchPosition, Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
+import type { DiskFile } from '../disk.ts';
 import type { BatchRun, ReadLimit } from '../replica-log.ts';
+import { BATCH_HEADER_BYTES, invalidBatchHeader, readBatchHeader } from './batch-header.ts';
 import type { BatchHeader } from './batch-header.ts';
 import { misnamed, misplaced } from './batch-place.ts';
 import type { KnownTerms } from './batch-place.ts';
@@ -101,6 +103,7 @@ async function collect(
       const got = await open.file.read(buffer.subarray(0, wanted), position);
       const places = { terms, hasGaps: set.hasGaps };
       const piece = pick(segment, buffer.subarray(0, got), { position, end, isNext }, from, limit, places);
+      if (set.hasGaps) await confirmLast(open.file, segment, buffer.subarray(0, got), position, piece);
       if (piece.positions.length > 0 || piece.ended) return finish(set, segment, buffer, piece, position);
       position += piece.skipped;
       end = piece.passed;
@@ -118,6 +121,24 @@ async function collect(
   } finally {
     open.release();
   }
+}
+
+/** After a gap, only the next header can show that a batch has a wrong offset. `source` begins at byte `position`. */
+async function confirmLast(
+  file: DiskFile,
+  segment: Segment,
+  source: Buffer,
+  position: number,
+  piece: Piece,
+): Promise<void> {
+  const last = piece.positions.at(-1);
+  const at = piece.skipped + piece.bytes;
+  const next = position + at;
+  if (last === undefined || last.base === piece.positions.at(-2)?.end || next >= segment.intactUntil(next)) return;
+  const header = Buffer.alloc(BATCH_HEADER_BYTES);
+  if (source.copy(header, 0, at) < header.length) await file.read(header, next);
+  const reason = invalidBatchHeader(header, 0) ?? misplaced(segment, readBatchHeader(header, 0), last.end, false);
+  if (reason !== null) throw new DamageError(segment.path, next, reason);
 }
 
 interface Piece {
@@ -145,7 +166,6 @@ function pick(
   let skipped = 0;
   let bytes = 0;
   let previousEnd = end;
-  let followsGap = false;
   let isExact = isNext && !places.hasGaps;
   for (let at = 0; at < source.length;) {
     const step = scanBatch(source, at, source.length);
@@ -159,12 +179,9 @@ function pick(
     const { header } = step;
     const reason = misplaced(segment, header, previousEnd, isExact) ?? misnamed(header, places.terms);
     if (reason !== null || (header.count === 0 && isHoleMark(source, at))) {
-      // After a gap, the previous batch may be the one with the wrong offset.
-      if (followsGap && header.base < previousEnd) bytes -= positions.pop()?.bytes ?? 0;
       if (positions.length > 0) break;
       throw new DamageError(segment.path, position + at, reason ?? HOLE_MARK_REASON);
     }
-    followsGap = places.hasGaps && header.base > previousEnd;
     previousEnd = header.end;
     isExact = !places.hasGaps;
     at += header.bytes;

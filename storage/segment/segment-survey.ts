@@ -13,7 +13,7 @@ import type { BatchHeader } from './batch-header.ts';
 import { misnamed, misplaced } from './batch-place.ts';
 import type { KnownTerms } from './batch-place.ts';
 import { FileWindow } from './file-window.ts';
-import { headerAt, nextAnchor, nextBoundary } from './next-boundary.ts';
+import { headerAt, headerLookalikes, nextAnchor, nextBoundary } from './next-boundary.ts';
 import { loadIndex, unknownEnd } from './segment-index.ts';
 import type { IndexPorts } from './segment-index.ts';
 import { seekBoundary } from './segment-seek.ts';
@@ -134,7 +134,7 @@ class Walk {
       const read = this.#window.batchAt(at.position, bytes);
       const header = read instanceof Promise ? await read : read;
       const fault = typeof header === 'string' ? header : this.#faultOf(header, at);
-      if (fault !== null) at = await this.#skip(at, fault, typeof header === 'string' ? null : header);
+      if (fault !== null) at = await this.#skip(at, fault, this.#credible(header));
       else if (typeof header !== 'string') {
         const hole = this.#close(at.position, header.base);
         const to = at.position + header.bytes;
@@ -163,7 +163,22 @@ class Walk {
     return (isLast ? unknownEnd(known, header.crc) : null) ?? misnamed(header, terms);
   }
 
-  /** `intact` is the batch's header if its CRC matches. */
+  /** A batch whose term does not fit its offset is itself damaged, and says nothing against the one before it. */
+  #credible(header: BatchHeader | string): BatchHeader | null {
+    const { terms } = this.#options;
+    return typeof header === 'string' || (terms !== null && misnamed(header, terms) !== null) ? null : header;
+  }
+
+  /** The first header in these bytes whose offsets and term are possible in this segment. */
+  async #nextCredible(from: number, to: number): Promise<BatchHeader | null> {
+    for await (const position of headerLookalikes(this.#window, from, to)) {
+      const header = this.#credible((await headerAt(this.#window, position)) ?? '');
+      if (header !== null && misplaced(this.#known, header, this.#known.base, false) === null) return header;
+    }
+    return null;
+  }
+
+  /** `intact` is the batch's header if its CRC and term match. */
   async #skip(at: Boundary, reason: string, intact: BatchHeader | null): Promise<Boundary> {
     const { ports, shape, hasGaps } = this.#log;
     const header = await headerAt(this.#window, at.position);
@@ -172,10 +187,12 @@ class Walk {
     if (isMark) this.#open = { ...this.#open, kind: 'mark' };
     await loadIndex(ports, this.#segment, shape.indexIntervalBytes);
     const anchor = await nextAnchor(this.#window, this.#segment, this.#known, at.position, this.#options.anchors ?? []);
+    const followsGap = !isMark && this.#afterGaps.at(-1)?.to === at.position;
+    const later = followsGap ? await this.#nextCredible(at.position, anchor.position) : null;
     // Offsets go back here, so the damage may be an earlier batch whose offset is too high.
     const suspect = this.#afterGaps.findLast((earlier) => {
       if (anchor.offset < at.offset) return earlier.offset < anchor.offset;
-      return intact !== null && earlier.to === at.position && earlier.offset < intact.base && intact.base < at.offset;
+      return later !== null && earlier.to === at.position && earlier.offset < later.base && later.base < at.offset;
     });
     if (suspect !== undefined) this.#reopenAt(suspect, reason);
     if (suspect !== undefined && intact !== null && intact.base > suspect.offset) {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { byteCount, millis, offset, present } from '../../raft/index.ts';
-import { emptyBatch, holeMark } from '../../storage/batch/index.ts';
+import { emptyBatch, holeMark, readBatchHeader, writeBatchHeader } from '../../storage/batch/index.ts';
 import { positionOf } from '../../src/replication/replica/batch-bytes.ts';
 import { LogFailed } from '../../storage/index.ts';
 import type { Donor, ReplicaLog } from '../../storage/index.ts';
@@ -55,6 +55,58 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
     for (const index of [4, 5]) donor.flip(BATCHES[index]);
     await copy.heal([donor]);
     expect(copy.holes).toEqual([[8, 10]]);
+  });
+
+  it("differ from the log's own by a peer's damaged copy", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
+    for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect(donor.holes.join(' ')).toBe('8,10 12,14');
+  });
+
+  it("differ from the log's own by the damaged batches that follow", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    for (const index of [4, 8]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
+    for (const index of [6, 7]) copy.flip(BATCHES[index]);
+    overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.alloc(600));
+    await healAll([copy, donor]);
+    expect(donor.holes.join(' ')).toBe('8,10 12,14');
+  });
+
+  it("do not discredit the log's own batches right after them", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    const foreign = makeBatch(0, 1, { records: 2, bytes: 200, fill: 255 }).bytes;
+    overwriteAtRest(copy.disk, pathOf(copy), 600, Buffer.concat([Buffer.alloc(200), foreign]));
+    overwriteAtRest(copy.disk, pathOf(copy), 1400, Buffer.alloc(100));
+    for (const index of [3, 5]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect(donor.holes).toEqual([[6, 8]]);
+  });
+
+  it('are not used because a peer has them too', async () => {
+    const [copy, donor] = await misplace();
+    const block = Buffer.from(copy.disk.cachedBytes(pathOf(copy))).subarray(800, 1300);
+    overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.concat([block, Buffer.alloc(300)]));
+    await healAll([copy, donor]);
+    expect([copy.holes, donor.holes]).toEqual([[[8, 16]], [[8, 16]]]);
+  });
+
+  it('are not used because both logs have the same marker', async () => {
+    const marker = Buffer.from(BATCHES[6].bytes);
+    writeBatchHeader(marker, { ...readBatchHeader(marker), control: true });
+    const batches = BATCHES.with(6, { ...BATCHES[6], bytes: marker });
+    const [copy, donor] = await Copy.many(2, batches, { ...NO_INDEX, compact });
+    const foreign = makeBatch(10, 1, { records: 2, bytes: 150, fill: 255 }).bytes;
+    overwriteAtRest(
+      copy.disk,
+      pathOf(copy),
+      800,
+      Buffer.concat([Buffer.alloc(100), foreign, marker, Buffer.alloc(350)]),
+    );
+    donor.flip(BATCHES[5]);
+    await healAll([copy, donor]);
+    expect(donor.holes).toEqual([[10, 12]]);
   });
 
   it('stay where they are until their place can be checked', async () => {
@@ -157,11 +209,51 @@ describe('a survey', () => {
   });
 });
 
+describe('a batch of a compacted log whose offset has risen', () => {
+  it.each(['intact', 'damaged', 'destroyed'])('is not served if the next batch is %s', async (next) => {
+    const large = Array.from({ length: 16 }, (_, index) =>
+      makeBatch(index * 2, 1, { records: 2, bytes: index === 1 ? 2 << 20 : 200 }),
+    );
+    const [copy, donor] = await Copy.many(2, large, { indexIntervalBytes: 1e7, segmentBytesMax: 1e7, compact: true });
+    await copy.restart();
+    copy.flip(large[1], 7, 4);
+    if (next === 'damaged') copy.flip(large[2]);
+    if (next === 'destroyed') overwriteAtRest(copy.disk, pathOf(copy), copy.find(large[2]).at, Buffer.alloc(100));
+    await expect(copy.run(read(copy.log, 2))).rejects.toThrow('are damaged');
+    await copy.heal([donor]);
+    expect((await copy.readAll(copy.log)).map(({ position }) => position.base)).toEqual(
+      large.map(({ position }) => position.base),
+    );
+  });
+});
+
+describe('the last copy of a batch', () => {
+  it('is not overwritten where a misdirected write has put it', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
+    const block = Buffer.concat([Buffer.alloc(50), BATCHES[6].bytes, BATCHES[7].bytes, Buffer.alloc(350)]);
+    overwriteAtRest(copy.disk, pathOf(copy), 800, block);
+    donor.flip(BATCHES[7]);
+    await healAll([copy, donor]);
+    expect(await donor.contents()).toEqual(hex(BATCHES));
+  });
+
+  it.each([1, 2])('survives a next batch of term %i whose offset has become its own', async (term) => {
+    const thinned = [0, 4, 12, 16].map((base) =>
+      makeBatch(base, base < 12 ? 1 : term, { records: 2, bytes: 200 + base }),
+    );
+    const [copy, donor] = await Copy.many(2, thinned, { ...NO_INDEX, compact: true });
+    copy.flip(thinned[2], 7, 3);
+    overwriteAtRest(donor.disk, pathOf(donor), 200, Buffer.alloc(100));
+    await healAll([copy, donor]);
+    expect(await donor.run(read(donor.log, 4))).toMatchObject({ positions: [{ base: 4, bytes: 204 }] });
+  });
+});
+
 describe('a rewrite', () => {
   it('quarantines a buried batch whose origin nothing proves', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
     for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
-    for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
+    overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.alloc(600));
     await retry(copy, () => [donorOf(copy, donor), down]);
     expect(copy.holes).toEqual([[8, 14]]);
     await copy.run(copy.log.integrity.narrow());

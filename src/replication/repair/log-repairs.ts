@@ -19,7 +19,13 @@ import type { RpcResult, StreamMethod, Streams } from '../rpc/index.ts';
 /** The value is null if the node has no usable log of the group. */
 const COPY: StreamMethod<CopyRequest & { readonly group: GroupId }, RpcResult<CopyResponse | null>> = {
   name: 'repair.copy',
-  isRequest: hasFields({ group: isName, base: isWhole, end: isWhole, term: isWhole }),
+  isRequest: hasFields({
+    group: isName,
+    base: isWhole,
+    end: isWhole,
+    term: isWhole,
+    crcs: (crcs) => crcs === undefined || (Array.isArray(crcs) && crcs.every(isWhole)),
+  }),
 };
 
 const COPY_TIMEOUT_MS = 10_000;
@@ -89,8 +95,8 @@ export class LogRepairs {
 
   constructor(options: LogRepairsOptions) {
     this.#options = options;
-    options.streams.serve(COPY, async ({ group, base, end, term }) => {
-      const copy = base < end ? this.#usableLog(group)?.integrity.copy({ base, end, term }) : undefined;
+    options.streams.serve(COPY, async ({ group, ...request }) => {
+      const copy = request.base < request.end ? this.#usableLog(group)?.integrity.copy(request) : undefined;
       const response = copy === undefined ? null : await orLogFailed(copy);
       return { kind: 'ok', value: response instanceof LogFailed ? null : response } as const;
     });
