@@ -44,8 +44,9 @@ export async function compareChain(
 ): Promise<Comparison | null> {
   const unserved = new Set(chain);
   let isConfirmed = false;
+  const silent = new Set<Donor>();
   for (const witness of witnesses) {
-    for await (const [batch, theirs] of counterparts(log, chain, witness)) {
+    for await (const [batch, theirs] of counterparts(log, chain, witness, silent)) {
       const { base, end, crc } = batch.header;
       unserved.delete(batch);
       if (theirs === undefined || theirs.base >= end) continue;
@@ -53,7 +54,19 @@ export async function compareChain(
       else if (isOriginal(theirs) && isOriginal(batch.header)) return null;
     }
   }
-  return { isConfirmed, usable: isConfirmed ? chain : [...unserved] };
+  const loose = log.set.hasGaps ? looseEnds(chain) : [];
+  const isUsable = (batch: FoundBatch): boolean =>
+    loose.includes(batch) ? unserved.has(batch) && silent.size === 0 : isConfirmed || unserved.has(batch);
+  return { isConfirmed, usable: chain.filter(isUsable) };
+}
+
+/** The batches between damage and a gap. Their offsets may be damaged too, so any other copy is better. */
+function looseEnds(chain: readonly FoundBatch[]): readonly FoundBatch[] {
+  const [first, last] = endsOf(chain);
+  return [
+    ...(first.header.end === chain[1]?.header.base ? [] : [first]),
+    ...(last.header.base === chain.at(-2)?.header.end ? [] : [last]),
+  ];
 }
 
 /** Each batch whose base offset the witness serves, with the witness's batch at or after that offset. */
@@ -61,6 +74,7 @@ async function* counterparts(
   log: RepairedLog['log'],
   chain: readonly FoundBatch[],
   witness: Donor,
+  silent: Set<Donor>,
 ): AsyncGenerator<readonly [FoundBatch, BatchHeader | undefined]> {
   let answeredUntil = 0;
   /** Descending. Null: the witness lacks the range. */
@@ -71,6 +85,7 @@ async function* counterparts(
     if (base < facts.logStart || base >= facts.logEnd) continue;
     if (base >= answeredUntil) {
       const response = await witness(firstTermOf(facts, { base, end: facts.logEnd }));
+      if (response === null) silent.add(witness);
       if (response === null || response.kind === 'absent') return;
       answeredUntil = response.end;
       served = response.kind === 'batches' ? scanSegmentBytes(asBuffer(response.bytes)).batches.toReversed() : null;

@@ -227,6 +227,19 @@ describe('a batch of a compacted log whose offset has risen', () => {
   });
 });
 
+describe('a batch of a compacted log whose offset is zeroed', () => {
+  it('is not used while a peer is down', async () => {
+    const [copy, donor, late] = await Copy.many(3, BATCHES, { ...NO_INDEX, compact: true });
+    overwriteAtRest(copy.disk, pathOf(copy), 0, Buffer.alloc(808));
+    overwriteAtRest(copy.disk, pathOf(copy), 1600, Buffer.alloc(100));
+    overwriteAtRest(donor.disk, pathOf(donor), 0, Buffer.alloc(1000));
+    await donor.heal([copy]);
+    await retry(copy, () => [donorOf(copy, donor), down]);
+    await copy.heal([late]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+});
+
 describe('the last copy of a batch', () => {
   it('is not overwritten where a misdirected write has put it', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
