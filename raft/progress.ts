@@ -63,8 +63,20 @@ export interface Progress {
   /** The leader's durable end when it answered last, and when that was: reaching it later proves that it was caught up then. */
   markEnd: Offset;
   markAt: Millis;
-  /** Snapshot: the one being sent (null while the driver has not chosen it), which chunk, and when it was asked for. */
-  snapshot: { readonly meta: SnapshotMeta | null; readonly position: ByteCount; readonly askedAt: Millis } | null;
+  snapshot: SentChunk | null;
+}
+
+/** The snapshot chunk that a follower is being sent. */
+interface SentChunk {
+  /** Null while the driver has not chosen the snapshot. */
+  readonly meta: SnapshotMeta | null;
+  readonly position: ByteCount;
+  /** When it left, or when `round` was echoed. */
+  readonly askedAt: Millis;
+  /** The round of heartbeats that was sent behind it because its answer is late. */
+  readonly round: number | null;
+  /** Chunks of this transfer that were sent again. */
+  readonly resends: number;
 }
 
 /** The first life of a progress in a term; `now` is the start of the grace that check-quorum and the ISR give. */
@@ -115,6 +127,15 @@ export function becomeProbe(progress: Progress, progressId: number, next: Offset
   progress.sending = false;
   progress.unansweredSince = null;
   progress.snapshot = null;
+}
+
+/**
+ * The follower is silent. Its link may only be slow, so what is under way is not sent again: an empty append queues behind it, and
+ * is refused if anything was lost.
+ */
+export function pauseReplication(progress: Progress): void {
+  progress.kind = 'probe';
+  progress.first = progress.next;
 }
 
 /** The logs agree below `match`; what was sent beyond it is on its way. */

@@ -11,14 +11,9 @@ import { assert } from './assert.ts';
 import { committedInTerm } from './commit.ts';
 import { majorityValue } from './quorum.ts';
 import { emit } from './output.ts';
-import { sendEmpty } from './replication.ts';
+import { startRound } from './replication.ts';
 import { type CoreState, isSelf, type LeaderRole, leaderOf, votersOf } from './state.ts';
 import { isVoter } from './voters.ts';
-
-function startRound(state: CoreState, leader: LeaderRole): void {
-  leader.round += 1;
-  for (const progress of leader.progress.values()) sendEmpty(state, leader, progress);
-}
 
 /** The highest round that a majority of the voters has echoed; the leader echoes its own at once, if it is a voter. */
 function echoedRound(state: CoreState, leader: LeaderRole): number {

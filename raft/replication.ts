@@ -15,8 +15,8 @@ import { addInflight, freeInflights, isFull } from './inflights.ts';
 import { floorOfTerm, NO_TERMS, startOfTerm, termBefore, termsFrom } from './log-view.ts';
 import type { AppendHeader, AppendReply } from './message.ts';
 import { emit, send } from './output.ts';
-import { becomeProbe, becomeReplicate, type Progress } from './progress.ts';
-import { chunkDue, onSnapshotTick, requestChunk, startSnapshot } from './snapshot-sender.ts';
+import { becomeProbe, becomeReplicate, pauseReplication, type Progress } from './progress.ts';
+import { chunkDue, noteEcho, onSnapshotTick, requestChunk, startSnapshot } from './snapshot-sender.ts';
 import { type CoreState, type LeaderRole, nextProgressId, type Peer } from './state.ts';
 import { firstProgress } from './transitions.ts';
 
@@ -120,6 +120,12 @@ export function sendEmpty(state: CoreState, leader: LeaderRole, progress: Progre
   });
 }
 
+/** Sends everybody a heartbeat whose answer can be told from those to all earlier ones. */
+export function startRound(state: CoreState, leader: LeaderRole): void {
+  leader.round += 1;
+  for (const progress of leader.progress.values()) sendEmpty(state, leader, progress);
+}
+
 /** Sends `progress` what it can take now: a probe, the next append of the window, or nothing. */
 export function advance(state: CoreState, leader: LeaderRole, progress: Progress): void {
   if (leader.openSequence !== null || progress.sending || !isConnected(state, progress.peer)) return;
@@ -217,6 +223,7 @@ export function onAppendReply(state: CoreState, leader: LeaderRole, from: NodeId
   if (reply.progressId !== progress.progressId) return;
   if (progress.logEnd === null || reply.logEnd > progress.logEnd) progress.logEnd = reply.logEnd;
   noteContact(state, progress);
+  noteEcho(state, progress, reply.round);
   if (reply.round > progress.round) progress.round = reply.round;
   if (reply.logStart > progress.logStart) progress.logStart = reply.logStart;
   switch (reply.outcome.kind) {
@@ -266,10 +273,10 @@ export function onProgressTick(state: CoreState, leader: LeaderRole, progress: P
   if (due === null || state.now < due) return;
   const silent =
     progress.unansweredSince !== null && state.now >= progress.unansweredSince + state.config.electionTimeoutMax;
-  if (progress.kind === 'snapshot') onSnapshotTick(state, progress);
+  if (progress.kind === 'snapshot' && onSnapshotTick(state, leader, progress)) return startRound(state, leader);
   if (silent && progress.kind === 'replicate') {
-    becomeProbe(progress, nextProgressId(state), progress.verified ? progress.match : state.log.end);
-    return advance(state, leader, progress);
+    pauseReplication(progress);
+    return sendEmpty(state, leader, progress);
   }
   if (progress.kind === 'probe') progress.probes += 1;
   sendEmpty(state, leader, progress);

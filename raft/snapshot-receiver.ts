@@ -25,8 +25,9 @@ export function onSnapshotChunk(state: CoreState, role: FollowerRole, from: Node
   if (state.storing !== null) return; // the answer to what is being stored tells where to go on
   if (meta.last.end <= state.highWatermark) return reply(state, from, progressId, meta.bytes);
   const known = role.snapshot !== null && role.snapshot.from === from && role.snapshot.progressId === progressId;
+  // A chunk that takes longer than an election timeout finds a new role. The driver still knows what it has stored.
   const incoming: IncomingSnapshot =
-    known && role.snapshot !== null ? role.snapshot : { from, progressId, meta, position: 0 };
+    known && role.snapshot !== null ? role.snapshot : { from, progressId, meta, position: chunk.position };
   role.snapshot = incoming;
   if (chunk.position !== incoming.position) return reply(state, from, progressId, incoming.position);
   state.storing = chunk.position + chunk.bytes >= meta.bytes ? 'last chunk' : 'chunk';

@@ -11,7 +11,7 @@ import { type ByteCount, byteCount, type Millis, millis } from './ids.ts';
 import type { SnapshotMeta, SnapshotReply } from './message.ts';
 import { emit } from './output.ts';
 import { becomeReplicate, becomeSnapshot, type Progress } from './progress.ts';
-import { type CoreState, nextProgressId } from './state.ts';
+import { type CoreState, type LeaderRole, nextProgressId } from './state.ts';
 
 /** From now on this follower gets a snapshot instead of appends; nothing is asked for yet. */
 export function startSnapshot(state: CoreState, progress: Progress): void {
@@ -23,7 +23,7 @@ export function startSnapshot(state: CoreState, progress: Progress): void {
 export function requestChunk(state: CoreState, progress: Progress, position: ByteCount): void {
   const meta = progress.snapshot?.meta ?? null;
   progress.sending = true;
-  progress.snapshot = { meta, position, askedAt: state.now };
+  progress.snapshot = { meta, position, askedAt: state.now, round: null, resends: progress.snapshot?.resends ?? 0 };
   emit(state, {
     kind: 'send-snapshot',
     peer: progress.peer,
@@ -40,7 +40,7 @@ export function onSnapshotSent(state: CoreState, progress: Progress, meta: Snaps
   assert(meta.last.end <= state.log.end, () => `snapshot at ${meta.last.end} beyond the log end ${state.log.end}`);
   if (progress.kind !== 'snapshot' || progress.snapshot === null) return;
   progress.sending = false;
-  progress.snapshot = { meta, position: progress.snapshot.position, askedAt: state.now };
+  progress.snapshot = { ...progress.snapshot, meta, askedAt: state.now };
 }
 
 /**
@@ -50,28 +50,48 @@ export function onSnapshotReply(state: CoreState, progress: Progress, reply: Sna
   const meta = progress.snapshot?.meta ?? null;
   if (progress.kind !== 'snapshot' || meta === null) return false;
   if (reply.position < meta.bytes) {
-    if (!progress.sending) requestChunk(state, progress, byteCount(reply.position));
+    // A chunk that was sent twice may be answered twice, which would double all later ones.
+    const isRepeated = progress.snapshot?.position === reply.position && progress.snapshot.resends > 0;
+    if (!progress.sending && !isRepeated) requestChunk(state, progress, byteCount(reply.position));
     return false;
   }
   progress.match = meta.last.end;
   progress.verified = true;
   progress.next = meta.last.end;
   becomeReplicate(progress);
+  // The heartbeats behind the last chunk will be refused, which says nothing about the appends behind them.
+  progress.progressId = nextProgressId(state);
   return true;
 }
 
 /**
- * When the chunk that was sent last is sent again, unless it is answered: after an election timeout. Null: none is waited for. A
- * follower ignores a chunk while it stores another, and answers heartbeats all the while.
+ * When an unanswered chunk needs attention; null: none does. It may be queued on a slow link, so it counts as lost only after the
+ * follower has echoed a later round of heartbeats, and has had time to store it. That time grows if it was too short.
  */
-export function chunkDue({ config }: CoreState, { kind, snapshot, sending }: Progress): Millis | null {
+export function chunkDue({ config }: CoreState, { kind, snapshot, sending, round }: Progress): Millis | null {
   if (kind !== 'snapshot' || snapshot === null || sending) return null;
-  return millis(snapshot.askedAt + config.electionTimeoutMax);
+  if (snapshot.round === null) return millis(snapshot.askedAt + config.heartbeat);
+  if (round < snapshot.round) return null;
+  return millis(snapshot.askedAt + config.electionTimeoutMax * 2 ** Math.min(snapshot.resends, 2));
 }
 
-/** Time passed: the chunk is sent again when it is due. */
-export function onSnapshotTick(state: CoreState, progress: Progress): void {
+/** Call before `progress.round` rises to `round`. */
+export function noteEcho(state: CoreState, progress: Progress, round: number): void {
+  const { snapshot } = progress;
+  if (snapshot?.round != null && progress.round < snapshot.round && snapshot.round <= round)
+    progress.snapshot = { ...snapshot, askedAt: state.now };
+}
+
+/** Time passed: a lost chunk is sent again. True: the caller must start a round of heartbeats. */
+export function onSnapshotTick(state: CoreState, leader: LeaderRole, progress: Progress): boolean {
+  const { snapshot } = progress;
   const due = chunkDue(state, progress);
-  if (progress.snapshot !== null && due !== null && state.now >= due)
-    requestChunk(state, progress, progress.snapshot.position);
+  if (snapshot === null || due === null || state.now < due) return false;
+  if (snapshot.round === null) {
+    progress.snapshot = { ...snapshot, round: leader.round + 1 };
+    return true;
+  }
+  progress.snapshot = { ...snapshot, resends: snapshot.resends + 1 };
+  requestChunk(state, progress, snapshot.position);
+  return false;
 }

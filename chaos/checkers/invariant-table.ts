@@ -135,6 +135,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   L10: 'every client is served again while one node or link stays impaired',
   L11: 'a lasting fault does not move leaders back and forth, and load on all nodes moves none',
   L12: 'the cluster status names a lasting fault',
+  L13: 'a leader sends a batch again only after a refusal or a reconnect',
   X2: 'simulated code uses no real clock, randomness, file or socket',
   assertion: 'no assertion in the product fails',
   error: 'simulated code throws no unexpected exception',

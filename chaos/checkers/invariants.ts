@@ -35,6 +35,7 @@ import { MetadataLogChecks } from './metadata-log-checks.ts';
 import { OrderlyStops } from './orderly-stops.ts';
 import { QueueLogs } from './queue-logs.ts';
 import type { QueueStates } from './queue-states.ts';
+import { watchResends } from './resent-batches.ts';
 import { Restarts } from './restarts.ts';
 import { StableOffsets } from './stable-offsets.ts';
 import { judgeVoterDomains } from './failure-domains.ts';
@@ -299,6 +300,7 @@ export class Invariants {
     if (!failed) {
       this.#restarts.begin(name, replica, this.#lives.has(life));
       this.#cuts.begin(name, replica);
+      watchResends(name, replica, (violation) => this.#cluster.world.fail(violation));
       if (id !== null) this.#listenToLog(id, replica, seen);
       this.durable.judgeEnd(node, name, replica);
       this.#disks.judgeBegin(node, name, replica);

@@ -105,7 +105,7 @@ export class LogHost implements Host, GroupHost {
     this.duplicateIds = new DuplicateIds(ports.clock);
     this.self = { node: settings.id, directory: store.identity.directory };
     this.incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
-    this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));
+    this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send), BACKLOG_BYTES_MAX);
     this.replicas = new Replicas(
       ports.clock,
       this.turns,

@@ -34,7 +34,7 @@ export async function fetchSnapshot(
   const { host, settings, replica } = group;
   for (let position = 0; ;) {
     const request = { name: settings.name, above, position };
-    const { value: chunk = 'later' } = await host.rpc.streams.call(node, SNAPSHOT_CHUNK, request, CHUNK_TIMEOUT_MS);
+    const { value: chunk = 'later' } = await host.rpc.streams.transfer(node, SNAPSHOT_CHUNK, request, CHUNK_TIMEOUT_MS);
     if (typeof chunk === 'string') return chunk;
     // Only below the high watermark is this log known to continue the snapshot.
     if (group.stopped !== null || chunk.meta.last.end > replica.highWatermark) return 'later';

@@ -160,8 +160,8 @@ export class ClusterNode implements NodeServices {
     this.ignoredOptions = new IgnoredOptions(ports);
     this.#found = new FoundLogs(store, ports.log);
     this.#waiters = new ImageWaiters(ports.clock, () => this.image());
-    this.#turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));
     const { writeBacklog } = memoryBudget(options.config, ports.host);
+    this.#turns = new TurnQueue(ports.clock, (send) => this.transport.together(send), writeBacklog);
     this.replicas = new Replicas(ports.clock, this.#turns, () => store.status().waitingBytes > writeBacklog);
     this.transport = createPeerTransport(transportOptions(config, ports, store, incarnation), this.#peerEvents());
     this.transport.onRoom(() => this.replicas.onRoom());

@@ -186,7 +186,7 @@ export class LogRepairs {
 
   async #ask(node: NodeId, group: GroupId, request: CopyRequest): Promise<CopyResponse | null> {
     if (this.#stopped || !this.#options.mayAsk(node, group)) return null;
-    const result = await this.#options.streams.call(node, COPY, { group, ...request }, COPY_TIMEOUT_MS);
+    const result = await this.#options.streams.transfer(node, COPY, { group, ...request }, COPY_TIMEOUT_MS);
     return result.kind === 'ok' ? result.value : null;
   }
 

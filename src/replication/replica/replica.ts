@@ -48,6 +48,8 @@ import { RangeDamaged, ReceiveBuffers } from '../../../storage/index.ts';
 import type { BatchRun, OffsetRange, Clock, ReplicaLog, StoredBatch } from '../../../storage/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
+import { catchUpBytes } from './catch-up-window.ts';
+import type { CatchUpShare } from './catch-up-window.ts';
 import type { Notice } from './notice.ts';
 import { LowWatermarkWaits } from './low-watermark-waits.ts';
 import { bringsData, receiveAppend, suffixOf } from './received-append.ts';
@@ -106,6 +108,8 @@ export class Replica {
   readonly #notices: Notice[] = [];
   /** Send effects that wait for the end of the turn or for room in the peer's queue; one per peer. */
   readonly #sends = new Map<NodeId, SendBatches>();
+  /** Null until a follower has had to catch up. */
+  #shares: Map<NodeId, CatchUpShare> | null = null;
   #proposed: readonly ProposedBatch[] = [];
   #received: ReceivedAppend | null = null;
   #chunk: Uint8Array | null = null;
@@ -228,6 +232,7 @@ export class Replica {
   close(): void {
     this.#closed = true;
     this.#sends.clear();
+    this.#updateShares();
     this.#notices.length = 0;
     this.#lowWaits.settle(null, false);
   }
@@ -239,7 +244,7 @@ export class Replica {
       // Metadata has a lane of its own: all else needs it, and it must not wait behind a follower's catching up.
       if (this.group !== METADATA_GROUP && this.#options.transport.room(peer) <= 0) continue;
       const reservation = this.#reserve(effect);
-      if (reservation === null) continue;
+      if (reservation === null || (reservation === undefined && !this.#fitsWindow(effect))) continue;
       this.#sends.delete(peer);
       this.#sendBatches(effect, reservation);
     }
@@ -250,6 +255,28 @@ export class Replica {
     const { throttle } = this.#options;
     const limits = throttle?.limitsOf(this.group, peer);
     return limits === undefined || this.hasVoter(peer) ? undefined : throttle?.reserve(limits, bytesMax);
+  }
+
+  /** Only committed batches wait for the catch-up window, so it never delays a follower that is up to date. */
+  #fitsWindow({ peer, header, bytesMax }: SendBatches): boolean {
+    if (header.prevOffset >= header.highWatermark || this.group === METADATA_GROUP || !this.leads) return true;
+    this.#shares ??= new Map();
+    const share = this.#shares.get(peer) ?? this.#options.turns.share(this, peer);
+    this.#shares.set(peer, share);
+    return share.acquire(bytesMax);
+  }
+
+  #updateShares(): void {
+    if (this.#shares === null) return;
+    const { role } = this.#core;
+    for (const [peer, share] of this.#shares) {
+      const isSending = role.kind === 'leader' && role.progress.get(peer)?.sending === true;
+      if (this.#closed || !isSending) {
+        share.endGrant();
+        this.#sends.delete(peer);
+      }
+      if (!share.update(this.#closed ? 0 : catchUpBytes(this.#core, peer))) this.#shares.delete(peer);
+    }
   }
 
   get hasSends(): boolean {
@@ -267,6 +294,7 @@ export class Replica {
 
   /** After a step, when nothing of it is half done any more: owner and ticks are told. */
   #settle(): void {
+    this.#updateShares();
     this.#deliverNotices();
     if (this.#lowWaits.size > 0) this.#lowWaits.settle(lowWatermark(this.#core), this.leads && !this.#closed);
     this.#announceDue();
@@ -321,6 +349,7 @@ export class Replica {
         this.#options.transport.send(effect.to, this.group, effect.message);
         return;
       case 'send-batches':
+        this.#shares?.get(effect.peer)?.endGrant();
         this.#sends.set(effect.peer, effect);
         this.#options.turns.add(this);
         return;
@@ -419,7 +448,7 @@ export class Replica {
     reservation?.settle(run.bytes);
     if (this.#closed) return;
     const { header, peer } = effect;
-    if (!this.leads || this.term !== header.term) return;
+    if (!this.leads || this.term !== header.term) return this.#updateShares();
     const { term, progressId, prevOffset, prevTerm, termStart, logStart, round } = header;
     // The log was cut at its beginning since: what is left would pass for all that the follower lacks.
     if (prevOffset < this.log.logStart) return this.#nothingSent(effect);

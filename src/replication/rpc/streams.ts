@@ -41,6 +41,8 @@ const ABORTED = rpcError('unavailable', 'the stream was aborted');
 const ROLES = ['caller', 'leader'] as const;
 /** What released nodes send for a method that has no target. */
 const NO_TARGET = { topicId: '', partition: 0 };
+/** No release serves it, so each refuses it at once, behind all that it has queued for the caller. */
+const PING: StreamMethod<null, StreamResult> = { name: 'stream.ping' };
 
 export class Streams {
   readonly turn: EndOfTurn;
@@ -123,6 +125,46 @@ export class Streams {
           resolve(result);
         },
       });
+    });
+  }
+
+  /**
+   * A {@link call} with a large response. The timeout does not count the time that request and response spend on a slow link: a
+   * retry would only queue a second copy. A ping follows the request after half of it, and another follows the response at its end.
+   */
+  transfer<Request, End extends StreamResult>(
+    node: NodeId,
+    method: StreamMethod<Request, End>,
+    request: Request,
+    timeoutMs: number,
+  ): Promise<End | StreamError> {
+    const { ports, transport } = this.#options;
+    const half = millis(timeoutMs / 2);
+    return new Promise((resolve) => {
+      let ping: CallerStream<never> | null = null;
+      let hasArrived = false;
+      const finish = (result: End | StreamError): void => {
+        timer.cancel();
+        ping?.abort();
+        stream.abort();
+        resolve(result);
+      };
+      const timeOut = (): void =>
+        finish(rpcError('unavailable', `timed out after ${timeoutMs} ms: node ${node} did not respond`));
+      const onPong = (): void => {
+        if (hasArrived) return timeOut();
+        hasArrived = true;
+        ping = null;
+        timer.cancel();
+        timer = ports.clock.setTimer(half, onLate);
+      };
+      const onLate = (): void => {
+        if (ping !== null && (transport.status(node)?.dataSilentMs ?? half) >= half) return timeOut();
+        ping ??= this.open(node, PING, null, { onEnd: onPong });
+        timer = ports.clock.setTimer(half, onLate);
+      };
+      let timer = ports.clock.setTimer(half, onLate);
+      const stream = this.open(node, method, request, { onEnd: finish });
     });
   }
 
