@@ -33,6 +33,10 @@ export type FlushPolicy = 'always' | 'interval' | 'os';
 /** Per-log settings; a change takes effect through `ReplicaLog.configure`. */
 export interface LogSettings {
   readonly flush: FlushPolicy;
+  /** Without `always`: the append that makes this many records unsynced waits for a sync. */
+  readonly flushMessages?: number;
+  /** Without `always`: a sync starts at most this long after a write. */
+  readonly flushMs?: number;
   readonly segmentBytesMax: number;
   /** Age of the newest record of a closed segment, milliseconds of wall time; null: kept for ever. */
   readonly retentionMs: number | null;

@@ -41,8 +41,10 @@ export class DurableCopies {
 
   /** The replica's durable end has moved, or it has just come to be. */
   judgeEnd(number: number, name: string, { core, log, group }: Replica): void {
-    // Where replicas vote, the node's setting does not count.
-    if (log.settings.flush !== 'always' && core.config.policy !== 'quorum') return void this.#catchingUp.add(log);
+    // In these cases `flush` does not count.
+    const syncsAll =
+      core.config.policy === 'quorum' || this.#cluster.node(number)?.node.options.config.topics.flushMessages === 1;
+    if (log.settings.flush !== 'always' && !syncsAll) return void this.#catchingUp.add(log);
     const platter = this.#platter(number);
     const held = platter.end(group);
     if (core.durableEnd <= held) return void this.#catchingUp.delete(log);

@@ -123,6 +123,7 @@ function drawSettings(random: Random, { compacted, migrants }: WorkloadShape): r
     ...(random.below(4) === 0 ? ['open.files.max=16'] : []),
     ...(random.below(4) === 0 ? ['replica.lag.time.max.ms=2000'] : []),
     ...(random.below(3) === 0 ? ['log.segment.bytes=1048576'] : []),
+    ...(random.below(3) === 0 ? [`log.flush.interval.${oneOf(random, 'messages=1', 'messages=5', 'ms=50')}`] : []),
   ];
 }
 

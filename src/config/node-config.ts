@@ -72,6 +72,8 @@ export interface TopicDefaults {
   readonly partitions: number;
   readonly offsets: InternalTopicSettings;
   readonly transactions: InternalTopicSettings;
+  readonly flushMessages: number | null;
+  readonly flushMs: number | null;
   readonly retentionMs: number;
   readonly retentionBytes: number;
   readonly segmentBytes: number;
@@ -224,6 +226,8 @@ function topicDefaults({ whole, optional }: Reading): TopicDefaults {
       replicationFactor: optional('transaction.state.log.replication.factor'),
       minInsyncReplicas: optional('transaction.state.log.min.isr'),
     },
+    flushMessages: optional('log.flush.interval.messages'),
+    flushMs: optional('log.flush.interval.ms'),
     retentionMs: whole('log.retention.ms'),
     retentionBytes: whole('log.retention.bytes'),
     segmentBytes: whole('log.segment.bytes'),

@@ -193,6 +193,12 @@ export const SETTINGS = {
     default: '10080',
     doc: 'Retention time for committed offsets of empty groups and of topics that a group no longer subscribes to.',
   },
+  'log.flush.interval.messages': {
+    kind: count(1, Number.MAX_SAFE_INTEGER),
+    default: null,
+    doc: 'Default flush.messages for topics.',
+  },
+  'log.flush.interval.ms': { kind: ms(0, Number.MAX_SAFE_INTEGER), default: null, doc: 'Default flush.ms for topics.' },
   'log.retention.ms': {
     kind: ms(-1, Number.MAX_SAFE_INTEGER),
     default: String(7 * DAY),

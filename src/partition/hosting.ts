@@ -678,6 +678,8 @@ function replicatesAlike(a: PartitionRecord, b: PartitionRecord): boolean {
 function sameSettings(a: LogSettings, b: LogSettings): boolean {
   return (
     a.flush === b.flush &&
+    a.flushMessages === b.flushMessages &&
+    a.flushMs === b.flushMs &&
     a.segmentBytesMax === b.segmentBytesMax &&
     a.retentionMs === b.retentionMs &&
     a.retentionBytes === b.retentionBytes &&

@@ -40,6 +40,8 @@ export interface PartitionSettings {
 /** What the node's own configuration says for topics that say nothing. */
 export interface NodeTopicDefaults {
   readonly flush: FlushPolicy;
+  readonly flushMessages?: number | null;
+  readonly flushMs?: number | null;
   /** -1: no bound. */
   readonly retentionMs: number;
   readonly retentionBytes: number;
@@ -49,6 +51,8 @@ export interface NodeTopicDefaults {
 
 /** Coordinators and queues advance their log start every few MiB, but disk space is freed only in whole segments. */
 const INTERNAL_SEGMENT_BYTES = 16 << 20;
+/** Timers cannot wait for much longer, and an earlier sync does no harm. */
+const FLUSH_MS_MAX = 86_400_000;
 const UNBOUNDED = -1;
 /** The same for all nodes: followers are to forget what their leader forgets. */
 const PRODUCER_EXPIRATION = 'producer.id.expiration.ms';
@@ -83,6 +87,15 @@ function finite(value: number): number | null {
   return value >= Number.MAX_SAFE_INTEGER ? null : value;
 }
 
+/** Kafka's flush settings only add syncs. The journal is the cheapest way to sync every record. */
+function addedSyncs(messages: number | null, ms: number | null): Partial<LogSettings> {
+  if (messages === 1 || ms === 0) return { flush: 'always' };
+  return {
+    ...(messages !== null && { flushMessages: messages }),
+    ...(ms !== null && { flushMs: Math.min(ms, FLUSH_MS_MAX) }),
+  };
+}
+
 /** As they are at `node`: but for what the controller decides by, a broker may have its own defaults. */
 export function partitionSettings(
   image: MetadataImage,
@@ -115,6 +128,10 @@ export function partitionSettings(
     log: {
       // A voter that lost what it acknowledged would elect who lacks it, too: nobody can leave it out, as an ISR does.
       flush: quorum ? 'always' : ((topicConfig(image, topic, 'flush', node) ?? defaults.flush) as FlushPolicy),
+      ...addedSyncs(
+        finite(set('flush.messages', defaults.flushMessages ?? Infinity)),
+        finite(set('flush.ms', defaults.flushMs ?? Infinity)),
+      ),
       segmentBytesMax: segmentBytes(segmentBytesMax, indexBytesMax, indexIntervalBytes),
       retentionMs: bounded(set('retention.ms', defaults.retentionMs)),
       retentionBytes: bounded(set('retention.bytes', defaults.retentionBytes)),

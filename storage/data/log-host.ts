@@ -61,7 +61,7 @@ export interface LogHostOptions {
 /** Who, besides the segments, finds out that there is no space, or no file handle. */
 export type SpaceWaiter = 'free bytes' | 'journal' | 'key-value store' | 'file handles' | 'rescue';
 
-type TimerName = 'checkpoint' | 'space' | 'interval' | 'lag' | 'wipe';
+type TimerName = 'checkpoint' | 'space' | `sync ${number}` | 'lag' | 'wipe';
 
 /** One per store. */
 export class LogHost implements LogEnvironment {
@@ -80,7 +80,8 @@ export class LogHost implements LogEnvironment {
   #lagging = new Set<HostedLog>();
   #awaiting: { readonly log: HostedLog; readonly sequence: number }[] = [];
   readonly #full = new Set<HostedLog>();
-  readonly #unsynced = new Set<HostedLog>();
+  /** By their sync interval. */
+  readonly #unsynced = new Map<number, Set<HostedLog>>();
   readonly #waiters = new Map<SpaceWaiter, LogFailure>();
   #freeBytes: number | null = null;
   /** Not null while the store closes: nobody waits for space any more. */
@@ -131,10 +132,7 @@ export class LogHost implements LogEnvironment {
 
   touch(log: HostedLog): void {
     this.#touched.add(log);
-    if (log.settings.flush === 'interval') {
-      this.#unsynced.add(log);
-      this.#after('interval', this.#options.limits.flushIntervalMs, () => void this.#syncInterval());
-    }
+    if (log.settings.flush !== 'always') this.#scheduleSync(log);
     this.watchSpace();
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -245,7 +243,7 @@ export class LogHost implements LogEnvironment {
     this.#touched.delete(log);
     this.#lagging.delete(log);
     this.#full.delete(log);
-    this.#unsynced.delete(log);
+    for (const logs of this.#unsynced.values()) logs.delete(log);
     this.#options.checkpointer.forget(log.group);
   }
 
@@ -302,9 +300,17 @@ export class LogHost implements LogEnvironment {
     }
   }
 
-  async #syncInterval(): Promise<void> {
-    const logs = [...this.#unsynced];
-    this.#unsynced.clear();
+  #scheduleSync(log: HostedLog): void {
+    const { flush, flushMs = Infinity } = log.settings;
+    const interval = Math.min(flushMs, flush === 'interval' ? this.#options.limits.flushIntervalMs : Infinity);
+    if (interval === Infinity) return;
+    this.#unsynced.set(interval, (this.#unsynced.get(interval) ?? new Set<HostedLog>()).add(log));
+    this.#after(`sync ${interval}`, interval, () => void this.#syncInterval(interval));
+  }
+
+  async #syncInterval(interval: number): Promise<void> {
+    const logs = this.#unsynced.get(interval) ?? [];
+    this.#unsynced.delete(interval);
     for (const log of logs) {
       if (log.pipeline.stopped || log.offline || this.#onStuck !== null) continue;
       await log.sync();

@@ -8,7 +8,7 @@
  * - always: done when the journal is durable. The segments follow, several batches in one write, through the page cache, and
  *   are synced by checkpoints; until then the tail has the bytes. Bulk data goes the other way round (`segment-references.ts`).
  * - os, interval: done when the segment write has returned, and the journal is durable with what it got of the change.
- *   A change with a sync barrier (`batch/sync-barrier.ts`) is done only when the segments are synced.
+ *   A change with a sync barrier (`batch/sync-barrier.ts`), or one that reaches `flushMessages`, is done only when the segments are synced.
  * - A cut waits for its journal record before it touches the files; under os and interval it is synced, and the journal
  *   told so, before the next batch is written: else a power loss could bring the old batches back behind the new ones.
  * - Under os and interval the batches of a term wait for the journal record that says where it was opened.
@@ -65,6 +65,8 @@ export class LogPipeline {
   #waiting: Waiting[] = [];
   /** Appends since the last capture are marked in the journal (os, interval). */
   #marked = false;
+  /** Since the last sync that an append waited for. An earlier process may have left any number. */
+  #unsyncedRecords = Infinity;
   #stopped = false;
 
   constructor(options: PipelineOptions) {
@@ -121,7 +123,7 @@ export class LogPipeline {
       if (step.batch === null ? step.operation.kind === 'reset' : isErasureMark(step.batch.bytes))
         this.#options.environment.wipeJournal();
     }
-    if (!isJournaled && steps.some(({ batch }) => batch !== null && isSyncBarrier(batch.bytes)))
+    if (!isJournaled && this.#isSyncDue(steps))
       this.#work.push({ kind: 'barrier', run: () => this.#options.set.sync(), abandon: () => undefined });
     const worked = this.#work.assigned > before;
     this.#waiting.push({ sequence, ordinal: worked && !isJournaled ? this.#work.assigned : 0, done });
@@ -194,6 +196,19 @@ export class LogPipeline {
       this.#work.push({ kind: 'barrier', run, abandon: () => resolve(false) });
       this.#work.pump();
     });
+  }
+
+  /** Counts the records of a change that bypasses the journal. True: it must wait for a sync of the segments. */
+  #isSyncDue(steps: readonly LogStep[]): boolean {
+    const { flushMessages } = this.#options.owner.settings;
+    let isDue = false;
+    for (const { batch } of steps) {
+      if (batch === null) continue;
+      this.#unsyncedRecords += batch.position.end - batch.position.base;
+      isDue ||= isSyncBarrier(batch.bytes) || (flushMessages !== undefined && this.#unsyncedRecords >= flushMessages);
+    }
+    if (isDue) this.#unsyncedRecords = 0;
+    return isDue;
   }
 
   /** Batches behind one that waits for its sync to start share that sync for free. */

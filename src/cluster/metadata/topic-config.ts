@@ -98,9 +98,15 @@ export const TOPIC_CONFIGS: readonly ConfigDefinition[] = [
     count,
     String(LONG_MAX),
     'log.flush.interval.messages',
-    'Ignored: use `flush` instead.',
+    'Sync before acknowledging once this many records are unsynced. It never weakens `flush`.',
   ),
-  topicConfig('flush.ms', milliseconds, String(LONG_MAX), 'log.flush.interval.ms', 'Ignored: use `flush` instead.'),
+  topicConfig(
+    'flush.ms',
+    milliseconds,
+    String(LONG_MAX),
+    'log.flush.interval.ms',
+    'Start a sync at most this long after a write. It never weakens `flush`.',
+  ),
   topicConfig(
     'index.interval.bytes',
     { kind: 'integer', min: 64, max: INT32_MAX },
