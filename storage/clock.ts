@@ -23,8 +23,9 @@ export interface Clock {
   /**
    * Calls `callback` once, at least `delay` from now, in a fresh turn. A timer alone keeps no process alive.
    * An `aligned` timer may fire sooner, at the next multiple of `delay`, so that periodic work shares one wake-up.
+   * A `long` timer also counts the time by which a test advances the clock meanwhile.
    */
-  setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer;
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned' | 'long' | 'aligned-long'): Timer;
   /** Calls `callback` once at the end of this turn of the event loop (after I/O callbacks): the place to coalesce work. */
   defer(callback: () => void): void;
   /** The share of recent time in which the event loop was working instead of waiting for input, from 0 to 1. */

@@ -119,6 +119,8 @@ export interface CompactionNeed {
   readonly ratio: number;
   /** Worth it: the ratio is reached, or a record is older than the log's `maxLagMs`. */
   readonly isDue: boolean;
+  /** Set if it is due only for expired tombstones or producers: the pass need not go beyond this offset. */
+  readonly end?: Offset;
 }
 
 /**
@@ -255,7 +257,7 @@ export interface ReplicaLog {
    * Keeps the newest record of each key in the closed segments below `stableEnd` (where everything is committed and no
    * transaction is open) that a checkpoint covers; does nothing unless `settings.compact`. Records of `aborted` transactions (all that
    * end below, ascending by marker) go. Resolves to the bytes freed; rejects with the log's failure. One at a time.
-   * With `keepsTombstones`, no tombstone or transaction marker expires.
+   * With `keepsTombstones`, no tombstone or transaction marker expires. Batches below `expiredEnd` are not kept for their producers.
    */
   compact(
     wallNow: number,
@@ -263,9 +265,10 @@ export interface ReplicaLog {
     aborted: readonly AbortedRange[],
     limits?: CompactionLimits,
     keepsTombstones?: boolean,
+    expiredEnd?: number,
   ): Promise<number>;
   /** Null: nothing is to be compacted. What no checkpoint covers counts too. */
-  compactionNeed(wallNow: number, stableEnd: Offset): CompactionNeed | null;
+  compactionNeed(wallNow: number, stableEnd: Offset, expiredEnd?: number): CompactionNeed | null;
   /** Closes the segment that is written when it is older than the settings allow; rejects with the log's failure. */
   rollIfOld(wallNow: number): Promise<void>;
   /** Closes it now, so that a later trim can delete all present files. */

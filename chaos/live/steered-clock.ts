@@ -8,6 +8,7 @@
  */
 import type { Millis } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
+import { LongTimers } from '../sim/long-timers.ts';
 
 /** What a clock is to do wrong; the harness sends it to the node's process. */
 export interface ClockFaultState {
@@ -25,6 +26,7 @@ export function soundClock(): ClockFaultState {
 
 export class SteeredClock implements Clock {
   readonly #clock: Clock;
+  readonly #longTimers: LongTimers = new LongTimers(this);
   #faults: ClockFaultState = soundClock();
   /** Real and steered time when the rate changed. */
   #since: number;
@@ -40,7 +42,9 @@ export class SteeredClock implements Clock {
   steer(change: Partial<ClockFaultState>): void {
     this.#steered = this.now();
     this.#since = this.#clock.now();
+    const { advancedMs } = this;
     this.#faults = { ...this.#faults, ...change };
+    if (this.advancedMs > advancedMs) this.#longTimers.advance(this.advancedMs - advancedMs);
   }
 
   now(): Millis {
@@ -55,7 +59,8 @@ export class SteeredClock implements Clock {
     return this.#faults.advancedMs ?? 0;
   }
 
-  setTimer(delay: Millis, callback: () => void): Timer {
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned' | 'long' | 'aligned-long'): Timer {
+    if (timing === 'long' || timing === 'aligned-long') return this.#longTimers.set(delay, callback);
     return this.#clock.setTimer((delay / this.#faults.rate) as Millis, callback);
   }
 

@@ -9,6 +9,7 @@ import { millis } from '../../raft/index.ts';
 import type { Millis, Random } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import type { Life } from './life.ts';
+import { LongTimers } from './long-timers.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** Places in `MachineClock`'s numbers. */
@@ -33,6 +34,7 @@ export class MachineClock {
   leaps = 0;
   /** The part of the skew that every machine shares; see `Clock.advancedMs`. */
   advancedMs = 0;
+  readonly #longTimers = new Map<LongTimers, Life>();
   #frozen: { readonly at: number; readonly since: number; readonly waiting: (() => void)[] } | null = null;
   /** Timers fire up to so many milliseconds before or after they are due. */
   timers: { readonly early: number; readonly late: number } = { early: 0, late: 0 };
@@ -129,6 +131,15 @@ export class MachineClock {
   advance(milliseconds: number): void {
     this.advancedMs += milliseconds;
     this.setWallSkew(this.skew + milliseconds);
+    for (const timers of this.#longTimers.keys()) timers.advance(milliseconds);
+  }
+
+  /** Timers that {@link advance} moves while the process lives. */
+  longTimers(life: Life, clock: Clock): LongTimers {
+    for (const [timers, { alive }] of this.#longTimers) if (!alive) this.#longTimers.delete(timers);
+    const timers = new LongTimers(clock);
+    this.#longTimers.set(timers, life);
+    return timers;
   }
 
   #number(index: number): number {
@@ -152,6 +163,7 @@ class SimTimer implements Timer {
 export class SimClock implements Clock {
   readonly #life: Life;
   readonly #clock: MachineClock;
+  #longTimers: LongTimers | null = null;
 
   constructor(life: Life, clock: MachineClock) {
     this.#life = life;
@@ -170,8 +182,10 @@ export class SimClock implements Clock {
     return this.#clock.advancedMs;
   }
 
-  setTimer(delay: Millis, callback: () => void): Timer {
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned' | 'long' | 'aligned-long'): Timer {
     const life = this.#life;
+    if (timing === 'long' || timing === 'aligned-long')
+      return (this.#longTimers ??= this.#clock.longTimers(life, this)).set(delay, callback);
     if (!life.alive) return new SimTimer(() => undefined);
     let isCancelled = false;
     const fire = (): void => {

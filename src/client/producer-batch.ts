@@ -83,6 +83,8 @@ export class PartitionQueue {
   failures = 0;
   /** The identity of the last acknowledged batch: the partition knows its sequence numbers. */
   acknowledgedAs: ProducerIdentity | null = null;
+  /** When the leader last acknowledged a batch; monotonic. */
+  acknowledgedAt = -Infinity;
   /** Records were refused, so the batches behind them need new sequence numbers: see {@link unnumber}. */
   hasGap = false;
   /** Lowered when a batch is split. */

@@ -60,6 +60,8 @@ export interface OutgoingRecord {
 }
 
 const WINDOW = 5;
+/** How long an acknowledgement shows that the leader knows this producer. A client is not told when producers expire. */
+const KNOWN_MS = 1000;
 const NO_HEADERS: NonNullable<OutgoingRecord['headers']> = [];
 const DUPLICATE = errorCode('DUPLICATE_SEQUENCE_NUMBER');
 const QUEUE_FULL = errorCode('POLICY_VIOLATION');
@@ -275,6 +277,7 @@ export class Producer {
     // A record that has timed out must not be sent for the first time.
     if (this.#isStrict) for (const queue of this.#queues.values()) this.#expireUnsent(queue);
     if (this.#options.idempotent && this.#identity === null) return this.#identify();
+    const now = this.#client.ports.clock.now();
     for (;;) {
       const byLeader = new Map<number, Sent[]>();
       for (const queue of this.#queues.values()) {
@@ -291,7 +294,7 @@ export class Producer {
           continue;
         }
         // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake the halves.
-        const isKnown = queue.acknowledgedAs === this.#identity;
+        const isKnown = queue.acknowledgedAs === this.#identity && now - queue.acknowledgedAt < KNOWN_MS;
         const inflightMax = this.#options.splitsBatches && !isKnown ? 1 : this.#options.inflightMax;
         const batch = queue.take(known.leader, inflightMax, this.#identity);
         if (batch === null) continue;
@@ -368,7 +371,10 @@ export class Producer {
     if (this.#closed !== null || !queue.isInFlight(batch)) return;
     if (answer === undefined)
       return this.#onError(queue, batch, new ClientError('protocol', 'the response omits this partition'));
-    if (answer.errorCode === 0) return queue.settle(batch, { baseOffset: answer.baseOffset });
+    if (answer.errorCode === 0) {
+      queue.acknowledgedAt = this.#client.ports.clock.now();
+      return queue.settle(batch, { baseOffset: answer.baseOffset });
+    }
     if (answer.errorCode === DUPLICATE) return queue.settle(batch, { baseOffset: null });
     const { reason, fit } = readBatchFit(answer.errorMessage ?? '');
     const error = refusal(answer.errorCode, `produce to ${queue.topic}-${queue.index}`, reason);

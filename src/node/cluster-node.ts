@@ -57,6 +57,7 @@ import {
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
+import { longNow } from '../platform/ports/index.ts';
 import { IgnoredOptions, reportIgnoredConfigs } from '../protocols/index.ts';
 import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
@@ -402,6 +403,7 @@ export class ClusterNode implements NodeServices {
       hooks: {
         wallNow: () => ports.clock.wallNow(),
         now: () => ports.clock.now(),
+        longNow: () => longNow(ports.clock),
         sink: ports.log,
         mayTakeMore: () => !this.replicas.isBacklogged(),
         inSession: () => this.serving.hasSession,

@@ -179,7 +179,7 @@ export class PartitionWrites {
         this.#refused.note(claimedProducer(bytes), { kind: 'storage', reason: 'the disk write queue is full' }),
       );
     const admitted = admitBatch(bytes, this.#partition.settings.admission, origin, this.#hooks.wallNow());
-    if (admitted.kind !== 'admitted') return done(admitted);
+    if (admitted.kind !== 'admitted') return done(this.#refused.note(claimedProducer(bytes), admitted));
     // Marking every batch of a Kafka producer is cheaper than looking for asserted headers in it.
     if (this.#partition.settings.isStream === true && !origin.internal && origin.isVerified !== true)
       stampUnverified(admitted.batch);

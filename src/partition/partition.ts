@@ -53,6 +53,8 @@ export interface PartitionHooks {
   readonly wallNow: () => number;
   /** Monotonic milliseconds. */
   readonly now: () => number;
+  /** For the age of producers; see `longNow`. Default: `now`. */
+  readonly longNow?: () => number;
   readonly sink: LogSink;
   /** Whether the controller has heard of this node within its session; else others may have been appointed. */
   readonly inSession: () => boolean;
@@ -124,7 +126,9 @@ export class Partition {
     this.#producers = new ProducerTracker({
       replica: () => this.replica,
       peers: () => hooks.producerPeers?.(id) ?? null,
-      now: hooks.now,
+      now: hooks.longNow ?? hooks.now,
+      wallNow: hooks.wallNow,
+      isAvailable: () => this.#isAvailable(),
       sink: hooks.sink,
       featureLevel: hooks.featureLevel,
       expirationMs: () => this.#settings.producerExpirationMs,
@@ -236,6 +240,11 @@ export class Partition {
     const pin = this.#settings.importing === undefined ? this.forwardPin : null;
     const allowed = Math.min(this.#wantedLogStart, pin ?? Infinity);
     if (allowed > this.logStart) this.replica.input({ kind: 'advance-log-start', to: toOffset(allowed) });
+  }
+
+  #isAvailable(): boolean {
+    if (!this.#hooks.inSession()) return false;
+    return this.#leading === null ? this.replica.status().leader !== null : this.#writes.unavailable('all') === null;
   }
 
   #reportPins(): void {
@@ -419,11 +428,19 @@ export class Partition {
    * Compacts what is decided, on leaders and followers alike; see `ReplicaLog.compact`. Nothing while producers are being read
    * from the log. Resolves to the bytes freed; rejects with the log's failure.
    */
-  async compact(limits?: CompactionLimits): Promise<number> {
+  async compact(limits?: CompactionLimits, endMax = Infinity): Promise<number> {
     const stableEnd = this.#failed === null ? this.#compactableEnd() : null;
     if (stableEnd === null) return 0;
     const { entries } = this.#producers.state.aborted;
-    return await this.replica.log.compact(this.#hooks.wallNow(), stableEnd, entries, limits, this.keepsTombstones());
+    const [end, { expiredEnd }] = [toOffset(Math.min(stableEnd, endMax)), this.#producers];
+    return await this.replica.log.compact(
+      this.#hooks.wallNow(),
+      end,
+      entries,
+      limits,
+      this.keepsTombstones(),
+      expiredEnd,
+    );
   }
 
   /** A replica that never receives a tombstone or a marker would keep the deleted key, or the open transaction. */
@@ -439,7 +456,9 @@ export class Partition {
   compactionNeed(): CompactionNeed | null {
     if (this.#failed !== null || !this.#settings.log.compact) return null;
     const stableEnd = this.#compactableEnd();
-    return stableEnd === null ? null : this.replica.log.compactionNeed(this.#hooks.wallNow(), stableEnd);
+    if (stableEnd === null) return null;
+    const need = this.replica.log.compactionNeed(this.#hooks.wallNow(), stableEnd, this.#producers.expiredEnd);
+    return need?.end !== undefined && this.keepsTombstones() ? { ...need, isDue: false } : need;
   }
 
   #compactableEnd(): Offset | null {

@@ -12,34 +12,24 @@
  * the log's end; a cut makes it stop, and nothing that it still reads is applied. A leader serves writes only when the
  * state covers its log (docs/internals/replication.md); those who wait go in the order in which they came, before any that comes later.
  */
-import { offset } from '../../raft/index.ts';
 import type { LogPosition, Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../../storage/batch/index.ts';
 import type { PrefixState, StoredBatch } from '../../storage/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
-import type { Replica } from '../replication/replica/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
+import { ProducerExpiry } from './producer-expiry.ts';
+import type { ExpiryOptions, SavedExpiry } from './producer-expiry.ts';
 import { hasPosition, positionAt, ProducerReplay, STATE_NAME } from './producer-replay.ts';
 import type { ProducerPeers } from './producer-replay.ts';
 import { ProducerState } from './producer-state.ts';
 
-/** Saved at the offset below which producers have expired. The log does not say when a batch was appended, so a replay needs it. */
-const EXPIRED_NAME = 'producers-expired';
-const EXPIRED_STATE = Buffer.from('{}');
 /** Bytes of log after which the state is saved again: bounds what a restart has to read. */
 const SAVE_EVERY_BYTES = 64 << 20;
 
-export interface TrackerOptions {
-  readonly replica: () => Replica;
+export interface TrackerOptions extends ExpiryOptions {
   readonly peers: () => ProducerPeers | null;
-  /** Monotonic milliseconds. */
-  readonly now: () => number;
   readonly sink: LogSink;
-  readonly featureLevel: (() => number) | undefined;
-  /** Producers of which nothing was seen for so long are forgotten (Kafka: producer.id.expiration.ms). */
-  readonly expirationMs: () => number;
-  readonly highWatermark: () => Offset;
   /** A rebuild that took its time covers the log, or is blocked. */
   readonly onProgress: () => void;
 }
@@ -55,12 +45,16 @@ export class ProducerTracker {
   #waiting: { readonly callback: () => void; readonly isRequest: boolean }[] = [];
   #releasing = false;
   #bytesSinceSave = 0;
-  /** Producers have expired below the first offset, and that is saved below the second. */
-  #expiredEnd = 0;
-  #savedExpiredEnd = 0;
+  readonly #expiry: ProducerExpiry;
 
   constructor(options: TrackerOptions) {
     this.#options = options;
+    this.#expiry = new ProducerExpiry(this.state, options);
+  }
+
+  /** See `ProducerExpiry.expiredEnd`. Valid while the state covers the log. */
+  get expiredEnd(): number {
+    return this.#expiry.expiredEnd;
   }
 
   /** The state covers the log, and nobody waits any more: `whenReady` would call back at once. */
@@ -114,7 +108,7 @@ export class ProducerTracker {
       this.#apply(bytes, now);
       this.#bytesSinceSave += bytes.length;
     }
-    this.#expire(now);
+    this.#expiry.onAppended(now);
     const { log } = this.#options.replica();
     this.state.aborted.trim(log.logStart);
     const last = batches.at(-1);
@@ -161,12 +155,11 @@ export class ProducerTracker {
 
   /** The log was opened, cut or reset: begin anew. */
   rebuild(): void {
-    this.#expiredEnd = 0;
-    this.#savedExpiredEnd = 0;
     const replica = this.#options.replica();
     const { log } = replica;
     if (log.logEnd === (this.#hasStartStates() ? 0 : log.logStart)) {
       this.state.clear();
+      this.#expiry.resume({ expiredEnd: 0, marks: [] });
       return this.#become('ready');
     }
     this.#become('rebuilding');
@@ -186,25 +179,18 @@ export class ProducerTracker {
     this.#become('failed');
   }
 
-  #expire(now: number): void {
-    this.#expiredEnd = Math.max(this.#expiredEnd, this.state.expire(now - this.#options.expirationMs()));
-    if (this.#expiredEnd === this.#savedExpiredEnd) return;
-    // A truncation would drop a state above the high watermark.
-    const { log } = this.#options.replica();
-    const end = Math.min(this.#expiredEnd, this.#options.highWatermark(), log.logEnd);
-    if (end <= this.#savedExpiredEnd) return;
-    this.#savedExpiredEnd = end;
-    log.saveState(EXPIRED_NAME, offset(end), EXPIRED_STATE);
+  checkExpiry(): void {
+    if (this.covers) this.#expiry.check();
   }
 
   async #run(replay: ProducerReplay): Promise<void> {
     const { log } = this.#options.replica();
     let isCovered = false;
     try {
-      const expired = await log.loadState(EXPIRED_NAME, log.logEnd);
+      const expiry = await this.#expiry.load();
       await replay.run(() => {
         isCovered = true;
-        this.#onCovered(expired?.end ?? 0);
+        this.#onCovered(expiry);
       });
     } catch (error) {
       // Thrown by a waiter, not by the log.
@@ -216,11 +202,9 @@ export class ProducerTracker {
     }
   }
 
-  #onCovered(expiredEnd: number): void {
-    this.#savedExpiredEnd = expiredEnd;
-    this.#expiredEnd = expiredEnd;
+  #onCovered(expiry: SavedExpiry): void {
     this.state.transactions.settle(this.#options.highWatermark());
-    this.state.expireBelow(expiredEnd);
+    this.#expiry.resume(expiry);
     if (this.#isStartUnsaved) this.#saveStart(this.#options.replica().log.logStart);
     this.#become('ready');
     this.#options.onProgress();

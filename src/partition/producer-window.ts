@@ -7,6 +7,7 @@
 import { buildBatch, readRecords, refuseCompressed } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import type { Clock } from '../../storage/index.ts';
+import { longNow } from '../platform/ports/index.ts';
 import type { ProposedBatch } from '../replication/replica/index.ts';
 import type { ProducerState } from './producer-state.ts';
 import type { ProducerBatch, ProducerWindow } from './producer.ts';
@@ -18,7 +19,7 @@ const ROW_BYTES = 32;
 const WINDOW_BYTES_MAX = 256;
 const WINDOWS_MAX = 1000;
 /** Three times librdkafka's default delivery timeout. */
-const RETRY_PERIOD_MS = 15 * 60_000;
+export const RETRY_PERIOD_MS = 15 * 60_000;
 
 /** What to append before the log start moves to `logStart`. At most half a segment, so that the move frees more than it writes. */
 export function windowBatches(
@@ -28,7 +29,7 @@ export function windowBatches(
   clock: Clock,
 ): readonly ProposedBatch[] {
   return state
-    .windowsBelow(logStart, clock.now() - RETRY_PERIOD_MS)
+    .windowsBelow(logStart, longNow(clock) - RETRY_PERIOD_MS)
     .slice(-Math.min(WINDOWS_MAX, Math.ceil(segmentBytes / 2 / WINDOW_BYTES_MAX)))
     .map((window) => ({ bytes: buildWindow(window, clock.wallNow()), offsets: 1 }));
 }

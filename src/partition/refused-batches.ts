@@ -1,9 +1,10 @@
 /**
- * Each producer's last batch that got a retriable refusal before the append. The batches in flight behind it get the same refusal.
+ * Each producer's last batch that was refused before the append. The batches in flight behind it get the same refusal if that is
+ * retriable, and are otherwise out of order.
  *
  * Told that they are out of order, librdkafka would bump its epoch and resend all unacknowledged batches of all partitions, which
- * duplicates those that are in a log already. And from a producer that the partition does not know yet, they would be appended
- * ahead of the refused batch.
+ * duplicates those that are in a log already. And from a producer that the partition does not know, or has forgotten, they would be
+ * appended ahead of the refused batch.
  */
 import type { PartitionRefusal } from './outcome.ts';
 import type { SequencedBatch } from './producer.ts';
@@ -26,7 +27,7 @@ export class RefusedBatches {
 
   /** Returns `refusal`. */
   note(batch: SequencedBatch | null, refusal: PartitionRefusal): PartitionRefusal {
-    if (batch === null || batch.firstSequence < 0 || !RETRIABLE.has(refusal.kind)) return refusal;
+    if (batch === null || batch.firstSequence < 0) return refusal;
     const { producerId, producerEpoch, lastSequence } = batch;
     this.#producers.delete(producerId);
     this.#producers.set(producerId, { refusal, producerEpoch, lastSequence, behind: 0 });
@@ -44,7 +45,8 @@ export class RefusedBatches {
     if (refused.behind === BEHIND_MAX || batch.firstSequence !== sequenceAfter(refused.lastSequence, 1)) return null;
     refused.lastSequence = batch.lastSequence;
     refused.behind += 1;
-    return refused.refusal;
+    if (RETRIABLE.has(refused.refusal.kind)) return refused.refusal;
+    return { kind: 'out-of-order-sequence', reason: `sequence ${batch.firstSequence} follows a refused batch` };
   }
 
   /** A batch of this producer was appended. */

@@ -2,7 +2,7 @@
  * Options that clients set and this node accepted without honouring, because a refusal would break existing programs.
  * Each is logged once and listed by `flotilla doctor` until a day after its last use.
  */
-import { limitedLog } from '../platform/ports/index.ts';
+import { limitedLog, longNow } from '../platform/ports/index.ts';
 import type { Clock, LogSink } from '../platform/ports/index.ts';
 
 /** Holds names only. An option's value may be a secret, so it belongs in none of these fields. */
@@ -59,7 +59,7 @@ export class IgnoredOptions {
     const effect = shortened(ignored.effect);
     const key = `${protocol}\0${option}\0${effect}`;
     const entry = this.#entries.get(key) ?? { protocol, option, effect, uses: new Map<string, number>() };
-    const now = this.#clock.now();
+    const now = longNow(this.#clock);
     if (now - (entry.uses.get(resource) ?? -Infinity) >= KEPT_MS)
       this.#log.log('warn', 'option is ignored', { protocol, option, resource, effect });
     touch(entry.uses, resource, now, RESOURCES_MAX);
@@ -67,7 +67,7 @@ export class IgnoredOptions {
   }
 
   list(): readonly IgnoredOptionUses[] {
-    const since = this.#clock.now() - KEPT_MS;
+    const since = longNow(this.#clock) - KEPT_MS;
     return [...this.#entries.values()].flatMap(({ uses, ...option }) => {
       const resources = [...uses].filter(([, at]) => at > since).map(([resource]) => resource);
       return resources.length === 0 ? [] : [{ ...option, resources }];

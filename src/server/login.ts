@@ -213,8 +213,10 @@ export class ClientLogin {
     if (login.expiresAt === null) return;
     const { clock } = this.security;
     const left = Math.max(0, login.expiresAt - clock.wallNow());
-    this.#expiry = clock.setTimer(millis(Math.min(left, TIMER_MAX_MS)), () =>
-      left > TIMER_MAX_MS ? this.#watchExpiry(login) : this.#end(`the token of ${login.principal} has expired`),
+    this.#expiry = clock.setTimer(
+      millis(Math.min(left, TIMER_MAX_MS)),
+      () => (left > TIMER_MAX_MS ? this.#watchExpiry(login) : this.#end(`the token of ${login.principal} has expired`)),
+      'long',
     );
   }
 

@@ -10,7 +10,8 @@
  *   the horizon (in the base timestamp field, as Kafka does), a later one drops it.
  * - Records of aborted transactions go. A marker stays while anything of its transaction is there, then until its own delete
  *   horizon; other control batches, records without a key and batches that cannot be read are left alone.
- * - The last batch of a segment keeps its place even when nothing is left in it, and so does the last one of a producer.
+ * - The last batch of a segment keeps its place even when nothing is left in it, and so does the last one of a producer
+ *   until that expires (`leftovers.ts`).
  */
 import {
   compressedBatch,

@@ -35,6 +35,8 @@ import { moved } from './file-moves.ts';
 import type { FileMove } from './file-moves.ts';
 import type { GroupRecord } from './group-record.ts';
 import { KeyOffsets } from './key-offsets.ts';
+import { LeftoverTracker } from './leftovers.ts';
+import type { ExpiryMoment } from './leftovers.ts';
 import { compactionNeed } from './log-life.ts';
 import { segmentGroups } from './segment-groups.ts';
 
@@ -59,10 +61,7 @@ export interface Compactable {
   whileMoving(action: () => Promise<void>): Promise<void>;
 }
 
-export interface CompactionOptions extends CompactionLimits {
-  readonly wallNow: number;
-  readonly deleteRetentionMs: number;
-  readonly keepsTombstones: boolean;
+export interface CompactionOptions extends CompactionLimits, ExpiryMoment {
   readonly minLagMs: number;
   /** Below it everything is committed, and no transaction is open. */
   readonly stableEnd: Offset;
@@ -76,6 +75,7 @@ interface Pass {
   readonly options: CompactionOptions;
   readonly keys: KeyOffsets;
   readonly transactions: CleanedTransactions;
+  readonly kept: LeftoverTracker;
   /** What lies from here on was not looked at, and stays as it is. */
   end: Offset;
 }
@@ -89,7 +89,7 @@ export async function compact(log: Compactable, options: CompactionOptions): Pro
   if (log.record().moving.length > 0) await log.store({ ...log.record(), moving: [] });
   const keys = new KeyOffsets(options.keyBytesMax);
   const transactions = new CleanedTransactions(options.aborted);
-  const pass: Pass = { log, options, keys, transactions, end: offset(0) };
+  const pass: Pass = { log, options, keys, transactions, kept: new LeftoverTracker(options), end: offset(0) };
   const seen: Segment[] = [];
   for (const segment of cleanable(set, log.record(), options)) {
     const fits = await seeSegment(pass, segment);
@@ -110,7 +110,10 @@ export async function compact(log: Compactable, options: CompactionOptions): Pro
   // As work on the files, which a deletion waits for: the record must not be back when the log is gone.
   await log.exclusively(async () => {
     const record = log.record();
-    if (done > record.cleaned && !log.isCut()) await log.store({ ...record, cleaned: offset(done) });
+    // A pass that stopped early has not seen all leftovers.
+    const isWhole = !set.segments.slice(0, -1).some(({ end }) => end > done && end <= record.cleaned);
+    const cleaned = offset(Math.max(done, record.cleaned));
+    if (isWhole && cleaned > 0 && !log.isCut()) await log.store({ ...record, cleaned, leftovers: pass.kept.leftovers });
   });
   return freed;
 }
@@ -188,15 +191,18 @@ type Group = readonly [Segment, ...Segment[]];
 
 /** Bytes that were freed; null: some of it was cut off, trimmed or removed meanwhile, and it stays as it is. */
 async function cleanGroup(pass: Pass, group: Group): Promise<number | null> {
-  const { log, keys, transactions, options } = pass;
+  const { log, keys, transactions, kept, options } = pass;
   const { set } = log;
   const end = group.at(-1)?.end;
   const clean = function* (batch: Buffer): Steps<Buffer | null> {
     const header = readBatchHeader(batch);
     if (header.baseOffset >= pass.end) return batch;
     const isLast = header.baseOffset + header.lastOffsetDelta + 1 === end;
-    const keepsPlace = isLast || transactions.isLastOfProducer(header);
-    return yield* cleanBatch(batch, keys, transactions, { ...options, keepsPlace });
+    const keepsPlace = isLast || (transactions.isLastOfProducer(header) && kept.needsLastBatch(header));
+    const left = yield* cleanBatch(batch, keys, transactions, { ...options, keepsPlace });
+    if (left === null) kept.noteDropped(header);
+    else kept.noteKept(left === batch ? header : readBatchHeader(left));
+    return left;
   };
   if (group.length === 1) {
     const [segment] = group;

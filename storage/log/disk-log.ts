@@ -303,10 +303,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.set.segments.slice(0, -1).map(({ end }) => end);
   }
 
-  compactionNeed(wallNow: number, stableEnd: Offset): CompactionNeed | null {
+  compactionNeed(wallNow: number, stableEnd: Offset, expiredEnd = 0): CompactionNeed | null {
     // A hole below the log start is not listed, but stops the cleaner until a repair drops it.
     if (this.holes.list.length === 0 && this.set.segments.some(({ holes }) => holes.length > 0)) this.onHoles();
-    return this.#cleaner.need(wallNow, stableEnd);
+    return this.#cleaner.need(wallNow, stableEnd, expiredEnd);
   }
 
   roll(): Promise<void> {
@@ -446,8 +446,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   /** The capture goes to the store now; answers the record to put there. Since it was made, files may have been moved, or cut. */
   issued(capture: LogCapture): GroupRecord {
     const segments = this.#moves.patched(capture.record.segments);
-    const { moving, cleaned, compactedEnd } = this.#record;
-    this.#record = { ...capture.record, segments, moving, cleaned, compactedEnd };
+    const { moving, cleaned, compactedEnd, leftovers } = this.#record;
+    this.#record = { ...capture.record, segments, moving, cleaned, compactedEnd, leftovers };
     return { ...this.#record, compactedEnd: this.#heldCompactedEnd ?? compactedEnd };
   }
 

@@ -9,6 +9,7 @@ import type { GroupId, HardState, LogPosition, Offset, TermStart, Voter } from '
 import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } from '../json.ts';
 import type { FlushPolicy, LogFailure } from '../replica-log.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
+import type { Leftovers } from './leftovers.ts';
 import { termBefore } from './log-state.ts';
 import type { LogFacts } from './log-state.ts';
 
@@ -28,6 +29,8 @@ export interface GroupRecord {
   readonly cleaned: Offset;
   /** How far passes had looked that replaced a segment, those that never ended included; see `ReplicaLog.compactedEnd`. */
   readonly compactedEnd: Offset;
+  /** Of the last compaction. Absent if there was none, or an earlier release ran it. */
+  readonly leftovers?: Leftovers | undefined;
   /** Saved states: name and ends, ascending. */
   readonly states: readonly (readonly [name: string, ends: readonly number[]])[];
   readonly lossy: boolean;
@@ -117,6 +120,8 @@ interface GroupJson {
   readonly segments: readonly SegmentTuple[];
   /** One per segment. A separate key, because the first release ignores unknown keys but refuses longer tuples. */
   readonly writtenAt?: readonly (number | null)[];
+  readonly firstTimestamps?: readonly (number | null)[];
+  readonly leftovers?: Leftovers | undefined;
   readonly moving: readonly number[];
   /** Absent: 0. */
   readonly cleaned?: number;
@@ -160,6 +165,8 @@ export function encodeGroupRecord(record: GroupRecord): Buffer {
       lastCrc,
     ]),
     writtenAt: record.segments.map(({ writtenAt }) => writtenAt),
+    firstTimestamps: record.segments.map(({ firstTimestamp }) => firstTimestamp ?? null),
+    leftovers: record.leftovers,
     moving: record.moving,
     cleaned: record.cleaned,
     compactedEnd: record.compactedEnd,
@@ -201,8 +208,10 @@ export function decodeGroupRecord(bytes: Uint8Array): GroupRecord | string {
       lastBatch,
       lastCrc: lastCrc ?? null,
       writtenAt: json.writtenAt?.[index] ?? null,
+      firstTimestamp: json.firstTimestamps?.[index] ?? null,
       largest: timestamp === null ? null : { timestamp, offset: offset(at) },
     })),
+    leftovers: json.leftovers,
     moving: json.moving,
     cleaned: offset(json.cleaned ?? 0),
     compactedEnd: offset(json.compactedEnd ?? json.cleaned ?? 0),
@@ -243,6 +252,7 @@ const isFlag: Check = (value) => typeof value === 'boolean';
 const isWholeList: Check = (value) => isListOf(value, isWhole);
 
 const isNullOrNumber: Check = (value) => value === null || typeof value === 'number';
+const isOptionalTimes: Check = (value) => value === undefined || (Array.isArray(value) && value.every(isNullOrNumber));
 const SEGMENT: readonly Check[] = [isWhole, isWhole, isWhole, isWhole, isNullOrNumber, isWhole];
 
 const isVote: Check = (value) => value === null || isVoter(value);
@@ -265,7 +275,10 @@ const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = 
   segments: listOf(
     (value): value is readonly unknown[] => isTuple(...SEGMENT)(value) || isTuple(...SEGMENT, isNullOrNumber)(value),
   ),
-  writtenAt: (value) => value === undefined || (Array.isArray(value) && value.every(isNullOrNumber)),
+  writtenAt: isOptionalTimes,
+  firstTimestamps: isOptionalTimes,
+  leftovers: (value) =>
+    value === undefined || (isJsonObject(value) && [value['horizon'], value['producerEnd']].every(isNullOrNumber)),
   moving: isWholeList,
   cleaned: (value) => value === undefined || isWhole(value),
   compactedEnd: (value) => value === undefined || isWhole(value),

@@ -15,6 +15,7 @@ import { compact, isCovered, needOf } from './compaction.ts';
 import type { Compactable } from './compaction.ts';
 import type { FileMove, FileMoves } from './file-moves.ts';
 import type { GroupRecord } from './group-record.ts';
+import { haveExpired } from './leftovers.ts';
 import type { HostedLog, LogEnvironment } from './log-environment.ts';
 import { drawOf, isOldSegment, segmentAgeMax } from './log-life.ts';
 import type { LogPipeline } from './log-pipeline.ts';
@@ -67,13 +68,17 @@ export class LogCleaner {
     return this.#log.offline || this.#hooks.closed();
   }
 
-  need(wallNow: number, stableEnd: Offset): CompactionNeed | null {
+  need(wallNow: number, stableEnd: Offset, expiredEnd: number): CompactionNeed | null {
     const log = this.#log;
     const { compact: isCompacted, life } = log.settings;
     if (!isCompacted || this.#ended) return null;
-    const need = needOf(log.set, { wallNow, minLagMs: life.minLagMs, stableEnd }, log.record.cleaned, life);
+    const { cleaned, compactedEnd, leftovers } = log.record;
+    const need = needOf(log.set, { wallNow, minLagMs: life.minLagMs, stableEnd }, cleaned, life);
     // A repair may have brought back records that an earlier pass had removed.
-    return need !== null && log.record.cleaned < log.record.compactedEnd ? { ...need, isDue: true } : need;
+    if (need !== null && (need.isDue || cleaned < compactedEnd)) return { ...need, isDue: true };
+    if (cleaned === 0 || cleaned > stableEnd || !haveExpired(leftovers, wallNow, expiredEnd)) return need;
+    if (log.set.segments.some(({ holes }) => holes.length > 0)) return need;
+    return { dirtyBytes: 0, ratio: 0, ...need, isDue: true, end: cleaned };
   }
 
   /** The end of the log is cut off, or all of it. */
@@ -126,6 +131,7 @@ export class LogCleaner {
     aborted: readonly AbortedRange[],
     limits: CompactionLimits = UNLIMITED,
     keepsTombstones = false,
+    expiredEnd = 0,
   ): Promise<number> {
     const log = this.#log;
     const { set } = log;
@@ -138,7 +144,7 @@ export class LogCleaner {
     const pace = (bytes: number): Pending =>
       this.#waiting > 0 ? Promise.reject(new CompactionStopped()) : limits.pace(bytes);
     try {
-      const options = { ...moment, deleteRetentionMs, keepsTombstones, aborted, ...limits, pace };
+      const options = { ...moment, deleteRetentionMs, keepsTombstones, expiredEnd, aborted, ...limits, pace };
       return await this.#rewrites.run(() => compact(this.#begin(), options));
     } catch (error) {
       if (error instanceof CompactionStopped || this.#ended) return 0;

@@ -19,19 +19,20 @@ export function segmentAgeMax({ life, compact }: LogSettings, draw: number): num
   return wanted === null ? null : Math.max(1, wanted - Math.floor(draw * Math.min(segmentJitterMs, wanted)));
 }
 
-/**
- * Whether `segment`, the active one, is to be closed. Looks from time to time: `seenAt` of the segment is when it was first
- * looked at with something in it.
- */
+/** Whether `segment`, the active one, is to be closed. */
 export function isOldSegment(segment: Segment, ageMax: number, wallNow: number): boolean {
   if (segment.bytes === 0) return false;
-  segment.seenAt ??= wallNow;
+  segment.seenAt ??= startOf(segment, wallNow);
   const largest = segment.largest?.timestamp ?? -1;
   const { firstTimestamp } = segment;
   if (firstTimestamp !== null && firstTimestamp >= 0 && largest - firstTimestamp > ageMax) return true;
-  if (wallNow - segment.seenAt > ageMax) return true;
-  // Of an earlier life: how long it has been there is told by its records only.
-  return segment.isFound && largest >= 0 && wallNow - largest > ageMax;
+  return wallNow - segment.seenAt > ageMax;
+}
+
+/** A segment from before the start whose first batch does not tell its age counts as old. Closing it early deletes nothing. */
+function startOf({ isFound, firstTimestamp, writtenAt }: Segment, wallNow: number): number {
+  if (!isFound) return Math.min(writtenAt ?? wallNow, wallNow);
+  return firstTimestamp !== null && firstTimestamp >= 0 && firstTimestamp <= wallNow ? firstTimestamp : -Infinity;
 }
 
 /** @param segments those that may be compacted; `cleaned`: below it everything was, once */

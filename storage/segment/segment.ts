@@ -32,6 +32,8 @@ export interface SegmentSummary {
   readonly largest: LargestTimestamp | null;
   /** Wall time of the last append; null if unknown. */
   readonly writtenAt: number | null;
+  /** Largest timestamp of the first batch; null or absent if unknown. */
+  readonly firstTimestamp?: number | null;
 }
 
 /** The bytes `[from, to)` should hold the offsets `[base, end)`. */
@@ -72,9 +74,9 @@ export class Segment {
   cuts = 0;
   /** Its file is being removed or replaced: a checkpoint that is at it meanwhile need not find it. */
   removed = false;
-  /** Largest timestamp of the first batch; null: not known, as it was written in an earlier life. */
-  firstTimestamp: number | null = null;
-  /** Wall time at which it was first looked at for its age. */
+  /** Largest timestamp of the first batch; null if the release that wrote it did not store that. */
+  firstTimestamp: number | null;
+  /** Wall time from which its age counts; null until the first check. */
   seenAt: number | null = null;
   /** It was there when the log was opened, with something in it. */
   readonly isFound: boolean;
@@ -106,6 +108,7 @@ export class Segment {
     this.lastCrc = summary.lastCrc;
     this.largest = summary.largest;
     this.writtenAt = summary.writtenAt;
+    this.firstTimestamp = summary.firstTimestamp ?? null;
     this.indexedFrom = summary.bytes;
     this.isFound = summary.bytes > 0;
     this.foundEnd = summary.end;
@@ -194,8 +197,8 @@ export class Segment {
   }
 
   summary(): SegmentSummary {
-    const { base, end, bytes, lastBatch, lastCrc, largest, writtenAt } = this;
-    return { base, end, bytes, lastBatch, lastCrc, largest, writtenAt };
+    const { base, end, bytes, lastBatch, lastCrc, largest, writtenAt, firstTimestamp } = this;
+    return { base, end, bytes, lastBatch, lastCrc, largest, writtenAt, firstTimestamp };
   }
 }
 

@@ -31,6 +31,7 @@ const RECORD: GroupRecord = {
       lastBatch: 400,
       lastCrc: 5,
       writtenAt: 9,
+      firstTimestamp: 5,
       largest: { timestamp: 7, offset: offset(3) },
     },
   ],

@@ -13,9 +13,11 @@
  */
 import { assert, millis } from '../../../raft/index.ts';
 import type { Millis, Random } from '../../../raft/index.ts';
-import type { Clock } from '../../../storage/index.ts';
+import type { Clock, Timer } from '../../../storage/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { LogMarker, PartitionLog, RecordRun, Settled } from '../log/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { checkEvery } from '../../platform/ports/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
@@ -48,6 +50,7 @@ export interface CoordinatorPartitionOptions {
   readonly patterns: TopicPatterns;
   readonly rebalances?: RebalanceHistory;
   readonly topics: () => TopicsView;
+  readonly featureLevel?: () => number;
 }
 
 export class CoordinatorPartition {
@@ -65,7 +68,7 @@ export class CoordinatorPartition {
   readonly #term: PartitionTerm;
   readonly #alarm: Alarm;
   #lastRequest: RequestNumber = 0;
-  #retentionDue: Millis;
+  #retentionChecks: Timer | null = null;
 
   constructor(options: CoordinatorPartitionOptions) {
     const { log, settings, clock, codec } = options;
@@ -94,7 +97,6 @@ export class CoordinatorPartition {
     const around = { codec, writer: this.writer, sink, patterns, topics, context, onDue };
     this.consumers = new ConsumerGroups({ ...around, downgrade: (group) => this.#classicEnd(group) });
     this.shares = new ShareGroups(around);
-    this.#retentionDue = millis(clock.now() + settings.offsetsRetentionCheckIntervalMs);
   }
 
   get partition(): number {
@@ -125,6 +127,10 @@ export class CoordinatorPartition {
     for (const id of this.image.groupIds()) this.#restore(id);
     for (const deferred of this.#deferred.splice(0)) deferred();
     this.#setAlarm();
+    const { clock, settings } = this.options;
+    // Until the first check, clients can return after an outage.
+    if (this.#active)
+      this.#retentionChecks = checkEvery(clock, settings.offsetsRetentionCheckIntervalMs, () => this.expireOffsets());
     return { groups: this.#groups.size + this.consumers.size + this.shares.size };
   }
 
@@ -145,6 +151,7 @@ export class CoordinatorPartition {
 
   #end(): void {
     this.#alarm.close();
+    this.#retentionChecks?.cancel();
     this.writer.close();
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
@@ -326,11 +333,11 @@ export class CoordinatorPartition {
 
   /** Sets the alarm to the next thing that is due. */
   #setAlarm(): void {
-    let next: Millis = this.#retentionDue;
+    let next = Infinity;
     for (const due of [this.writer.due(), this.consumers.due(), this.shares.due()])
       if (due !== null && due < next) next = due;
     for (const { due } of this.#groups.values()) if (due !== null && due < next) next = due;
-    this.#wakeAt(next);
+    if (next < Infinity) this.#wakeAt(millis(next));
   }
 
   /** Makes the alarm ring at `at` or before: a group's own alarm may be early, and so may this one. */
@@ -339,17 +346,12 @@ export class CoordinatorPartition {
   }
 
   #wake(): void {
-    const { clock, settings } = this.options;
-    const now = clock.now();
+    const now = this.options.clock.now();
     for (const group of [...this.#groups.values()].filter(({ due }) => due !== null && due <= now))
       this.#run(group, { kind: 'tick' });
     this.consumers.tick(now);
     this.shares.tick(now);
     this.writer.expire(now);
-    if (this.#retentionDue <= now) {
-      this.#retentionDue = millis(now + settings.offsetsRetentionCheckIntervalMs);
-      this.expireOffsets();
-    }
     this.#setAlarm();
   }
 
@@ -364,6 +366,7 @@ export class CoordinatorPartition {
       if (group !== undefined) this.forgetDeleted(group);
       this.deleteConsumerGroup(id, () => undefined);
     }
+    if ((this.options.featureLevel?.() ?? 0) >= FeatureLevel.V5) this.consumers.storeEmptySince();
   }
 
   /**

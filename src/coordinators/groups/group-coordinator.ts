@@ -99,7 +99,8 @@ export class GroupCoordinator {
     const forked = random.fork(`groups ${log.partition} ${log.term}`);
     const [codec, topics] = [this.#codec, () => topicsView(image())];
     const around = { settings, clock, random: forked, sink, codec, patterns, topics };
-    return new CoordinatorPartition({ log, ...around, rebalances: this.rebalances });
+    const featureLevel = (): number => image().featureLevel;
+    return new CoordinatorPartition({ log, ...around, featureLevel, rebalances: this.rebalances });
   }
 
   /** This node does not lead the partition any more, or not in `term`. Does nothing when a later term has begun already. */

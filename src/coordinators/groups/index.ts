@@ -24,3 +24,4 @@ export { updateShareState } from './share/share-state.ts';
 export { restoreGroup } from './restore-group.ts';
 export { CoordinatorImage } from './coordinator-image.ts';
 export { decodeShareRecord } from './share/share-record.ts';
+export { RESET_MARK, ROCKETMQ_MARK } from './offsets/offset-expiry.ts';

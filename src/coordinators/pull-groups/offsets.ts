@@ -5,7 +5,7 @@
  * its commits in order. reset-cursor.ts describes how a reset reaches running consumers.
  */
 import { millis } from '../../../raft/index.ts';
-import { offsetCommit, offsetFetch } from '../groups/index.ts';
+import { offsetCommit, offsetFetch, RESET_MARK, ROCKETMQ_MARK } from '../groups/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { LogSink, Timer } from '../../platform/ports/index.ts';
@@ -16,10 +16,8 @@ import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 import type { Reset, ResetCursor } from './reset-cursor.ts';
 
 const COLLECT_MS = millis(1000);
-/** Clients repeat unchanged offsets every 5 s. Writing them this often keeps them from expiring. */
+/** Clients repeat unchanged offsets every 5 s. They are written this often, so that a coordinator of an earlier release does not expire them. */
 const REFRESH_MS = 30_000;
-/** The metadata of an offset that was reset, until a consumer has followed. Written from feature level 3 on. */
-const RESET_MARK = 'rocketmq-reset';
 export const CONTEXT = { version: 7, clientId: 'rocketmq', clientHost: '' };
 const RETRIABLE: readonly number[] = [
   ERROR_CODES.COORDINATOR_LOAD_IN_PROGRESS.code,
@@ -77,7 +75,7 @@ function pendingReset(node: GroupNode, queue: GroupQueue): Reset | null {
 
 function isCurrent(node: GroupNode, commit: Commit): boolean {
   const stored = storedOffset(node, commit);
-  if (stored?.offset !== commit.offset || stored.metadata === RESET_MARK) return false;
+  if (stored?.offset !== commit.offset || stored.metadata !== ROCKETMQ_MARK) return false;
   return node.options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
 }
 
@@ -102,7 +100,7 @@ async function commitHere(node: GroupNode, commits: readonly Commit[]): Promise<
     return reset?.id === commit.reset ? null : reset;
   });
   const changed = commits.filter((commit, index) => refusals[index] === null && !isCurrent(node, commit));
-  const stored = await store(node, changed, '');
+  const stored = await store(node, changed, ROCKETMQ_MARK);
   return stored.kind === 'error' ? stored : ok(refusals.some((reset) => reset !== null) ? refusals : null);
 }
 

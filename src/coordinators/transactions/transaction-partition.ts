@@ -12,11 +12,11 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
-import type { Clock } from '../../../storage/index.ts';
+import type { Clock, Timer } from '../../../storage/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { PartitionLog } from '../log/index.ts';
-import { sleep } from '../../platform/ports/index.ts';
+import { checkEvery, sleep } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
@@ -32,6 +32,9 @@ import { isAbandoned } from './pooled-ids.ts';
 import { transactionRecord } from './transaction-record.ts';
 import { isEnded, isEnding } from './transaction.ts';
 import type { Transaction } from './transaction.ts';
+
+/** A new coordinator expires no id for this long, so that producers can return after an outage. */
+const RECONNECT_MS = 600_000;
 
 export interface TransactionPartitionOptions {
   readonly log: PartitionLog;
@@ -67,7 +70,7 @@ export class TransactionPartition {
   readonly #waiting = new Map<string, Set<() => void>>();
   #timeoutScan: Millis;
   readonly #open = new OpenTransactions();
-  #expiryScan: Millis;
+  #expiryScans: Timer | null = null;
 
   constructor(options: TransactionPartitionOptions) {
     const { log, settings, clock, sink, codec } = options;
@@ -97,7 +100,6 @@ export class TransactionPartition {
       onDue: (at) => this.#alarm.setBy(at),
     });
     this.#timeoutScan = millis(clock.now() + settings.timeoutScanMs);
-    this.#expiryScan = millis(clock.now() + settings.expiryScanMs);
   }
 
   get partition(): number {
@@ -214,6 +216,7 @@ export class TransactionPartition {
 
   #end(): void {
     this.#alarm.close();
+    this.#expiryScans?.cancel();
     this.#writer.close();
     const waiting = [...this.#waiting.values()].flatMap((waiters) => [...waiters]);
     this.#waiting.clear();
@@ -306,7 +309,12 @@ export class TransactionPartition {
   }
 
   #setAlarm(): void {
-    if (this.image.size > 0) this.#alarm.setBy(millis(Math.min(this.#timeoutScan, this.#expiryScan)));
+    if (this.image.size > 0 && this.#term.condition !== 'closed') {
+      const { clock, settings } = this.options;
+      const firstMs = Math.min(settings.expiryScanMs, RECONNECT_MS);
+      this.#expiryScans ??= checkEvery(clock, settings.expiryScanMs, () => this.#forgetExpired(), firstMs);
+      this.#alarm.setBy(this.#timeoutScan);
+    }
     const writes = this.#writer.due();
     if (writes !== null) this.#alarm.setBy(writes);
   }
@@ -319,10 +327,6 @@ export class TransactionPartition {
       this.#timeoutScan = millis(now + settings.timeoutScanMs);
       this.#abortTimedOut();
       this.abortAbandoned();
-    }
-    if (this.#expiryScan <= now) {
-      this.#expiryScan = millis(now + settings.expiryScanMs);
-      this.#forgetExpired();
     }
     this.#setAlarm();
   }

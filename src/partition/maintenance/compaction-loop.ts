@@ -1,5 +1,5 @@
 /**
- * The node's cleaner: closes segments that are old, and compacts its logs, leaders' and followers', one at a time.
+ * The node's cleaner: expires producers, closes segments that are old, and compacts its logs, leaders' and followers', one at a time.
  *
  * ```
  *  every log.cleaner.backoff.ms:  close old segments ─▶ the log with the greatest dirty ratio that is worth it ─▶ compact ─▶ again
@@ -65,10 +65,7 @@ export class CompactionLoop {
   start(): void {
     const { clock, settings } = this.#options;
     this.#waits = settings().backoffMs;
-    this.#timer = clock.setTimer(millis(this.#waits), () => {
-      this.#waits = null;
-      this.#running = this.#round();
-    });
+    this.#timer = clock.setTimer(millis(this.#waits), () => this.checkNow(), 'long');
   }
 
   /** Starts a round, unless one is running. */
@@ -102,6 +99,7 @@ export class CompactionLoop {
     // One after the other: a file is made for each.
     for (const partition of partitions()) {
       if (this.#stopped) return;
+      partition.producers.checkExpiry();
       await partition.rollIfOld(wallNow);
     }
     const done = new Set<Partition>();
@@ -137,7 +135,7 @@ export class CompactionLoop {
     const { topic, index } = partition.id;
     try {
       const keepsTombstones = partition.keepsTombstones();
-      const freed = await partition.compact(limits);
+      const freed = await partition.compact(limits, partition.compactionNeed()?.end);
       const ms = Math.round(clock.now() - began);
       sink.log('info', 'log compacted', { topic, index, freed, read: this.#read, ms, keepsTombstones });
     } catch (error) {

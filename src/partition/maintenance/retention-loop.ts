@@ -5,12 +5,15 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
+import { checkEvery } from '../../platform/ports/index.ts';
 import type { Partition } from '../partition.ts';
 import { topicChanges, topicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 
 /** Delay of the check after a topic's retention changed, and between checks while the disk is full. */
 const PROMPT_MS = millis(1000);
+/** A node that restarts more often than the interval must check too. */
+const FIRST_CHECK_MS_MAX = 300_000;
 const RETENTION_KEYS = ['retention.ms', 'retention.bytes', 'cleanup.policy'];
 
 export class RetentionLoop {
@@ -30,10 +33,8 @@ export class RetentionLoop {
   }
 
   start(): void {
-    this.#timer = this.#clock.setTimer(this.#interval, () => {
-      this.#enforce(this.#partitions());
-      this.start();
-    });
+    const firstMs = Math.min(this.#interval, FIRST_CHECK_MS_MAX);
+    this.#timer = checkEvery(this.#clock, this.#interval, () => this.checkNow(), firstMs);
   }
 
   checkNow(): void {

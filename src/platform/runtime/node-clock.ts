@@ -64,8 +64,9 @@ export class NodeClock implements Clock {
     return Date.now();
   }
 
-  setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer {
-    return timing === 'aligned' && delay >= 1 ? this.#setAligned(delay, callback) : new NodeTimer(delay, callback);
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned' | 'long' | 'aligned-long'): Timer {
+    const isAligned = timing === 'aligned' || timing === 'aligned-long';
+    return isAligned && delay >= 1 ? this.#setAligned(delay, callback) : new NodeTimer(delay, callback);
   }
 
   defer(callback: () => void): void {

@@ -219,7 +219,7 @@ export class Scrubber {
 
   /** False: the scrubber has stopped. */
   async #sleep(durationMs: number): Promise<boolean> {
-    if (this.#stage === 'running') await sleep(this.#ports.clock, Math.ceil(durationMs), this.#wakers);
+    if (this.#stage === 'running') await sleep(this.#ports.clock, Math.ceil(durationMs), this.#wakers, 'long');
     return this.#stage === 'running';
   }
 

@@ -83,7 +83,11 @@ export class ClusterClock implements Clock {
     return this.#clusterTime() + (this.local.advancedMs ?? 0);
   }
 
-  setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer {
+  get advancedMs(): number {
+    return this.local.advancedMs ?? 0;
+  }
+
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned' | 'long' | 'aligned-long'): Timer {
     return this.local.setTimer(delay, callback, timing);
   }
 

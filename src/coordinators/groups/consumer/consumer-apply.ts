@@ -48,6 +48,7 @@ export function applyConsumerRecord(group: ConsumerGroup, record: ConsumerRecord
     case 'epoch':
       group.epoch = record.value?.epoch ?? 0;
       group.metadataHash = record.value?.metadataHash ?? 0;
+      group.storedEmptySince = record.value?.emptySince ?? null;
       return;
     case 'old-metadata':
       group.oldMetadata = record.value !== null;

@@ -103,8 +103,10 @@ export interface ConsumerGroup {
   topicFilter?: TopicFilter;
   /** At or before the earliest deadline of the group; null: there is none. */
   due: Millis | null;
-  /** Wall time since which this coordinator knows of nobody in it; null: somebody is. Its offsets expire relative to it. */
+  /** Wall time since which nobody is in it; null: somebody is. Its offsets expire relative to it. */
   emptySince: number | null;
+  /** What the group's epoch record says of it. */
+  storedEmptySince: number | null;
 }
 
 export function emptyConsumerGroup(id: string): ConsumerGroup {
@@ -127,6 +129,7 @@ export function emptyConsumerGroup(id: string): ConsumerGroup {
     regexesDue: null,
     due: null,
     emptySince: null,
+    storedEmptySince: null,
   };
 }
 

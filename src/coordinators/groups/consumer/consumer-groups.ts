@@ -101,6 +101,7 @@ export class ConsumerGroups {
 
   #resume(group: ConsumerGroup, context: ConsumerContext): void {
     resumeClassic(consumerStep(group, context));
+    group.emptySince = group.storedEmptySince;
     noteEmpty(group, context);
     for (const member of group.members.values()) {
       extendSession(group, member.id, member.classic?.sessionTimeoutMs ?? null, context);
@@ -210,6 +211,18 @@ export class ConsumerGroups {
       tickConsumerGroup(step);
       if (step.records.length === 0) continue;
       if (this.#append(step, null, () => undefined) !== 0) group.due = millis(now + RETRY_MS);
+    }
+  }
+
+  /** Lets the next coordinator count on. A write that is refused is repeated by the next call. */
+  storeEmptySince(): void {
+    const { codec, writer } = this.#options;
+    for (const group of this.#groups.values()) {
+      const { id, epoch, metadataHash, emptySince } = group;
+      if (emptySince === null || emptySince === group.storedEmptySince) continue;
+      const value = { epoch, metadataHash, emptySince: Math.ceil(emptySince) };
+      if (writer.append([consumerRecord(codec, id, { kind: 'epoch', value })], () => undefined) !== 0) return;
+      group.storedEmptySince = emptySince;
     }
   }
 

@@ -36,7 +36,10 @@ import type { KeyValueRecord } from '../../log/index.ts';
 
 /** One record of a group; the group's id goes beside it. */
 export type ConsumerRecord =
-  | { readonly kind: 'epoch'; readonly value: { readonly epoch: number; readonly metadataHash: number } | null }
+  | {
+      readonly kind: 'epoch';
+      readonly value: { readonly epoch: number; readonly metadataHash: number; readonly emptySince?: number } | null;
+    }
   /** Read, and deleted with the group; never written. */
   | { readonly kind: 'old-metadata'; readonly value: 'present' | null }
   | { readonly kind: 'member'; readonly memberId: string; readonly value: MemberSubscription | null }
@@ -57,6 +60,12 @@ const TYPES: Readonly<Record<Kind, number>> = {
   regex: 16,
 };
 const KINDS = new Map<number, Kind>(Object.entries(TYPES).map(([kind, type]) => [type, kind as Kind]));
+
+/** Kafka's record with a tagged field of our own, which other readers skip. Written from feature level 5. */
+const EPOCH_VALUE = {
+  ...consumerGroupMetadataValue,
+  fields: { ...consumerGroupMetadataValue.fields, emptySince: 'int64 tag 10000 = -1' },
+} as const;
 
 const STATES: readonly MemberState[] = ['stable', 'unrevoked', 'unreleased'];
 const UNKNOWN_STATE = 127;
@@ -118,7 +127,7 @@ function valueOf(codec: WireCodec, record: ConsumerRecord): Uint8Array | null {
   if (record.value === null) return null;
   switch (record.kind) {
     case 'epoch':
-      return encode(codec, 0, consumerGroupMetadataValue, 0, record.value);
+      return encode(codec, 0, EPOCH_VALUE, 0, record.value);
     case 'old-metadata':
       throw new Error('the metadata of a group is not written in its old form');
     case 'member':
@@ -178,8 +187,9 @@ function decodeOf(
   switch (kind) {
     case 'epoch': {
       const { groupId } = codec.decodeData(consumerGroupMetadataKey, 0, key, 2);
-      const read = bytes === null ? null : codec.decodeData(consumerGroupMetadataValue, version, bytes, 2);
-      return { groupId, record: { kind, value: read } };
+      if (bytes === null) return { groupId, record: { kind, value: null } };
+      const { emptySince, ...read } = codec.decodeData(EPOCH_VALUE, version, bytes, 2);
+      return { groupId, record: { kind, value: emptySince < 0 ? read : { ...read, emptySince } } };
     }
     case 'old-metadata': {
       const { groupId } = codec.decodeData(consumerGroupPartitionMetadataKey, 0, key, 2);

@@ -12,6 +12,7 @@ import type { CommittedOffset } from '../coordinator-record.ts';
 import { offsetRecord } from '../coordinator-record.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../group-coordinator.ts';
+import { isRocketMqOffset, ROCKETMQ_MARK } from './offset-expiry.ts';
 
 /** Versions that name topics by id. */
 const TOPIC_ID_VERSION = 10;
@@ -52,10 +53,14 @@ function commitRecords(
     const resolved = coordinator.resolveTopic(topic.name, topic.topicId, byId);
     for (const asked of topic.partitions) {
       if (resolved === null || partitionError(coordinator, topic, asked, byId) !== 0) continue;
+      // A RocketMQ group stays one when an operator's tool moves it.
+      const keepsMark =
+        request.memberId === '' &&
+        isRocketMqOffset(partition.image.offset(request.groupId, resolved.name, asked.partitionIndex));
       const value: CommittedOffset = {
         offset: asked.committedOffset,
         leaderTerm: asked.committedLeaderEpoch < 0 ? null : asked.committedLeaderEpoch,
-        metadata: asked.committedMetadata ?? '',
+        metadata: asked.committedMetadata || (keepsMark ? ROCKETMQ_MARK : ''),
         committedAt,
         expiresAt,
         topicId: resolved.id,

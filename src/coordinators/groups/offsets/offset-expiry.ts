@@ -8,12 +8,22 @@
  *   consumer group:             with members: in topics that it does not read: retention after each commit; empty: as a classic one.
  *                               Kafka counts from the commit then, too: who had nothing to commit for long loses its place by a restart
  *   expiry chosen by the client (OffsetCommit v2 to v4): then, under the same conditions
+ *   offsets of RocketMQ consumers: never, as on RocketMQ
  */
 import type { WireCodec } from '../../../kafka-wire/index.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group-state.ts';
 import type { CoordinatorImage, NamedOffset, RecordName } from '../coordinator-image.ts';
 import type { Group } from '../classic/group-state.ts';
 import { consumerSubscription, groupSubscription } from '../classic/subscription.ts';
+
+/** The metadata of an offset that a RocketMQ consumer has committed. */
+export const ROCKETMQ_MARK = 'rocketmq';
+/** The metadata of an offset that was reset, until a RocketMQ consumer has followed. Written from feature level 3 on. */
+export const RESET_MARK = 'rocketmq-reset';
+
+export function isRocketMqOffset(stored: { readonly metadata: string } | null): boolean {
+  return stored?.metadata === ROCKETMQ_MARK || stored?.metadata === RESET_MARK;
+}
 
 export interface ExpiryContext {
   readonly image: CoordinatorImage;
@@ -63,6 +73,7 @@ function isExpired(rule: Rule, stored: NamedOffset, { image, wallNow, retentionM
   // A transaction that is open may renew it.
   if (image.pending.has(rule.id, stored.topic, stored.partition)) return false;
   if (rule.reads.has(stored.topic)) return false;
+  if (isRocketMqOffset(stored)) return false;
   return stored.expiresAt === null ? wallNow - rule.since(stored) >= retentionMs : wallNow >= stored.expiresAt;
 }
 

@@ -1,5 +1,6 @@
 /** Finds the job ids whose jobs are gone, in passes over the rows, so that the owner can drop them like ended windows. */
 import type { Clock } from '../../../../storage/index.ts';
+import { longNow } from '../../../platform/ports/index.ts';
 import type { IdOwner, JobRow } from './id-owner.ts';
 import { jobsIn } from './job-probe.ts';
 import type { JobProbe } from './job-probe.ts';
@@ -28,14 +29,14 @@ export class JobCollector {
   constructor(host: CollectorHost, probe: JobProbe) {
     this.#host = host;
     this.#probe = probe;
-    this.#passAt = host.clock.now() + AGE_MIN_MS;
+    this.#passAt = longNow(host.clock) + AGE_MIN_MS;
   }
 
   /** Call it in each turn. */
   step(owner: IdOwner): void {
     for (const row of this.#gone.splice(0)) owner.forgetJob(row);
     const { clock } = this.#host;
-    if (this.#isProbing || !owner.hasJobs || clock.now() < this.#passAt) return;
+    if (this.#isProbing || !owner.hasJobs || longNow(clock) < this.#passAt) return;
     const pass = (this.#pass ??= { next: 0, last: owner.lastChunk });
     if (pass.next > pass.last) return this.#endPass();
     const { rows, next } = owner.jobRows(pass.next);
@@ -55,7 +56,7 @@ export class JobCollector {
   }
 
   #endPass(): void {
-    this.#passAt = this.#host.clock.now() + PASS_EVERY_MS + this.#kept * PAUSE_MS_PER_JOB;
+    this.#passAt = longNow(this.#host.clock) + PASS_EVERY_MS + this.#kept * PAUSE_MS_PER_JOB;
     this.#pass = null;
     this.#kept = 0;
   }

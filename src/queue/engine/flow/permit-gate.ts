@@ -2,6 +2,7 @@
 import { millis } from '../../../../raft/index.ts';
 import type { Timer } from '../../../../storage/index.ts';
 import type { Permits } from '../machine/index.ts';
+import { longNow } from '../../../platform/ports/index.ts';
 import { LEDGER_PARTITION } from './permits.ts';
 import type { FlowHost, GatedMachine, LedgerLink, PermitHello, PermitHolder, PermitReport } from './permits.ts';
 
@@ -62,13 +63,13 @@ export class PermitGate implements Permits, PermitHolder {
   spend(count: number, token: number): void {
     this.available -= count;
     this.#spent += count;
-    const at = this.#host.clock.now();
+    const at = longNow(this.#host.clock);
     if (at - (this.#marks.at(-1)?.at ?? -Infinity) < this.#periodMs() / MARKS_PER_PERIOD) return;
     if (this.#marks.push({ token, at }) > MARKS_PER_PERIOD) this.#marks.shift();
   }
 
   refund(token: number): void {
-    const from = this.#host.clock.now() - REFUND_SHARE * this.#periodMs();
+    const from = longNow(this.#host.clock) - REFUND_SHARE * this.#periodMs();
     if (this.#marks.some((mark) => mark.at >= from && mark.token <= token)) this.#returned += 1;
   }
 

@@ -1,6 +1,7 @@
 /** Counts the deliveries of the last period. Deliveries close in time share an entry, and leave the window with the latest of them. */
 import type { Clock } from '../../../../storage/index.ts';
 import type { Decoder, Encoder } from '../index-store/index.ts';
+import { longNow } from '../../../platform/ports/index.ts';
 
 const ENTRIES_PER_PERIOD = 128;
 
@@ -21,7 +22,7 @@ export class RateWindow {
 
   add(count: number, periodMs: number): void {
     if (count === 0) return;
-    const at = this.#clock.now();
+    const at = longNow(this.#clock);
     const last = this.#entries.at(-1);
     if (last === undefined || at - last.openedAt >= periodMs / ENTRIES_PER_PERIOD)
       return void this.#entries.push({ openedAt: at, at, count });
@@ -41,19 +42,19 @@ export class RateWindow {
 
   /** Drops the entries that are older than the period, and counts the rest. */
   count(periodMs: number): number {
-    const from = this.#clock.now() - periodMs;
+    const from = longNow(this.#clock) - periodMs;
     while ((this.#entries[0]?.at ?? Infinity) <= from) this.#entries.shift();
     return this.#entries.reduce((sum, { count }) => sum + count, 0);
   }
 
   /** Milliseconds until the count falls; Infinity if it is 0. */
   nextExpiryMs(periodMs: number): number {
-    return (this.#entries[0]?.at ?? Infinity) + periodMs - this.#clock.now();
+    return (this.#entries[0]?.at ?? Infinity) + periodMs - longNow(this.#clock);
   }
 
   /** Another node has only the wall clock in common with this one. */
   save(encoder: Encoder): void {
-    const now = this.#clock.now();
+    const now = longNow(this.#clock);
     encoder.number(Math.ceil(this.#clock.wallNow()));
     encoder.number(this.#entries.length);
     for (const { at, count } of this.#entries) {
@@ -63,7 +64,7 @@ export class RateWindow {
   }
 
   load(decoder: Decoder): void {
-    const savedAt = this.#clock.now() - Math.max(0, this.#clock.wallNow() - decoder.number());
+    const savedAt = longNow(this.#clock) - Math.max(0, this.#clock.wallNow() - decoder.number());
     this.#entries = decoder.list(() => {
       const at = savedAt - decoder.number();
       return { openedAt: at, at, count: decoder.number() };

@@ -9,6 +9,8 @@ import type { MachineClock, Transitions } from './transitions.ts';
 import type { MessageState } from './types.ts';
 
 export interface MachineEnvironment extends MachineClock {
+  /** For pauses; see `longNow`. Default: `now`. */
+  readonly longNow?: () => number;
   /** The host calls `onSent` for each grant. Otherwise a grant counts as sent at once. */
   readonly reportsSends?: boolean;
   /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */

@@ -123,7 +123,11 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   override get pausedMs(): number {
-    return Math.max(0, this.#pausedUntil - this.#environment.now());
+    return Math.max(0, this.#pausedUntil - this.#longNow());
+  }
+
+  #longNow(): number {
+    return this.#environment.longNow?.() ?? this.#environment.now();
   }
 
   /** Whether work was cut short since the last `tick`. */
@@ -144,7 +148,7 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   pause(durationMs: number): void {
-    this.#pausedUntil = this.#environment.now() + durationMs;
+    this.#pausedUntil = this.#longNow() + durationMs;
   }
 
   takeChanges(): readonly Change[] {

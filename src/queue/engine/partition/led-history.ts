@@ -11,6 +11,7 @@ import type { ProduceOutcome } from '../../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { FinishedRun, History, HistoryPosition } from '../machine/index.ts';
 import { payloadBytes } from '../message/index.ts';
+import { longNow } from '../../../platform/ports/index.ts';
 import type { ControlEntry } from './control-record.ts';
 import type {
   Copier,
@@ -79,7 +80,7 @@ export class LedHistory implements PartitionHistory {
    * hold its segment for another `queue.history` when it finishes. One sweep per `queue.history` keeps copies from being copied again.
    */
   sweepEnd(closedEnd: number): number {
-    const now = this.#leader.clock.now();
+    const now = longNow(this.#leader.clock);
     const historyMs = this.#leader.subscriptions()[0]?.policy.historyMs ?? 0;
     if (now - this.#sweep.startedAt > historyMs) this.#sweep = { end: closedEnd, startedAt: now };
     return this.#sweep.end;

@@ -28,6 +28,7 @@ import type {
   SubscriptionPolicy,
   SubscriptionStats,
 } from '../machine/index.ts';
+import { longNow } from '../../../platform/ports/index.ts';
 import type { Consumer, ConsumerOptions, Delivery, PeekedMessage, Subscription } from './api.ts';
 import type { ControlEntry } from './control-record.ts';
 import { DELIVERY_BYTES_MAX, DeliveryPipeline } from './delivery-pipeline.ts';
@@ -493,6 +494,7 @@ export class LedSubscription implements Subscription {
     const { clock, term, partition } = this.#host;
     return new SubscriptionMachine(state, policy, {
       now: () => clock.now(),
+      longNow: () => longNow(clock),
       wallNow: () => clock.wallNow(),
       term,
       reportsSends: true,

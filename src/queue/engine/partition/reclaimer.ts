@@ -61,11 +61,11 @@ export class Reclaimer {
     this.#timer?.cancel();
   }
 
-  #checkAfter(delayMs: number, timing?: 'aligned'): void {
+  #checkAfter(delayMs: number, timing?: 'aligned-long'): void {
     this.#timer?.cancel();
     const check = (): void => {
       this.#soon = false;
-      this.#checkAfter(this.#idleCheckMs, 'aligned');
+      this.#checkAfter(this.#idleCheckMs, 'aligned-long');
       if (!this.#running) void this.#run();
     };
     this.#timer = this.#leader.clock.setTimer(millis(delayMs), check, timing);

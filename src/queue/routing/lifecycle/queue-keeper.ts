@@ -12,9 +12,9 @@ import type { Subscription } from '../../engine/index.ts';
 import { LEADERSHIP_LOST, queueError, ROUTED_HOLDER } from '../../service/index.ts';
 import type { QueueError } from '../../service/index.ts';
 import type { QueueCounts, QueueStatistics } from '../api.ts';
-import { TIMER_MAX_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 import { IN_USE } from './deletion-check.ts';
+import { IdleTime, noteIntervalMs } from './idle-time.ts';
 import type { QueueDeletions } from './queue-deletions.ts';
 
 /** Replicated, so that a later leader knows that the queue has had a consumer. */
@@ -28,7 +28,7 @@ export class QueueKeeper {
   readonly #subscription: Subscription;
   /** The value says whether the consumer is exclusive. */
   readonly #consumers = new Map<ServerStream, boolean>();
-  #usedAt: number;
+  readonly #idle: IdleTime;
   /** Until then, a consumer whose stream broke may return. */
   #graceUntil: number;
   #retryAt = 0;
@@ -43,7 +43,7 @@ export class QueueKeeper {
     this.#context = context;
     this.#deletions = deletions;
     this.#subscription = subscription;
-    this.#usedAt = context.ports.clock.now();
+    this.#idle = new IdleTime(context, subscription);
     this.#graceUntil = takenOverAt + subscription.policy.graceMs;
     subscription.watch(() => {
       if (!subscription.closed) return this.#onChange();
@@ -78,7 +78,7 @@ export class QueueKeeper {
   }
 
   touch(): void {
-    this.#usedAt = this.#context.ports.clock.now();
+    this.#idle.reset();
   }
 
   /** False if exclusive use forbids it. */
@@ -86,6 +86,7 @@ export class QueueKeeper {
     const [first] = this.#consumers.values();
     if (first !== undefined && (first || exclusive)) return false;
     this.#consumers.set(stream, exclusive);
+    this.touch();
     if (this.#entry()?.autoDelete === true && !this.#subscription.notes.has(CONSUMED_NOTE)) {
       this.#subscription.putNote(CONSUMED_NOTE, Uint8Array.of(1));
       void this.#subscription.commit();
@@ -97,7 +98,7 @@ export class QueueKeeper {
   leave(stream: ServerStream, mayReturn: boolean): Promise<void> {
     if (!this.#consumers.delete(stream)) return Promise.resolve();
     this.touch();
-    if (mayReturn) this.#graceUntil = this.#usedAt + this.#subscription.policy.graceMs;
+    if (mayReturn) this.#graceUntil = this.#context.ports.clock.now() + this.#subscription.policy.graceMs;
     this.review();
     return this.#deletion ?? Promise.resolve();
   }
@@ -107,11 +108,15 @@ export class QueueKeeper {
     const { clock } = this.#context.ports;
     this.#timer?.cancel();
     const entry = this.#entry();
-    const isAutomatic = entry !== undefined && (entry.autoDelete || this.#expiresMs(entry) !== null);
+    const expiresMs = entry === undefined ? null : this.#expiresMs(entry);
+    const isAutomatic = entry?.autoDelete === true || expiresMs !== null;
     this.#hadOtherConsumers = isAutomatic ? this.#otherConsumers() > 0 : null;
-    const wait = this.#deletion === null ? Math.max(this.#deletionDueAt(), this.#retryAt) - clock.now() : Infinity;
+    if (expiresMs !== null && !this.#isInUse()) this.#idle.note(expiresMs);
+    else if (entry !== undefined) this.touch();
+    const wait = this.#deletion === null ? Math.max(this.#dueInMs(), this.#retryAt - clock.now()) : Infinity;
+    const delay = Math.min(wait, noteIntervalMs(expiresMs ?? Infinity));
     if (wait <= 0) this.#deletion = this.#delete();
-    else if (wait < Infinity) this.#timer = clock.setTimer(millis(Math.min(wait, TIMER_MAX_MS)), () => this.#onTimer());
+    else if (wait < Infinity) this.#timer = clock.setTimer(millis(delay), () => this.#onTimer(), 'long');
   }
 
   /** Consumers of other protocols attach to the engine only. Below feature level 3, old nodes' AMQP consumers look like them. */
@@ -147,17 +152,18 @@ export class QueueKeeper {
     return queueSettings(this.#context.image().routing, entry).expiresMs;
   }
 
-  #deletionDueAt(): number {
+  #dueInMs(): number {
     const entry = this.#entry();
     if (entry === undefined || this.#subscription.closed || this.#isInUse()) return Infinity;
-    if (entry.autoDelete && this.#subscription.notes.has(CONSUMED_NOTE)) return this.#graceUntil;
-    return Math.max(this.#graceUntil, this.#usedAt + (this.#expiresMs(entry) ?? Infinity));
+    const graceMs = this.#graceUntil - this.#context.ports.clock.now();
+    if (entry.autoDelete && this.#subscription.notes.has(CONSUMED_NOTE)) return graceMs;
+    return Math.max(graceMs, (this.#expiresMs(entry) ?? Infinity) - this.#idle.ms);
   }
 
   async #delete(): Promise<void> {
     const { clock, log } = this.#context.ports;
     const { partition } = this.#subscription;
-    const isDue = (): boolean => this.#deletionDueAt() <= clock.now();
+    const isDue = (): boolean => this.#dueInMs() <= 0;
     const result = await this.#deletions.deleteUnused(partition, () => (isDue() ? null : IN_USE));
     this.#deletion = null;
     if (isDue()) this.#retryAt = clock.now() + RETRY_DELETION_MS;

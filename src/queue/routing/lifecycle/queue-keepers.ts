@@ -11,6 +11,7 @@ import { ok, OK, queueError, withSubscription } from '../../service/index.ts';
 import type { LeaderMethod, PartitionRef, QueueError, Result } from '../../service/index.ts';
 import type { QueueCounts, QueueStatistics } from '../api.ts';
 import type { RoutingContext } from '../context.ts';
+import { IDLE_NOTE } from './idle-time.ts';
 import { QueueDeletions } from './queue-deletions.ts';
 import { QueueKeeper } from './queue-keeper.ts';
 import type { TableWriter } from '../table/table-writer.ts';
@@ -84,8 +85,10 @@ export class QueueKeepers {
   #review(subscription: Subscription): void {
     const { routing } = this.#context.image();
     const entry = routing.queues.get(subscription.partition.id.topic);
-    if (entry === undefined || (!entry.autoDelete && queueSettings(routing, entry).expiresMs === null)) return;
-    this.#keeperOf(subscription).review();
+    if (entry === undefined) return;
+    const isAutomatic = entry.autoDelete || queueSettings(routing, entry).expiresMs !== null;
+    // A policy that has been removed leaves its note.
+    if (isAutomatic || subscription.notes.has(IDLE_NOTE)) this.#keeperOf(subscription).review();
   }
 
   /** When the subscription replaced an earlier one. Minus infinity for a new queue, which no consumer is returning to. */

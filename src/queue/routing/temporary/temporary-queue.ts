@@ -440,9 +440,10 @@ export class TemporaryQueue {
     if (time >= this.#timerAt) return;
     this.#timer?.cancel();
     this.#timerAt = time;
-    this.#timer = this.#host.clock.setTimer(millis(Math.min(TIMER_MAX_MS, Math.max(1, time - now))), () => {
+    const wake = (): void => {
       this.#timerAt = Infinity;
       this.schedule();
-    });
+    };
+    this.#timer = this.#host.clock.setTimer(millis(Math.min(TIMER_MAX_MS, Math.max(1, time - now))), wake, 'long');
   }
 }
