@@ -110,6 +110,8 @@ export interface CompactionLimits {
    * {@link CompactionStopped} ends the pass: what it has cleaned stays.
    */
   readonly pace: (bytes: number) => Pending;
+  /** Told the marker offsets of the aborted transactions of which the log has neither a record nor the marker left. */
+  readonly onAbortedGone?: (markerOffsets: ReadonlySet<number>) => void;
 }
 
 /** What compacting a log would be good for. */
@@ -263,7 +265,7 @@ export interface ReplicaLog {
     wallNow: number,
     stableEnd: Offset,
     aborted: readonly AbortedRange[],
-    limits?: CompactionLimits,
+    limits?: Partial<CompactionLimits>,
     keepsTombstones?: boolean,
     expiredEnd?: number,
   ): Promise<number>;

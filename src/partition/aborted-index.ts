@@ -34,6 +34,12 @@ export class AbortedIndex {
     this.#entries = this.#entries.slice(firstFrom(this.#entries, logStart));
   }
 
+  /** Compaction has removed these markers, so a replay of the log would not find their transactions either. */
+  forget(markerOffsets: ReadonlySet<number>): void {
+    if (markerOffsets.size > 0)
+      this.#entries = this.#entries.filter(({ markerOffset }) => !markerOffsets.has(markerOffset));
+  }
+
   replace(entries: readonly AbortedEntry[]): void {
     this.#entries = [...entries];
   }

@@ -431,13 +431,14 @@ export class Partition {
   async compact(limits?: CompactionLimits, endMax = Infinity): Promise<number> {
     const stableEnd = this.#failed === null ? this.#compactableEnd() : null;
     if (stableEnd === null) return 0;
-    const { entries } = this.#producers.state.aborted;
-    const [end, { expiredEnd }] = [toOffset(Math.min(stableEnd, endMax)), this.#producers];
+    const { state, expiredEnd } = this.#producers;
+    const [wallNow, end] = [this.#hooks.wallNow(), toOffset(Math.min(stableEnd, endMax))];
+    const pass = { ...limits, onAbortedGone: (markers: ReadonlySet<number>) => state.aborted.forget(markers) };
     return await this.replica.log.compact(
-      this.#hooks.wallNow(),
+      wallNow,
       end,
-      entries,
-      limits,
+      state.aborted.entries,
+      pass,
       this.keepsTombstones(),
       expiredEnd,
     );

@@ -1,8 +1,7 @@
 /** A read for clients. kafkajs does not advance over a response without records, so empty batches come with the batches after them. */
 import { byteCount, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { BATCH_HEADER_SIZE, isEmptyBatch } from '../../storage/batch/index.ts';
-import { batchesOf } from '../../storage/index.ts';
+import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
 import type { BatchRun, ReadLimit, ReplicaLog } from '../../storage/index.ts';
 
 const SEARCH_BYTES = byteCount(256 << 10);
@@ -17,7 +16,7 @@ export function readPastEmpty(log: ReplicaLog, run: BatchRun, limit: ReadLimit):
 function endOfEmpty(run: BatchRun, limit: ReadLimit): Offset | null {
   if (run.bytes !== run.positions.length * BATCH_HEADER_SIZE) return null;
   const end = run.positions.at(-1)?.end ?? limit.end;
-  return end < limit.end && batchesOf(run).every(isEmptyBatch) ? end : null;
+  return end < limit.end ? end : null;
 }
 
 /** Leaves out a long row of empty batches, which would not fit the response. */

@@ -125,6 +125,7 @@ async function tryRecover(
   if (segments !== null) {
     const set = new SegmentSet(environment.ports, path, settings, segments, plan.from);
     set.hasGaps ||= record.gaps;
+    set.keepClosed(record.segments);
     const log = new DiskLog(environment, record, plan.facts, set, settings);
     log.deferCheck(() => checkIdleFiles(environment, set, record, plan));
     if (!records.isEmpty) environment.changed(log);

@@ -89,7 +89,14 @@ export async function compact(log: Compactable, options: CompactionOptions): Pro
   if (log.record().moving.length > 0) await log.store({ ...log.record(), moving: [] });
   const keys = new KeyOffsets(options.keyBytesMax);
   const transactions = new CleanedTransactions(options.aborted);
-  const pass: Pass = { log, options, keys, transactions, kept: new LeftoverTracker(options), end: offset(0) };
+  const pass: Pass = {
+    log,
+    options,
+    keys,
+    transactions,
+    kept: new LeftoverTracker(options, options.aborted),
+    end: offset(0),
+  };
   const seen: Segment[] = [];
   for (const segment of cleanable(set, log.record(), options)) {
     const fits = await seeSegment(pass, segment);
@@ -110,6 +117,7 @@ export async function compact(log: Compactable, options: CompactionOptions): Pro
   // As work on the files, which a deletion waits for: the record must not be back when the log is gone.
   await log.exclusively(async () => {
     const record = log.record();
+    if (!log.isCut()) options.onAbortedGone?.(pass.kept.abortMarkersGoneBelow(done));
     // A pass that stopped early has not seen all leftovers.
     const isWhole = !set.segments.slice(0, -1).some(({ end }) => end > done && end <= record.cleaned);
     const cleaned = offset(Math.max(done, record.cleaned));

@@ -3,6 +3,7 @@
  * Another pass is due when all of one kind have expired, even if nothing has been written since.
  */
 import type { BatchHeader } from '../batch/index.ts';
+import type { AbortedRange } from '../replica-log.ts';
 
 export interface Leftovers {
   /** The latest delete horizon; null if there is none. */
@@ -32,11 +33,18 @@ export class LeftoverTracker {
   readonly #moment: ExpiryMoment;
   /** The base offset of each producer's first batch that stays. */
   readonly #firstKept = new Map<number, number>();
+  /** The offsets of abort markers that have not been seen to stay. */
+  readonly #unseenAborts: Set<number>;
   #horizon: number | null = null;
   #producerEnd: number | null = null;
 
-  constructor(moment: ExpiryMoment) {
+  constructor(moment: ExpiryMoment, aborted: readonly AbortedRange[]) {
     this.#moment = moment;
+    this.#unseenAborts = new Set(aborted.map(({ markerOffset }) => markerOffset));
+  }
+
+  abortMarkersGoneBelow(end: number): ReadonlySet<number> {
+    return new Set([...this.#unseenAborts].filter((markerOffset) => markerOffset < end));
   }
 
   get leftovers(): Leftovers {
@@ -54,6 +62,7 @@ export class LeftoverTracker {
   noteKept(header: BatchHeader): void {
     const { producerId, baseOffset, baseTimestamp, recordCount } = header;
     const { keepsTombstones, wallNow } = this.#moment;
+    if (recordCount > 0) this.#unseenAborts.delete(baseOffset);
     if (producerId >= 0 && !this.#firstKept.has(producerId)) this.#firstKept.set(producerId, baseOffset);
     if (recordCount === 0 && producerId >= 0 && this.#isRecent(header)) this.#producerEnd = endOf(header);
     if (recordCount > 0 && header.hasDeleteHorizon && (keepsTombstones || baseTimestamp >= wallNow))

@@ -129,12 +129,13 @@ export class LogCleaner {
     wallNow: number,
     stableEnd: Offset,
     aborted: readonly AbortedRange[],
-    limits: CompactionLimits = UNLIMITED,
+    given: Partial<CompactionLimits> = {},
     keepsTombstones = false,
     expiredEnd = 0,
   ): Promise<number> {
     const log = this.#log;
     const { set } = log;
+    const limits = { ...UNLIMITED, ...given };
     const { deleteRetentionMs, compact: isCompacted, life } = log.settings;
     if (this.#ended || !isCompacted) return 0;
     const moment = { wallNow, minLagMs: life.minLagMs, stableEnd };

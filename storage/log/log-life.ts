@@ -22,6 +22,7 @@ export function segmentAgeMax({ life, compact }: LogSettings, draw: number): num
 /** Whether `segment`, the active one, is to be closed. */
 export function isOldSegment(segment: Segment, ageMax: number, wallNow: number): boolean {
   if (segment.bytes === 0) return false;
+  if (segment.wasClosed) return true;
   segment.seenAt ??= startOf(segment, wallNow);
   const largest = segment.largest?.timestamp ?? -1;
   const { firstTimestamp } = segment;

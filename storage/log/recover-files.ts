@@ -56,6 +56,7 @@ export async function recoverFiles(
   const kept = before.filter((segment) => isKept(segment, before, plan, plan.scan === null ? withReferences : bases));
   const set = new SegmentSet(ports, directory, shape, kept, plan.from);
   set.hasGaps ||= record.gaps;
+  set.keepClosed(record.segments);
   set.isRepairable = () => ports.isRepairable?.(record.group) === true;
   await finishCleaning(ports.disk, directory, record.moving, kept, entries);
   const lastBefore = before.at(-1)?.base ?? -1;

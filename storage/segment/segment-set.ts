@@ -118,6 +118,12 @@ export class SegmentSet {
     return this.#write(active, open, batches, isUncached);
   }
 
+  /** Recovery drops an empty last segment of `recorded`. New batches in the one before would put off its retention. */
+  keepClosed(recorded: readonly SegmentSummary[]): void {
+    const [last, dropped] = [this.#segments.at(-1), recorded.at(-1)];
+    if (last !== undefined && dropped?.bytes === 0 && dropped.base === last.end) last.wasClosed = true;
+  }
+
   /** Closes the active segment: what follows goes into a new one. Nothing, when it is empty. */
   async close(): Promise<void> {
     if (this.#trustsCache) this.distrustCache();
@@ -243,6 +249,7 @@ export class SegmentSet {
   #run(active: Segment, batches: readonly StoredBatch[]): number {
     // After a restart, nothing would show where the damage ends and the new batches begin.
     if (active.holes.length > 0 && active.endsInHole) return 0;
+    if (active.wasClosed && active.bytes > 0) return 0;
     let bytes = active.bytes;
     let count = 0;
     for (const { position, bytes: batch } of batches) {

@@ -78,6 +78,8 @@ export class Segment {
   firstTimestamp: number | null;
   /** Wall time from which its age counts; null until the first check. */
   seenAt: number | null = null;
+  /** It was closed before the log was opened, and takes no more batches. */
+  wasClosed = false;
   /** It was there when the log was opened, with something in it. */
   readonly isFound: boolean;
   /** Its end then. */

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { RemotingClient } from '../../chaos/wire/index.ts';
+import { TransactionalProducer } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
@@ -85,6 +86,26 @@ it('an idle compacted log loses its tombstones, and the empty batches that no pr
   expect(await batches()).toEqual([10, 11, 12, 13]);
   await live(1, '11h');
   expect(await batches()).toEqual([10, 11, 13]);
+});
+
+it('nothing stays of an aborted transaction on a compacted topic', async () => {
+  const { cluster, node, partition, produce, batches } = await start();
+  await cluster.createTopic('t', 1, { 'cleanup.policy': 'compact' });
+  const producer = new TransactionalProducer(cluster.client(), { transactionalId: 'once' });
+  await cluster.until(producer.init());
+  producer.begin();
+  await cluster.until(producer.send({ topic: 't', partition: 0, key: Buffer.from('k'), value: Buffer.from('v') }));
+  await cluster.until(producer.abort());
+  await cluster.pass(1000);
+  await produce('other', 'v');
+  const ids = () =>
+    node()
+      .coordinators.transactions.partitions()
+      .flatMap(({ image }) => image.transactions());
+  const left = async () => [await batches(), partition().producers.state.aborted.entries.length, ids().length];
+  expect(await left()).toEqual([[0, 1, 2], 1, 1]);
+  for (let week = 0; week < 4; week += 1) await cluster.advanceTime('8d');
+  expect(await left()).toEqual([[2], 0, 0]);
 });
 
 it('no batch of a forgotten producer overtakes a refused one', async () => {
