@@ -350,6 +350,7 @@ export class ClusterNode implements NodeServices {
       security: this.security,
       hosting: this.hosting,
       engine: this.queueEngine,
+      rpc: this.rpc,
       streams: this.rpc.streams,
       queues: this.queues,
       operations: this.operations,

@@ -7,6 +7,8 @@ export interface QueueHooks {
   whenWritable(publish: () => void): void;
   /** Called just before a batch that is no duplicate is appended. */
   refuse(admitted: Admitted, origin: BatchOrigin): PartitionRefusal | null;
+  /** A Kafka client or the forwarder uses the partition, without the queue service. */
+  onDirectUse(): void;
   onAppended(): void;
   /** The high watermark or the durable end has moved. */
   onProgress(): void;

@@ -17,6 +17,8 @@ import {
   isMirroredConfig,
   listOf,
   queueConfigsAboveLevel,
+  isTransient,
+  TRANSIENT,
   tidyConfigValue,
   topicConfigDefinition,
 } from '../metadata/index.ts';
@@ -81,6 +83,10 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
     return tooNew === null ? configChanges(target.scope, target.configs, after) : refusal('invalid-config', tooNew);
   }
   const named = new Map(change.changes.map(({ key }) => [key, after.get(key) ?? null]));
+  // Configuring a tube keeps it. Nor may the right to alter configs become one to delete.
+  if (isTransient(target.topic)) named.set(TRANSIENT, null);
+  else if (isTransient({ configs: after }))
+    return refusal('invalid-config', `${TRANSIENT} can be set only when a queue is created`);
   const altered = alteredConfigs(image, target.topic, named, change.replaceAll);
   const conflict = invalidQueueConfigs(altered.configs) ?? queueConfigsAboveLevel(altered.configs, image.featureLevel);
   if (conflict !== null) return refusal('invalid-config', conflict);

@@ -62,6 +62,12 @@ export function deadLetterSources(image: MetadataImage): ReadonlyMap<string, Top
   return sources;
 }
 
+/** The topics that others name for their dead letters or due messages. */
+export function forwardingTargets(image: MetadataImage): ReadonlySet<string> {
+  const forwarded = [...image.topicsById.values()].flatMap(({ configs }) => configs.get('queue.forward.topic') ?? []);
+  return new Set([...forwarded, ...deadLetterSources(image).keys(), ...exchangeUse(image.routing).targets]);
+}
+
 /** Names that only an explicit creation or declaration may take. */
 export class HeldNames {
   readonly #now: () => number;

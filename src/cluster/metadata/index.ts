@@ -116,12 +116,14 @@ export {
   durationsOf,
   invalidQueueConfigs,
   isTraced,
+  isTransient,
   QUEUE_CONFIGS,
   QUEUE_MODE,
   queueConfigsAboveLevel,
   queueMode,
   SUBSCRIPTION_CONFIGS,
   RESTRICTED_TARGETS,
+  TRANSIENT,
 } from './queue-config.ts';
 export type { QueueMode } from './queue-config.ts';
 export {
@@ -155,6 +157,6 @@ export { growthWarning } from './queue-order.ts';
 export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
 export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';
 export type { LayeredConfigs } from './config-layers.ts';
-export { deadLetterSources, deadLetterTopicsOf, HeldNames } from './held-names.ts';
+export { deadLetterSources, deadLetterTopicsOf, forwardingTargets, HeldNames } from './held-names.ts';
 export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, gapsOf, PARTITION_GAPS_MAX } from './gaps.ts';
 export type { Gap } from './gaps.ts';

@@ -16,6 +16,7 @@ import { invalidTopicName } from './topic-name.ts';
 
 export const QUEUE_MODE = 'queue.mode';
 export const RESTRICTED_TARGETS = 'queue.restricted.targets';
+export const TRANSIENT = 'queue.transient';
 export type QueueMode = 'queue' | 'subscriptions';
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -217,6 +218,12 @@ export const QUEUE_CONFIGS: readonly ConfigDefinition[] = [
     'false',
     'Record keys and state changes, so that messages can be found and traced.',
   ),
+  config(
+    TRANSIENT,
+    { kind: 'boolean' },
+    'false',
+    'Delete the queue when it is empty and unused. Set for a tube that a beanstalkd put creates, and removed when anything else uses or configures it.',
+  ),
   ...SUBSCRIPTION_CONFIGS,
 ];
 
@@ -226,12 +233,18 @@ export function queueMode(topic: Pick<Topic, 'configs'>): QueueMode | null {
   return mode === 'queue' || mode === 'subscriptions' ? mode : null;
 }
 
+export function isTransient(topic: Pick<Topic, 'configs'> | undefined): boolean {
+  return topic?.configs.get(TRANSIENT) === 'true';
+}
+
 export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
   return topic?.configs.get('queue.trace') === 'true';
 }
 
 /** Returns the reason if a topic's or a group's configs need a higher feature level. */
 export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, level: number): string | null {
+  if (level < FeatureLevel.V5 && configs.has(TRANSIENT))
+    return `${TRANSIENT} needs feature level ${FeatureLevel.V5}: run \`flotilla cluster upgrade\``;
   if (level < FeatureLevel.V4 && configs.has(RESTRICTED_TARGETS))
     return `${RESTRICTED_TARGETS} needs feature level ${FeatureLevel.V4}: run \`flotilla cluster upgrade\``;
   if (level >= FeatureLevel.V3) return null;
@@ -261,6 +274,8 @@ export function invalidQueueConfigs(configs: ReadonlyMap<string, string>): strin
     return `${QUEUE_MODE}=${mode} counts delays from the append time: remove message.timestamp.type=CreateTime`;
   if (mode === null && isTraced({ configs }))
     return `queue.trace needs a topic that was created with ${QUEUE_MODE}=queue or ${QUEUE_MODE}=subscriptions`;
+  if (mode !== 'queue' && isTransient({ configs }))
+    return `${TRANSIENT} needs a topic that was created with ${QUEUE_MODE}=queue`;
   const limited = ['queue.rate.limit', 'queue.concurrency'].find((key) => Number(configs.get(key) ?? -1) >= 0);
   if (limited !== undefined && (configs.get('queue.forward.topic') ?? '') !== '')
     return `${limited} limits deliveries, and a queue with queue.forward.topic makes none: remove one of them`;

@@ -142,6 +142,7 @@ export class Reservations {
       prefetch: Infinity,
       credit: 0,
       independent: true,
+      transient: true,
       oldestFirst: true,
       onDeliveries: ([delivery]) => {
         if (delivery !== undefined) this.#respond(this.#hold(delivery));

@@ -1,8 +1,9 @@
 /** The state of one beanstalkd client, and what each command does. `BeanstalkConnection` decides when a command may start. */
+import { isTransient } from '../../cluster/metadata/index.ts';
 import { DEFAULT_PRIORITY, DURATION_MAX_MS, optionHeaders } from '../../message/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';
 import { queueError, topicOfQueueName } from '../../queue/service/index.ts';
-import type { NewMessage, PeekedMessage, QueueError, Queues } from '../../queue/service/index.ts';
+import type { NewMessage, PeekedMessage, QueueError, Queues, Result } from '../../queue/service/index.ts';
 import type { ClientConnection } from '../../server/index.ts';
 import type { Command, CommandOf } from './command-reader.ts';
 import { jobId } from './job-ids.ts';
@@ -18,6 +19,7 @@ import { countsOf, declareTube, forgetPause, isInUse, notATube, sourceOf } from 
 const WATCHED_MAX = 1000;
 /** What a watched tube takes here and in the consumer. */
 const WATCH_BYTES = 1024;
+const METADATA_LAG_MS = 5000;
 const DELAY_TOO_LONG = queueError('invalid', `delay must be at most ${DURATION_MAX_MS / 1000} seconds`);
 
 type Executable = Exclude<Command, { readonly name: 'quit' | 'refused' }>;
@@ -38,6 +40,8 @@ export class Session {
     isWaiting: false,
   };
   #usedTopic = DEFAULT_TUBE;
+  /** Pipelined puts share it, which keeps their order. */
+  #declaring: Promise<Result<number>> | null = null;
   /** Most producers send the same arguments with every job. */
   #lastPut: (Pick<CommandOf<'put'>, 'priority' | 'seconds' | 'ttr'> & Required<Pick<NewMessage, 'headers'>>) | null =
     null;
@@ -55,7 +59,7 @@ export class Session {
 
   /** Whether the command keeps its order among others of its kind without waiting for their responses. */
   isPipelined(command: Command): boolean {
-    if (command.name === 'put') return this.#server.ids.numberOf(this.#usedTopic) !== null;
+    if (command.name === 'put') return this.#declaring === null && this.#server.ids.numberOf(this.#usedTopic) !== null;
     return command.name === 'delete' && this.reservations.holds(command.id);
   }
 
@@ -118,18 +122,30 @@ export class Session {
     this.#client.isProducer = true;
     if (command.seconds * 1000 > DURATION_MAX_MS) return DELAY_TOO_LONG;
     const topic = this.#usedTopic;
-    let queue = this.#server.ids.numberOf(topic);
-    if (queue === null) {
-      const declared = await declareTube(this.#server, this.#queues, topic);
-      if (declared.kind === 'error') return this.#refusePut(topic, declared);
-      queue = declared.value;
+    const message = { value: command.body, headers: this.#headersOf(command), partition: 0, transient: true };
+    for (let deletedId: string | null = null; ;) {
+      let queue: number | null = deletedId === null ? this.#server.ids.numberOf(topic) : null;
+      if (queue === null) {
+        const declared: Result<number> = await (this.#declaring ??= this.#declare(topic, deletedId));
+        if (declared.kind === 'error') return this.#refusePut(topic, declared);
+        queue = declared.value;
+      }
+      const target = this.#server.node.image().topicsByName.get(topic);
+      const published = await this.#queues.publish(topic, message);
+      if (published.kind === 'ok') return `INSERTED ${jobId(queue, published.value)}`;
+      if (published.code !== 'not-found' || target === undefined || !isTransient(target) || target.id === deletedId)
+        return this.#refusePut(topic, published);
+      // The tube was deleted as unused just before the job arrived.
+      deletedId = target.id;
     }
-    const published = await this.#queues.publish(topic, {
-      value: command.body,
-      headers: this.#headersOf(command),
-      partition: 0,
-    });
-    return published.kind === 'ok' ? `INSERTED ${jobId(queue, published.value)}` : this.#refusePut(topic, published);
+  }
+
+  async #declare(topic: string, deletedId: string | null): Promise<Result<number>> {
+    if (deletedId !== null)
+      await this.#server.node.untilApplied(({ topicsById }) => !topicsById.has(deletedId), METADATA_LAG_MS);
+    const declared = await declareTube(this.#server, this.#queues, topic, true);
+    this.#declaring = null;
+    return declared;
   }
 
   /** A topic that a mirror or a restore is writing takes no jobs, like a server in drain mode. */
@@ -226,7 +242,8 @@ export class Session {
     const durationMs = Math.min(seconds * 1000, DURATION_MAX_MS);
     const paused = declared.kind === 'ok' ? await this.#operations.run('pause', source, { durationMs }) : declared;
     if (paused.kind === 'error') return paused;
-    const { pauses } = this.#server;
+    const { pauses, ids } = this.#server;
+    for (const other of pauses.keys()) if (ids.numberOf(sourceOf(other).topic) === null) pauses.delete(other);
     pauses.set(tube, { count: (pauses.get(tube)?.count ?? 0) + 1, seconds });
     return 'PAUSED';
   }

@@ -1,9 +1,12 @@
-/** Tubes as queues. A queue is created by the first `put` or `pause-tube`, and stays when the tube disappears from `list-tubes`. */
+/** Tubes as queues. A queue is created by the first `put` or `pause-tube`. That of a `put` is transient. */
+import { TRANSIENT } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';
 import { OK, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../../queue/service/index.ts';
 import type { Counts, QueueError, Queues, Result, Source } from '../../queue/service/index.ts';
 import { isTubeName } from './command-reader.ts';
 import { PARTITIONS_MAX } from './job-ids.ts';
+import { DEFAULT_TUBE } from './server-state.ts';
 import type { ServerState } from './server-state.ts';
 
 /** beanstalkd has no delivery limit and no backoff. */
@@ -21,8 +24,16 @@ export function notATube(topic: string): QueueError {
 }
 
 /** Resolves to the queue's number. */
-export async function declareTube({ ids }: ServerState, queues: Queues, topic: string): Promise<Result<number>> {
-  const declared = await queues.declare(topic, { configs: TUBE_CONFIGS });
+export async function declareTube(
+  { ids, node }: ServerState,
+  queues: Queues,
+  topic: string,
+  isPut = false,
+): Promise<Result<number>> {
+  const isTransient = isPut && topic !== DEFAULT_TUBE && node.image().featureLevel >= FeatureLevel.V5;
+  const declared = await queues.declare(topic, {
+    configs: { ...TUBE_CONFIGS, ...(isTransient && { [TRANSIENT]: 'true' }) },
+  });
   if (declared.kind === 'error') return declared;
   const number = ids.numberOf(topic);
   return number === null ? notATube(topic) : ok(number);

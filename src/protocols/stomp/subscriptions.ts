@@ -161,6 +161,7 @@ export class Subscriptions {
     pending.clear();
     // A message that cannot be released now is released when the connection closes.
     await Promise.all([cancelled, this.#unacknowledged.settle(held, RETURN)]);
+    this.#context.creation.onUnsubscribed(destination);
     return destination.kind === 'topic' && durableName === null ? this.#context.session.deleteQueue(queue) : DONE;
   }
 

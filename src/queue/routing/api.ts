@@ -25,6 +25,8 @@ export interface RoutingService {
   /** Every call is authorized for `caller`. Quotas are left to the listener. Warnings name `protocol`, by default `request`. */
   as(caller: Caller, request: string, protocol?: string): Routing;
   readonly usage: RoutingUsage;
+  /** A queue with `queue.transient` is not deleted while `topics` lists it on any node. */
+  setReferences(topics: () => Iterable<string>): void;
   /**
    * The replicated targets of a queue's dead-letter exchange; null if it has none. Without a dead-letter routing key, those that are
    * bound to the exchange directly. Not authorized.

@@ -6,7 +6,7 @@ import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Serving } from '../../cluster/serving/index.ts';
 import type { Hosting } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
-import type { Streams } from '../../replication/rpc/index.ts';
+import type { Rpc, Streams } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
 import type { NodeOperations } from '../operations/index.ts';
@@ -19,6 +19,7 @@ export interface RoutingContext {
   readonly security: Security;
   readonly hosting: Pick<Hosting, 'use'>;
   readonly engine: QueueEngine;
+  readonly rpc: Pick<Rpc, 'call' | 'serve'>;
   readonly streams: Streams;
   readonly queues: NodeQueues;
   readonly operations: NodeOperations;

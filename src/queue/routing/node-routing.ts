@@ -15,6 +15,7 @@ import { exchangeRouter } from './exchanges/exchange-router.ts';
 import type { CallerParts, NodeParts } from './parts.ts';
 import { OrphanedDelays } from './lifecycle/orphaned-delays.ts';
 import { QueueKeepers } from './lifecycle/queue-keepers.ts';
+import { UnusedQueues } from './lifecycle/unused-queues.ts';
 import { readStatistics, serveStatistics } from './queue-statistics.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { RoutedPublisher } from './exchanges/routed-publisher.ts';
@@ -36,6 +37,7 @@ export class NodeRouting implements RoutingService {
   readonly #clients = (): Iterable<ConnectionOwner> => this.#owners.keys();
   readonly #abandoned: AbandonedQueues;
   readonly #orphans: OrphanedDelays;
+  readonly #unused: UnusedQueues;
   #seen: MetadataImage;
 
   constructor(context: RoutingContext) {
@@ -63,6 +65,7 @@ export class NodeRouting implements RoutingService {
     serveStatistics(this.#parts);
     this.#abandoned = new AbandonedQueues(context, writer);
     this.#orphans = new OrphanedDelays(context);
+    this.#unused = new UnusedQueues(context, this.#parts.keepers.deletions);
     this.#seen = context.image();
     this.router = exchangeRouter(this.#parts);
   }
@@ -76,6 +79,10 @@ export class NodeRouting implements RoutingService {
       discarded: totals.discarded,
       queueChurn: this.#parts.writer.queueChurn,
     };
+  }
+
+  setReferences(topics: () => Iterable<string>): void {
+    this.#unused.references = topics;
   }
 
   deadLetterTargets(topic: string): readonly string[] | null {
@@ -136,6 +143,7 @@ export class NodeRouting implements RoutingService {
 
   close(): void {
     this.#abandoned.close();
+    this.#unused.close();
     this.#parts.temporaries.deferred.close();
     this.#parts.streams.close();
     this.#parts.lease.keepAlive(false);

@@ -12,6 +12,8 @@ export interface NewMessage {
   readonly headers?: readonly RecordHeader[];
   /** Default: by key as Kafka's clients do; without a key, one partition per batch in rotation. */
   readonly partition?: number;
+  /** It leaves `queue.transient` set. */
+  readonly transient?: boolean;
 }
 
 /** A queue, or with `group` a subscription to a topic. Always a topic name: see `topicOfQueueName`. */

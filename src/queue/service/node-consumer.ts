@@ -41,6 +41,8 @@ export interface ConsumerContext {
   readonly settler: Settler;
   readonly consumers: Set<NodeConsumer>;
   readonly newHolder: () => string;
+  /** See `TransientQueues.keep`. */
+  readonly keep: (topicId: string) => void;
 }
 
 /** Finds the topic of a source and authorizes reading it. */
@@ -272,6 +274,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const isolation = independent === true ? 'none' : 'on-request';
     const group = source.group ?? QUEUE_GROUP;
     const holder = this.#context.newHolder();
+    if (this.#options.transient !== true) this.#context.keep(topicId);
     const request = {
       group,
       start,

@@ -44,6 +44,7 @@ export interface NodeQueuesOptions
 export class NodeQueues implements QueueService {
   readonly leaders: Router;
   readonly internal: Queues;
+  readonly keep: (topicId: string) => void;
   readonly forwardingWait: ForwardingWait;
   /** For routing, which authorizes its messages and writes their envelopes itself. */
   readonly publisher: Publisher;
@@ -67,13 +68,16 @@ export class NodeQueues implements QueueService {
     const calls = defineSubscriptionCalls(router, engine);
     this.calls = calls;
     let holders = 0;
-    this.publisher = new Publisher({ ...options, router, turn });
+    const keep = (topicId: string): void => engine().transient.keep(topicId);
+    this.keep = keep;
+    this.publisher = new Publisher({ ...options, router, turn, keep });
     this.committer = new Committer({ ...options, router, publisher: this.publisher });
     this.#parts = {
       ...options,
       router,
       turn,
       calls,
+      keep,
       publisher: this.publisher,
       committer: this.committer,
       settler: new Settler(turn, calls.settle),

@@ -1,5 +1,5 @@
 /** Publishing for all connections of a node: chooses the partition and checks the size. */
-import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
+import { integerOf, isTransient, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { partitionKey } from '../../message/index.ts';
@@ -22,6 +22,8 @@ const RECORD_OVERHEAD = 32;
 const HEADER_OVERHEAD = 10;
 
 export interface PublisherOptions extends Pick<PublisherContext, 'router' | 'turn' | 'producerId'> {
+  /** See `TransientQueues.keep`. */
+  readonly keep: (topicId: string) => void;
   /** The node's `message.max.bytes`. */
   readonly batchBytesDefault: number;
   /** Unconfirmed bytes at which listeners stop reading. */
@@ -76,6 +78,7 @@ export class Publisher {
   ): Promise<Result<MessageId>> {
     const topic = this.#options.router.context.image().topicsByName.get(name);
     if (topic === undefined) return Promise.resolve(queueError('not-found', `no queue or topic is named ${name}`));
+    if (message.transient !== true && isTransient(topic)) this.#options.keep(topic.id);
     const publishers = this.#publishersOf(topic.id);
     const bytes = sizeOf(message);
     const partition = message.partition ?? this.#choosePartition(topic, publishers, message);
@@ -104,6 +107,7 @@ export class Publisher {
     const topic = findTopic(this.#options.router.context.image(), name);
     if (topic.kind === 'error') return topic;
     const topicId = topic.value.id;
+    if (isTransient(topic.value)) this.#options.keep(topicId);
     const partition = wanted ?? this.#choosePartition(topic.value, this.#publishersOf(topicId), message);
     const batchBytes = this.#context.batchBytes({ topicId, partition });
     return this.#refuse(topic.value, partition, bytes) ?? { topicId, partition, batchBytes };

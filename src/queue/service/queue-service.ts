@@ -28,6 +28,8 @@ export interface QueueService {
   as(caller: Caller, request: string): Queues;
   /** Without authorization, for the node's own work. */
   readonly internal: Queues;
+  /** Removes `queue.transient` from a queue that a client now relies on. */
+  readonly keep: (topicId: string) => void;
   readonly leaders: LeaderCalls;
   readonly publisher: { readonly copies: CopyBudget };
 }
@@ -97,6 +99,8 @@ export interface ReadOptions {
 }
 
 export interface ConsumerOptions {
+  /** It leaves `queue.transient` set on its sources. */
+  readonly transient?: boolean;
   /** All their partitions share the prefetch and the credit. */
   readonly sources: readonly Source[];
   /** Most unsettled deliveries. */

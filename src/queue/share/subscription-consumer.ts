@@ -43,6 +43,7 @@ export class SubscriptionConsumer implements ShareConsumer {
     this.#clock = clock;
     this.#lockMs = lockMs;
     // Kafka clients drop their records when the leader changes, so nothing is reclaimed.
+    subscription.partition.queueHooks?.onDirectUse();
     this.#consumer = subscription.attach({
       holder,
       lockMs,

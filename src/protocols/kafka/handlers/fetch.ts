@@ -267,6 +267,7 @@ function readOne(
     anyReplica: version >= ANY_REPLICA_SINCE && request.rackId !== '',
     takesRegion,
   };
+  partition.queueHooks?.onDirectUse();
   return partition.read(target.fetchOffset, bytesMax, atLeastOne, view);
 }
 

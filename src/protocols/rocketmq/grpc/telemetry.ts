@@ -74,9 +74,15 @@ export class Telemetry {
 
   /** Sends the producer the undecided messages of this topic, for as long as it has a stream. */
   checkBack(topic: string): void {
-    const exists = invalidTopic(topic) === null && this.#client.node.image().topicsByName.has(topicOf(topic));
-    if (exists && this.#call?.isOver === false && this.#producer.producerGroups.size < CHECKED_TOPICS_MAX)
-      this.#client.server.checkBacks.join(topic, this.#producer);
+    const { node, server } = this.#client;
+    const exists = (name: string): boolean => node.image().topicsByName.has(topicOf(name));
+    if (invalidTopic(topic) !== null || !exists(topic) || this.#call?.isOver !== false) return;
+    const checked = this.#producer.producerGroups;
+    if (checked.size >= CHECKED_TOPICS_MAX && !checked.has(topic)) {
+      const deleted = [...checked].filter((name) => !exists(name));
+      server.checkBacks.leave(this.#producer, deleted);
+    }
+    if (checked.size < CHECKED_TOPICS_MAX) server.checkBacks.join(topic, this.#producer);
   }
 
   #settingsFor({ clientType, publishing, subscription }: Settings, call: Call): Settings | Refusal {

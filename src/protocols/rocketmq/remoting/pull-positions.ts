@@ -32,7 +32,7 @@ const keyOf = ({ group, topic, partition }: PulledQueue): string => `${group} ${
 export class PullPositions {
   readonly #connection: ClientConnection;
   readonly #onReset: () => void;
-  /** Oldest first. */
+  /** Least recently used first. */
   readonly #positions = new Map<string, Position>();
 
   constructor(connection: ClientConnection, onReset: () => void) {
@@ -53,6 +53,7 @@ export class PullPositions {
       known?.topicId === queue.topic.id
         ? known
         : { topicId: queue.topic.id, next: null, committed: null, cursor: new ResetCursor(this.#onReset) };
+    this.#positions.delete(key);
     this.#positions.set(key, position);
     const fits = known !== undefined || (this.#positions.size <= QUEUES_MAX && this.#connection.retain(POSITION_BYTES));
     if (!fits) this.#positions.delete(this.#positions.keys().next().value ?? key);
@@ -62,6 +63,12 @@ export class PullPositions {
   /** It no longer consumes as this group. */
   leave(group: string): void {
     for (const [key, position] of this.#positions) if (key.startsWith(`${group} `)) position.next = null;
+  }
+
+  /** The group's consumer has shut down, so its positions give their session memory back. */
+  forget(group: string): void {
+    for (const key of this.#positions.keys())
+      if (key.startsWith(`${group} `) && this.#positions.delete(key)) this.#connection.unretain(POSITION_BYTES);
   }
 
   /** One for each group and topic. Unacknowledged are the offsets that were pulled beyond the committed ones. */

@@ -33,6 +33,7 @@ import type { SealableLeader } from './seal.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
 import type { ReportIndex } from './report-index.ts';
+import type { TransientQueues } from './transient-queues.ts';
 
 /** The group name of a queue's only subscription. */
 export const QUEUE_GROUP = '';
@@ -266,6 +267,7 @@ export interface QueueEngine {
   /** Creates and deletes the subscriptions of groups, on all partitions of their topic. */
   readonly registry: SubscriptionRegistry;
   readonly forwardCheck: ForwardCheck;
+  readonly transient: Pick<TransientQueues, 'has' | 'keep'>;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
   /** Like `leader`, but waits while the state is loading, unless that stops at a hole. */

@@ -19,6 +19,7 @@ import { subscriptionPolicy } from './policy.ts';
 import { QueuePartition } from './queue-partition.ts';
 import { NodeSubscriptionRegistry } from './subscription-registry.ts';
 import type { RegistryOptions } from './subscription-registry.ts';
+import { TransientQueues } from './transient-queues.ts';
 
 const REOPEN_MS = millis(10_000);
 /** Half for index pages and half for messages. */
@@ -48,6 +49,7 @@ export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | '
 export class NodeQueueEngine implements QueueEngine {
   readonly registry: NodeSubscriptionRegistry;
   readonly forwardCheck: ForwardCheck;
+  readonly transient: TransientQueues;
   readonly #options: QueueEngineOptions;
   readonly #partitions = new Map<Partition, QueuePartition>();
   readonly #byTopic = new Map<string, Set<QueuePartition>>();
@@ -66,6 +68,7 @@ export class NodeQueueEngine implements QueueEngine {
 
   constructor(options: QueueEngineOptions) {
     this.#options = options;
+    this.transient = new TransientQueues(options);
     const { flush, topics, security } = options.config;
     this.forwardCheck = new ForwardCheck(options.image, { flush, ...topics }, security.authorizer);
     this.#cacheBytes = Math.min(memoryBudget(options.config, options.ports.host).total / 32, CACHE_BYTES_MAX);
@@ -142,6 +145,7 @@ export class NodeQueueEngine implements QueueEngine {
         const log = { start: partition.logStart, end: partition.logEnd };
         return current === undefined ? [] : this.#options.salvage(state, current, log);
       },
+      onDirectUse: () => this.transient.keep(partition.id.topicId),
       onLeader: (leader) => {
         this.registry.reconcile(leader);
         for (const listener of this.#leaderListeners) listener(leader);
@@ -192,6 +196,7 @@ export class NodeQueueEngine implements QueueEngine {
   async close(): Promise<void> {
     this.#closed = true;
     this.registry.close();
+    this.transient.close();
     this.#reopenTimer?.cancel();
     await this.#opening;
     await this.#store?.close();

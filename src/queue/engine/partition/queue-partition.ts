@@ -70,6 +70,7 @@ export interface QueuePartitionOptions {
   readonly spareBytes: () => number;
   readonly lastingDamage: () => LastingDamage;
   readonly salvage: (state: PartitionState) => readonly ControlEntry[];
+  readonly onDirectUse: () => void;
   readonly onSubscription: (subscription: Subscription) => void;
   /** Called before the leader's first turn. */
   readonly onLeader?: (leader: PartitionLeader) => void;
@@ -166,6 +167,7 @@ export class QueuePartition implements QueueHooks {
 
   refuse({ batch, offsets, producer }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
     const wallNow = this.#options.clock.wallNow();
+    if (origin.internal || origin.isVerified !== true) this.onDirectUse();
     if (origin.internal) {
       stampTimestamp(batch, 'append', Math.floor(wallNow));
       return this.#refuseUnserved();
@@ -181,6 +183,10 @@ export class QueuePartition implements QueueHooks {
       this.#refuseLength(batch, offsets, committer, origin) ??
       this.#refuseUnserved()
     );
+  }
+
+  onDirectUse(): void {
+    this.#options.onDirectUse();
   }
 
   onAppended(): void {

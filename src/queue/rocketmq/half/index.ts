@@ -190,6 +190,12 @@ export class NodeHalfMessages {
       ...optionHeaders({ delay: options.checkAfterMs ?? CHECK_AFTER_MS, lock: options.checkEveryMs }),
     ];
     const stored = await queues.internal.publish(name.value, { ...message, headers, partition: 0 }, access.user);
+    // The half topic was deleted as unused just now.
+    const isGone =
+      stored.kind === 'error' &&
+      stored.code === 'not-found' &&
+      (await this.#context.untilApplied(({ topicsById }) => !topicsById.has(half.value.id), METADATA_LAG_MS));
+    if (isGone) return this.#prepare(access, group, topic, message, options);
     return stored.kind === 'error' ? stored : ok(`${half.value.id}:${stored.value.offset}`);
   }
 

@@ -44,6 +44,7 @@ export class QueueKeepers {
 
   /** `isUse` restarts `x-expires`. */
   async counts(topic: Topic, isUse: boolean): Promise<Result<QueueCounts>> {
+    if (isUse) this.#context.queues.keep(topic.id);
     const results = await Promise.all(
       topic.partitions.map(({ topicId, index }) => this.#status({ topicId, partition: index }, isUse)),
     );

@@ -56,6 +56,8 @@ function describeHandler(broker: QueueBroker): ApiHandler {
     const one = name === null ? null : topicsByName.get(name);
     if (one === undefined)
       return respond({ ...statusOf(broker, name, queueError('not-found', 'no such topic')), topics: [] });
+    // This is how `flotilla/client` declares a queue that exists.
+    if (one !== null && !withCounts) broker.queues.keep(one.id);
     const mayDescribe = (topic: string): boolean => access?.allows('describe', 'topic', topic) !== false;
     const isListed = (topic: Topic): boolean => queueMode(topic) !== null && mayDescribe(topic.name);
     const wanted = one === null ? [...topicsByName.values()].filter(isListed) : [one];

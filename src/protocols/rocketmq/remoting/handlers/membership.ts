@@ -95,6 +95,7 @@ export const unregister: Handler = async (broker, client, request) => {
   // The next owners of its queues must find its last offsets.
   await broker.offsets.flush(group);
   client.leave(group);
+  client.positions.forget(group);
   return SUCCESS;
 };
 
