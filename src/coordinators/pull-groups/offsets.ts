@@ -16,7 +16,7 @@ import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 import type { Reset, ResetCursor } from './reset-cursor.ts';
 
 const COLLECT_MS = millis(1000);
-/** Clients repeat unchanged offsets every 5 s. They are written this often, so that a coordinator of an earlier release does not expire them. */
+/** Clients repeat unchanged offsets every 5 s. Writing them this often keeps an earlier release from expiring them. */
 const REFRESH_MS = 30_000;
 export const CONTEXT = { version: 7, clientId: 'rocketmq', clientHost: '' };
 const RETRIABLE: readonly number[] = [

@@ -9,6 +9,7 @@ import {
   growthWarning,
   invalidAcl,
   QUEUE_MODE,
+  TRANSIENT,
   topicReplicationFactor,
 } from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
@@ -104,8 +105,9 @@ function configStep(
 ): Step {
   demand(call, 'describe-configs', kind, name);
   const resource: ResourceName = kind === 'cluster' ? { kind: 'broker', node: null } : { kind, name };
+  // A tube that has become an ordinary queue since the export stays one.
   const changes = Object.entries(withUnits(wanted)).flatMap(([key, value]) =>
-    current?.get(key) === value ? [] : [{ key, value }],
+    current?.get(key) === value || (kind === 'topic' && key === TRANSIENT) ? [] : [{ key, value }],
   );
   if (changes.length === 0) return { kind, name, action: 'unchanged', changes: [], error: null };
   const texts = changes.map(({ key, value }) => `${key}: ${current?.get(key) ?? 'default'} -> ${value}`);
