@@ -226,7 +226,7 @@ export class PartitionState {
       const managed = lagging === null && baseOffset >= this.writtenEnd;
       if (managed || open.length > 0) this.#applyEntries(readQueueControl(bytes), baseOffset, open, managed);
       for (const { reports } of targets)
-        if (!reports.isEmpty) reports.expire(header.maxTimestamp, this.#options.logStart());
+        if (!reports.isEmpty) reports.expire(header.maxTimestamp, this.#options.logStart(), baseOffset);
     }
     const end = baseOffset + header.lastOffsetDelta + 1;
     if (lagging === null && isGapMark(header)) addGap(this.gaps, { base: baseOffset, end });

@@ -112,14 +112,19 @@ export class ReportIndex {
     }
   }
 
-  /** Removes some of the reports that have expired or left the log. Returns whether there may be more. */
-  expire(wallNow: number, logStart: number): boolean {
+  /**
+   * Removes some of the reports that have expired or left the log. Returns whether there may be more.
+   * @param readAt the record that `wallNow` is from. Reports from there on may follow a step back of the clock, and are kept.
+   */
+  expire(wallNow: number, logStart: number, readAt = Infinity): boolean {
     const first = (line: Table, below: number): number | undefined => {
       const [value = Infinity, key] = line.seek() ?? [];
       return value < below ? key : undefined;
     };
     for (let left = EXPIRE_ROWS_MAX; left > 0; left -= 1) {
-      const key = first(this.#byExpiry, wallNow) ?? first(this.#byLocation, logStart);
+      const expired = first(this.#byExpiry, wallNow);
+      const isOlder = expired !== undefined && (this.find(expired)?.location ?? 0) < readAt;
+      const key = isOlder ? expired : first(this.#byLocation, logStart);
       if (key === undefined) return false;
       this.#remove(key);
     }
