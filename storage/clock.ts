@@ -18,6 +18,8 @@ export interface Clock {
   wallNow(): number;
   /** True while `wallNow` has not been compared with other machines' clocks. Such a time should not be stored. */
   readonly isProvisional?: boolean;
+  /** Non-null while `wallNow` may be about to jump, as after a sleep. A new request should wait for it, which takes seconds at most. */
+  settling?(): Promise<void> | null;
   /** The part of `wallNow` by which a test has advanced every machine's clock. It needs no agreement. */
   readonly advancedMs?: number;
   /**

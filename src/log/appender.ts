@@ -35,6 +35,7 @@ export class Appender {
   append(term: number, origin: number, { sequence, batch, after }: Proposal, entries: number): boolean {
     const { clock, replica, ledger, isReady } = this.#options;
     if (!isReady() || clock.isProvisional || !replica.leads || replica.term !== term) return false;
+    if (clock.settling() !== null) return false;
     const timestamp = this.#timestamp();
     const lastOffset = after === undefined ? undefined : ledger.lastAppended;
     // The verdict goes through the log too: it may rest on an entry that never commits, or come from a deposed leader.

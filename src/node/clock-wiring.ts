@@ -1,5 +1,5 @@
 /** Connects the cluster clock to the node's peers and metadata. */
-import { countMachines, machineOf } from '../cluster/metadata/index.ts';
+import { countMachines, FailureDomains, machineOf } from '../cluster/metadata/index.ts';
 import type { NodeServices } from '../protocols/index.ts';
 import { reportMethod } from '../replication/legacy-rpc/index.ts';
 import type { ClockPeers } from '../replication/time/index.ts';
@@ -13,6 +13,12 @@ export function clockPeers(node: NodeServices): ClockPeers {
     rpc: node.rpc,
     log: ports.log,
     machine: config.machine,
+    rack: config.rack,
+    racks: () => {
+      const image = node.image();
+      // Before the metadata is loaded, the nodes of one rack must not confirm each other's clock.
+      return image.brokers.size === 0 || new FailureDomains(image).areRacks ? image.brokers : null;
+    },
     isSole: () => {
       const image = node.image();
       if (!node.serving.isRegistered()) return false;

@@ -463,6 +463,7 @@ export class ClientConnection implements ConnectionInfo {
   readonly #startRequests = (): void => {
     const session = this.#session;
     const { account } = this;
+    if (!this.#isYielding) this.#yieldToClock();
     for (let count = 1; this.#cause === null; count += 1) {
       this.#isWaiting = true;
       if (this.#isYielding || (this.#unchecked >= REQUESTS_PER_TURN && this.#yields(count <= REQUESTS_PER_TURN + 1)))
@@ -483,17 +484,25 @@ export class ClientConnection implements ConnectionInfo {
     }
   };
 
+  /** A request that arrives after a sleep must not get the time from before it. */
+  #yieldToClock(): void {
+    const settling = this.#options.shared.clock.settling?.() ?? null;
+    this.#isYielding = settling !== null;
+    void settling?.then(() => this.#endYield());
+  }
+
+  #endYield(): void {
+    this.#isYielding = false;
+    this.advance();
+  }
+
   #yields(isFirstCheck: boolean): boolean {
     const { clock } = this.#options.shared;
     const budget = WorkBudget.of(clock);
     this.#unchecked = 0;
     if (isFirstCheck) this.#busySince = clock.now();
     this.#isYielding = budget.exceedsShare(this.#busySince);
-    if (this.#isYielding)
-      budget.later(() => {
-        this.#isYielding = false;
-        this.advance();
-      });
+    if (this.#isYielding) budget.later(() => this.#endYield());
     return this.#isYielding;
   }
 

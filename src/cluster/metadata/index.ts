@@ -37,6 +37,7 @@ export type { DescribedConfig, NodeValue, NodeValues } from './effective-config.
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
 export { checkingNodes, commitIsrSize, isUncheckedIsr, uncheckedFlag } from './unchecked-leader.ts';
+export { DOMAINS_MIN, FailureDomains } from './failure-domains.ts';
 export { describeDemotion } from './demotion.ts';
 export type { Demotion } from './demotion.ts';
 export { PersistentMap } from './persistent-map.ts';

@@ -109,6 +109,8 @@ export class HttpConnection implements ConnectionInfo {
       release = body.release;
       return body.bytes;
     };
+    const settling = request.method === 'GET' ? null : (this.#clients.clock.settling?.() ?? null);
+    if (settling !== null) await settling;
     const answered = await answer({ ...request, connection: this, readBody });
     release();
     const { body } = answered;

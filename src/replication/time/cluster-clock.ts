@@ -2,18 +2,20 @@
  * A `Clock` whose wall time one machine cannot move. See docs/internals/cluster-time.md.
  *
  * `wallNow` is the machine's clock plus a correction, which `agreement.ts` derives from the peers' clocks. A step of the machine's
- * clock shows against the monotonic clock, and has no effect until the peers have confirmed it.
+ * clock shows against the monotonic clock, and has no effect until the peers have confirmed it. New requests wait for that: see `settling`.
  */
 import { millis } from '../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock, LogSink, Timer } from '../../platform/ports/index.ts';
 import { defineMethod } from '../rpc/index.ts';
 import type { Rpc } from '../rpc/index.ts';
-import { nearestIn, nextEstimate, TOLERANCE_MS } from './agreement.ts';
+import { nearestIn, nextEstimate, settlesStep, TOLERANCE_MS } from './agreement.ts';
 import type { Estimate, OffsetRange, Reading } from './agreement.ts';
 
 export interface ClockReport {
   readonly machine: number;
+  /** Absent from older releases. */
+  readonly rack?: string | null;
   /** The machine's own clock. */
   readonly clock: number;
   /** The cluster time. Null until the node has agreed on one. */
@@ -25,6 +27,9 @@ export interface ClockPeers {
   readonly log: LogSink;
   /** Nodes with the same machine id share a clock. */
   readonly machine: number;
+  readonly rack?: string | null;
+  /** The registered racks, if each counts as one clock. Null: machines count. */
+  readonly racks?: () => ReadonlyMap<NodeId, { readonly rack: string | null }> | null;
   /** Whether this machine is known to be the only one. */
   readonly isSole: () => boolean;
   /** A time that the cluster recorded before this start. It decides between two clocks if nothing else does. */
@@ -41,6 +46,9 @@ const TICK = millis(1000);
 const ROUND_INTERVAL_MS = 10_000;
 /** How long a starting node waits for agreement before it uses its best estimate. */
 const AGREEMENT_WAIT_MS = 3000;
+/** How long requests wait for the peers' verdict on a step, and the pause between rounds meanwhile. */
+const STEP_WAIT = millis(3000);
+const STEP_RETRY = millis(20);
 const OWN_CLOCK: Estimate = { correction: 0, isAgreed: true };
 
 interface Sample {
@@ -68,6 +76,8 @@ export class ClusterClock implements Clock {
   #roundDueAt = 0;
   #waitUntil = Infinity;
   #timer: Timer | null = null;
+  #retry: Timer | null = null;
+  #unsettled: { readonly promise: Promise<void>; readonly resolve: () => void; readonly timer: Timer } | null = null;
 
   constructor(local: Clock) {
     this.local = local;
@@ -101,6 +111,11 @@ export class ClusterClock implements Clock {
     return this.#skews.size === 0 || [...this.#skews.keys()].some((node) => !this.#unreadable.has(node));
   }
 
+  settling(): Promise<void> | null {
+    if (Math.abs(this.#machineTime() - this.local.now() - this.#anchor) > TOLERANCE_MS) this.#checkForStep();
+    return this.#unsettled?.promise ?? null;
+  }
+
   /** This machine's clock minus the cluster time. */
   get skewMs(): number {
     const time = this.#machineTime();
@@ -117,16 +132,19 @@ export class ClusterClock implements Clock {
     this.#peers = peers;
     this.#waitUntil = this.local.now() + AGREEMENT_WAIT_MS;
     peers.rpc.serve(READ_CLOCK, (hasStepped) => {
-      if (hasStepped) this.#roundDueAt = 0;
+      if (hasStepped) this.#pollAfter(millis(0));
       const agreed = this.#isAgreed() ? this.#clusterTime() : null;
-      return { machine: peers.machine, clock: this.#machineTime(), agreed };
+      return { machine: peers.machine, rack: peers.rack ?? null, clock: this.#machineTime(), agreed };
     });
     this.#tickLater();
   }
 
   stop(): void {
     this.#timer?.cancel();
+    this.#retry?.cancel();
+    this.#timer = null;
     this.#skews.clear();
+    this.#settle();
   }
 
   onConnected(node: NodeId): void {
@@ -168,9 +186,32 @@ export class ClusterClock implements Clock {
     if (Math.abs(anchor - this.#anchor) > TOLERANCE_MS) {
       this.#estimate = { ...this.#estimate, correction: this.#correctionAt(anchor) };
       this.#hasStepped = true;
-      this.#roundDueAt = 0;
+      this.#pollAfter(millis(0));
+      if (this.#estimate.correction !== 0 && this.#timer !== null && this.#peers?.isSole() === false) this.#unsettle();
     }
     this.#anchor = anchor;
+  }
+
+  #unsettle(): void {
+    if (this.#unsettled !== null) return;
+    let resolve = (): void => undefined;
+    const promise = new Promise<void>((settle) => (resolve = settle));
+    this.#unsettled = { promise, resolve, timer: this.local.setTimer(STEP_WAIT, () => this.#settle()) };
+  }
+
+  #settle(): void {
+    this.#unsettled?.timer.cancel();
+    this.#unsettled?.resolve();
+    this.#unsettled = null;
+  }
+
+  /** If a round is running then, another follows it. */
+  #pollAfter(delay: Millis): void {
+    this.#roundDueAt = 0;
+    if (this.#timer === null) return;
+    this.#retry?.cancel();
+    if (delay > 0) this.#retry = this.local.setTimer(delay, () => void this.#poll());
+    else this.local.defer(() => void this.#poll());
   }
 
   #tickLater(): void {
@@ -192,9 +233,10 @@ export class ClusterClock implements Clock {
     this.#hasStepped = false;
     const samples = (await Promise.all(asked)).filter((sample) => sample !== null);
     this.#isPolling = false;
-    this.#agree(peers, samples);
-    // A peer has connected meanwhile.
-    if (!this.#estimate.isAgreed && this.#roundDueAt === 0) await this.#poll();
+    this.#agree(peers, samples, asked.length);
+    // A peer has connected or a clock has stepped meanwhile.
+    if (this.#roundDueAt === 0) await this.#poll();
+    else if (this.#unsettled !== null) this.#pollAfter(STEP_RETRY);
   }
 
   async #sample({ rpc, readOlderPeer }: ClockPeers, node: NodeId, hasStepped: boolean): Promise<Sample | null> {
@@ -207,23 +249,33 @@ export class ClusterClock implements Clock {
     return { node, report, sentAt, receivedAt: this.local.now() };
   }
 
-  #agree({ machine, isSole, recordedTime, log }: ClockPeers, samples: readonly Sample[]): void {
+  #agree(peers: ClockPeers, samples: readonly Sample[], asked: number): void {
+    const { machine, rack = null, isSole, recordedTime, log } = peers;
     this.#checkForStep();
-    const readings = samples.map((sample) => readingOf(sample, this.#anchor));
+    const racks = peers.racks?.() ?? null;
+    const self = { machine, rack: racks && rack };
+    const rackOf = ({ node, report }: Sample): string | null => racks && (report.rack ?? racks.get(node)?.rack ?? null);
+    const readings = samples.map((sample) => readingOf(sample, rackOf(sample), this.#anchor));
     const floor = (recordedTime?.() ?? 0) - this.local.wallNow();
-    this.#estimate = isSole() ? OWN_CLOCK : nextEstimate(this.#estimate, machine, readings, floor);
+    this.#estimate = isSole() ? OWN_CLOCK : nextEstimate(this.#estimate, self, readings, floor);
+    // Readings from before a step say nothing about it.
+    if (!this.#hasStepped && settlesStep(this.#estimate, self, readings, asked)) this.#settle();
     const { correction } = this.#estimate;
     for (const { node, clock } of readings)
       if (this.#skews.has(node)) this.#skews.set(node, Math.round(nearestIn(clock, correction)) - correction);
-    if (this.#isWarned === (correction !== 0)) return;
+    if (this.#unsettled !== null || this.#isWarned === (correction !== 0)) return;
     this.#isWarned = correction !== 0;
     if (this.#isWarned) log.log('warn', 'clock skew detected; using the cluster time', { skewMs: -correction });
     else log.log('info', 'clock agrees with the cluster time again', {});
   }
 }
 
-function readingOf({ node, report, sentAt, receivedAt }: Sample, anchor: number): Reading & { readonly node: NodeId } {
+function readingOf(
+  { node, report, sentAt, receivedAt }: Sample,
+  rack: string | null,
+  anchor: number,
+): Reading & { readonly node: NodeId } {
   const rangeOf = (time: number): OffsetRange => ({ low: time - anchor - receivedAt, high: time - anchor - sentAt });
   const { machine, clock, agreed } = report;
-  return { node, machine, clock: rangeOf(clock), agreed: agreed == null ? null : rangeOf(agreed) };
+  return { node, machine, rack, clock: rangeOf(clock), agreed: agreed == null ? null : rangeOf(agreed) };
 }

@@ -182,8 +182,11 @@ export class GrpcSession implements Session<Step> {
   /** A refused stream is freed only in a later turn, so one turn must not open the streams of all connections. */
   #parse(): void {
     const budget = WorkBudget.of(this.#server.clock);
+    const resume = (): void => (this.#parse(), this.#connection.advance());
+    const settling = this.#server.clock.settling?.() ?? null;
+    if (settling !== null) return void settling.then(resume);
     while (this.#unparsed.length > 0 && !this.#connection.isClosed) {
-      if (budget.exhausted()) return budget.later(() => (this.#parse(), this.#connection.advance()));
+      if (budget.exhausted()) return budget.later(resume);
       const chunk = present(this.#unparsed.shift(), 'a waiting chunk');
       this.#partialBytes -= chunk.length;
       this.#http2.onData(chunk);
