@@ -14,6 +14,7 @@ import { assert } from './assert.ts';
 import type { Assignment } from './input.ts';
 import { startOfTerm } from './log-view.ts';
 import { draftSequence, writeOpenTerm } from './output.ts';
+import { countDepartures } from './rejoin-backoff.ts';
 import { advance, replicatesTo } from './replication.ts';
 import type { CoreState, LeaderRole } from './state.ts';
 import { greetLeader } from './step-follower.ts';
@@ -57,6 +58,7 @@ export function onAssign(state: CoreState, next: Assignment): void {
   assert(state.config.policy === 'isr', 'assignments are for isr groups');
   if (isStale(state.assignment, next)) return;
   const { role } = state;
+  if (role.kind === 'leader' && next.term === state.term) countDepartures(state, role, next);
   const newer = state.assignment !== null && next.version > state.assignment.version;
   state.assignment = next;
   const newTerm = next.term > state.term;

@@ -26,6 +26,8 @@ export interface GroupConfig {
   readonly campaignSpacing?: Millis;
   /** isr: a follower that has not been caught up for this long leaves the ISR. */
   readonly lagMax: Millis;
+  /** isr: the first wait of a follower that keeps leaving the ISR. Absent: it always rejoins at once. */
+  readonly rejoinBackoff?: Millis;
   /** A leader whose disk completes no write for this long hands over. Never less than two election timeouts apply. */
   readonly diskStallTimeout?: Millis;
   /** Bytes of batches in one append, and sent but not acknowledged per follower. */

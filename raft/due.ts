@@ -7,6 +7,7 @@
 import { diskPatience, majorityContact } from './election.ts';
 import { type Millis, millis } from './ids.ts';
 import { givesWayAt, leaveAt, repeatAt } from './in-sync.ts';
+import { backoffEnd } from './rejoin-backoff.ts';
 import { progressDue } from './replication.ts';
 import type { CoreState, LeaderRole } from './state.ts';
 
@@ -23,6 +24,7 @@ function isrDue(state: CoreState, leader: LeaderRole): Millis | null {
   const patience = givesWayAt(state);
   let due = patience !== null && patience > state.now ? patience : null;
   for (const member of assignment.replicas) {
+    due = sooner(due, backoffEnd(state, leader, member));
     const progress = leader.progress.get(member.node);
     if (progress === undefined || !assignment.isr.includes(member.node)) continue;
     due = sooner(due, leaveAt(state, leader, member, progress));

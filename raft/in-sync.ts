@@ -25,6 +25,7 @@ import { type Millis, millis, type NodeId, type Offset } from './ids.ts';
 import type { Assignment, Member } from './input.ts';
 import { emit } from './output.ts';
 import type { Progress } from './progress.ts';
+import { backoffEnd } from './rejoin-backoff.ts';
 import { type CoreState, diskSilentSince, type LeaderRole } from './state.ts';
 
 /** Proposals are repeated every so many heartbeats until metadata answers. */
@@ -71,6 +72,7 @@ export type WhyNotInSync =
   | 'below-high-watermark'
   | 'below-term-start'
   | 'below-log-start'
+  | 'flapping'
   | 'lagging';
 
 function incarnationTrouble(state: CoreState, member: Member, progress: Progress): WhyNotInSync | null {
@@ -89,6 +91,7 @@ export function whyNotJoining(
 ): WhyNotInSync | null {
   const trouble = incarnationTrouble(state, member, progress);
   if (trouble !== null) return trouble;
+  if (backoffEnd(state, leader, member) !== null) return 'flapping';
   if (!progress.verified) return 'unverified';
   if (progress.match < state.highWatermark) return 'below-high-watermark';
   if (progress.logStart < state.log.start) return 'below-log-start';

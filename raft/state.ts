@@ -114,6 +114,8 @@ export interface LeaderRole {
   reads: WaitingRead[];
   transfer: Transfer | null;
   proposal: OpenProposal | null;
+  /** isr: how often each replica has left the ISR lately, and until when it stays out. Absent until one has. */
+  departures?: Map<NodeId, { readonly incarnation: Incarnation; readonly count: number; readonly until: Millis }>;
 }
 
 export type RoleState = FollowerRole | ProspectiveRole | CandidateRole | LeaderRole;

@@ -1,7 +1,7 @@
 /**
  * Settings of the replication core for each kind of group on this node, from the node's configuration.
  */
-import { byteCount, METADATA_GROUP } from '../../raft/index.ts';
+import { byteCount, millis, METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupConfig, GroupId, Incarnation, Policy, Random, Voter } from '../../raft/index.ts';
 import { PLAIN_LIFE } from '../../storage/index.ts';
 import type { LogSettings } from '../../storage/index.ts';
@@ -10,6 +10,7 @@ import type { NodeConfig } from '../config/index.ts';
 
 const INFLIGHT_APPENDS_MAX = 64;
 const SNAPSHOT_CHUNK_BYTES = byteCount(1 << 20);
+const REJOIN_BACKOFF = millis(10_000);
 const NO_SNAPSHOTS = byteCount(0);
 
 export interface GroupOwner {
@@ -31,6 +32,7 @@ export function groupConfig(config: NodeConfig, policy: Policy, owner: GroupOwne
     compareWait: timing.compareWait,
     uncomparedTermMargin: ID_MARGINS.term,
     lagMax: timing.lagMax,
+    rejoinBackoff: REJOIN_BACKOFF,
     diskStallTimeout: timing.diskStall,
     appendBytesMax: replication.appendBytesMax,
     inflightBytesMax: replication.inflightBytesMax,

@@ -417,3 +417,31 @@ describe('a truncated suffix', () => {
     expect(bench.core.log.end).toBe(3);
   });
 });
+
+describe('a replica that has left the ISR three times', () => {
+  function flapped(): Bench {
+    const bench = leading({}, { config: { rejoinBackoff: millis(10_000) } });
+    for (const node of [2, 3]) bench.acknowledge(node);
+    for (const version of [2, 4]) {
+      expect(proposalsOf(assign(bench, { version, isr: ids(1, 2) }))).toEqual([[1, 2, 3]]);
+      assign(bench, { version: version + 1 });
+    }
+    expect(proposalsOf(assign(bench, { version: 6, isr: ids(1, 2) }))).toEqual([]);
+    return bench;
+  }
+
+  it('rejoins an idle group after the backoff', () => {
+    const bench = flapped();
+    expect(statusOf(bench.core).peers.find(({ peer }) => peer === 3)?.why).toBe('flapping');
+    expect(proposalsOf(bench.tick(9999))).toEqual([]);
+    expect(nextDue(bench.core)).not.toBeNull();
+    expect(proposalsOf(bench.tick(1))).toEqual([[1, 2, 3]]);
+  });
+
+  it.each([
+    { isr: ids(1, 2), minInsyncReplicas: 3 },
+    { isr: ids(1), minInsyncReplicas: 1 },
+  ])('rejoins at once an ISR that needs it: %j', (changes) => {
+    expect(proposalsOf(assign(flapped(), { version: 7, ...changes }))).toEqual([[1, 2, 3]]);
+  });
+});

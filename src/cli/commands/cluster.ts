@@ -244,6 +244,7 @@ const WHY_NOT: Readonly<Record<string, string>> = {
   'below-high-watermark': 'it has not reached the high watermark',
   'below-term-start': 'it has not reached the start of the leader’s term',
   'below-log-start': 'it still has records that the leader has deleted',
+  flapping: 'it has left the ISR repeatedly, and waits up to 40 s before it rejoins',
   lagging: 'it has lagged for longer than replica.lag.time.max.ms',
 };
 
