@@ -1,17 +1,17 @@
 /**
- * Chooses the odd one out from what the nodes report about their links and disks. Only nodes of one machine are demoted at a time.
+ * Chooses the odd one out from what the nodes report about their links and disks. Only nodes of one failure domain are demoted at a time.
  * Every voter collects the reports, so a new controller has them at once. See docs/internals/failure-detection.md.
  */
-import type { NodeId } from '../../../raft/index.ts';
-import { countMachines, machineOf } from '../metadata/index.ts';
+import type { Incarnation, NodeId } from '../../../raft/index.ts';
+import { countMachines, DOMAINS_MIN, FailureDomains, machineOf } from '../metadata/index.ts';
 import type { Demotion, MetadataImage } from '../metadata/index.ts';
 
 export interface HealthReport {
   /** Peers that are alive, and whose data does not arrive. */
   readonly silent: readonly NodeId[];
-  /** Those of them for which that has lasted too long for a pause. */
+  /** Those of them for which that has lasted too long for a pause, or keeps recurring. */
   readonly broken: readonly NodeId[];
-  /** `outlier`: it has been slow for long, and the disks of the other machines are fast. */
+  /** `outlier`: it has been slow for long, and the disks of the other failure domains are fast. */
   readonly disk: 'ok' | 'slow' | 'outlier';
 }
 
@@ -27,8 +27,16 @@ export interface DemotionChange {
 const REPORT_VALID = 2;
 const HEALTHY_BEFORE_RELEASE = 5;
 const DIAGNOSIS = 3.5;
-/** Of two, neither is the odd one. */
-const MACHINES_MIN = 3;
+/** A demotion this soon after the last one needs twice as long a healthy time, up to the maximum. */
+const RELAPSE = 150;
+const HEALTHY_BEFORE_RELEASE_MAX = 80;
+
+interface Release {
+  readonly incarnation: Incarnation | undefined;
+  readonly at: number;
+  /** The healthy time that it required. */
+  readonly sessions: number;
+}
 
 export function peersOf(links: readonly Link[], node: NodeId): readonly NodeId[] {
   const ends = links.filter((link) => link.includes(node)).flat();
@@ -41,6 +49,7 @@ export class Impairments {
   readonly #reports = new Map<NodeId, HealthReport & { readonly at: number }>();
   /** Of demoted nodes: since when this controller knows of the demotion, and when it last saw the fault. */
   readonly #demoted = new Map<NodeId, { readonly since: number; faultyAt: number }>();
+  readonly #released = new Map<NodeId, Release>();
   /** The first and the last time that a leader asked for an ISR of itself alone. */
   readonly #alone = new Map<NodeId, { readonly since: number; readonly at: number }>();
 
@@ -85,11 +94,12 @@ export class Impairments {
       if (now - at > REPORT_VALID * this.#sessionMs) this.#reports.delete(node);
     for (const node of this.#demoted.keys())
       if (image.brokers.get(node)?.demotion === undefined) this.#demoted.delete(node);
+    for (const node of this.#released.keys()) if (!image.brokers.has(node)) this.#released.delete(node);
     for (const { node, demotion } of image.brokers.values()) {
       const change = demotion === undefined ? null : this.#review(image, node, demotion, now);
       if (change !== null) return change;
     }
-    if (this.#reports.size === 0 || countMachines(image) < MACHINES_MIN) return null;
+    if (this.#reports.size === 0 || countMachines(image) < DOMAINS_MIN) return null;
     return this.#forLinks(image) ?? this.#forDisks(image);
   }
 
@@ -101,7 +111,20 @@ export class Impairments {
     if (isSlow || peers.length > 0) state.faultyAt = now;
     if (peers.some((peer) => !demotion.peers.includes(peer)))
       return { node, demotion: { reason: 'link-broken', peers } };
-    return now - state.faultyAt >= HEALTHY_BEFORE_RELEASE * this.#sessionMs ? { node } : null;
+    const incarnation = image.brokers.get(node)?.incarnation;
+    const sessions = this.#probation(node, incarnation, state.since);
+    // A longer probation must not shield a disk that is slow now.
+    const isInTheWay = this.#outliers(image).some((other) => !this.#mayDemote(image, other));
+    if (now - state.faultyAt < (isInTheWay ? HEALTHY_BEFORE_RELEASE : sessions) * this.#sessionMs) return null;
+    this.#released.set(node, { incarnation, at: now, sessions });
+    return { node };
+  }
+
+  #probation(node: NodeId, incarnation: Incarnation | undefined, demotedAt: number): number {
+    const last = this.#released.get(node);
+    if (last === undefined || last.incarnation !== incarnation || demotedAt - last.at > RELAPSE * this.#sessionMs)
+      return HEALTHY_BEFORE_RELEASE;
+    return Math.min(2 * last.sessions, HEALTHY_BEFORE_RELEASE_MAX);
   }
 
   #forLinks(image: MetadataImage): DemotionChange | null {
@@ -112,8 +135,8 @@ export class Impairments {
     const [worst] = suspects;
     if (worst === undefined) return null;
     // The first link to break does not show which of its ends is at fault.
-    const machinesLost = (node: NodeId): number => countMachines(image, peersOf(broken, node));
-    const mistaken = [...this.#demoted.keys()].find((node) => machinesLost(node) < machinesLost(worst));
+    const lost = (node: NodeId): readonly number[] => countLost(image, broken, node);
+    const mistaken = [...this.#demoted.keys()].find((node) => compare(lost(node), lost(worst)) < 0);
     if (mistaken !== undefined && !this.#mayDemote(image, worst)) return { node: mistaken };
     const node = suspects.find((each) => this.#mayDemote(image, each));
     return node === undefined ? null : { node, demotion: { reason: 'link-broken', peers: peersOf(silent, node) } };
@@ -125,7 +148,7 @@ export class Impairments {
     for (const { partitions } of image.topicsById.values())
       for (const { leader } of partitions) if (leader === node) leaderships += 1;
     return [
-      countMachines(image, peersOf(silent, node)),
+      ...countLost(image, silent, node),
       Number(image.brokers.get(node)?.fenced),
       Number(machineOf(image, node) !== machineOf(image, this.#self)),
       -leaderships,
@@ -134,15 +157,25 @@ export class Impairments {
   }
 
   #forDisks(image: MetadataImage): DemotionChange | null {
-    for (const [node, { disk }] of this.#reports)
-      if (disk === 'outlier' && image.brokers.has(node) && !this.#demoted.has(node) && this.#mayDemote(image, node))
-        return { node, demotion: { reason: 'disk-slow', peers: [] } };
-    return null;
+    const node = this.#outliers(image).find((each) => this.#mayDemote(image, each));
+    return node === undefined ? null : { node, demotion: { reason: 'disk-slow', peers: [] } };
+  }
+
+  /** Nodes with a slow disk that are not demoted yet. */
+  #outliers({ brokers }: MetadataImage): readonly NodeId[] {
+    const nodes = [...this.#reports].filter(([, { disk }]) => disk === 'outlier').map(([node]) => node);
+    return nodes.filter((node) => brokers.has(node) && !this.#demoted.has(node));
   }
 
   #mayDemote(image: MetadataImage, node: NodeId): boolean {
-    return countMachines(image, [node, ...this.#demoted.keys()]) === 1;
+    return new FailureDomains(image).count([node, ...this.#demoted.keys()]) === 1;
   }
+}
+
+/** The failure domains at the other ends of a node's bad links, and then the machines. */
+function countLost(image: MetadataImage, links: readonly Link[], node: NodeId): readonly number[] {
+  const peers = peersOf(links, node);
+  return [new FailureDomains(image).count(peers), countMachines(image, peers)];
 }
 
 function compare(left: readonly number[], right: readonly number[]): number {

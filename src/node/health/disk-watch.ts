@@ -1,19 +1,27 @@
 /**
  * Times small synced writes, so that nodes can compare their disks whatever their load. It writes only while the journal is slow,
- * or while a peer with a slow disk asks.
+ * for a while after a slow probe, while the node is demoted, or while a peer with a slow disk asks.
  */
 import { DiskError, orDiskError } from '../../../storage/index.ts';
 import type { Store } from '../../../storage/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
+import { Recurrence } from './recurrence.ts';
 
 const BLOCK = new Uint8Array(4096).fill(1);
 /** How many times faster the other disks must be. */
 const OUTLIER_FACTOR = 10;
+/** Stalls that come and go are added up over so many windows, and must fill one. */
+const STALL_WINDOWS = 6;
 
 interface Sample {
   readonly at: number;
   readonly ms: number;
+}
+
+interface Stall extends Sample {
+  /** The slowest probe of the other disks around that time. Null until they have reported. */
+  othersMs: number | null;
 }
 
 export class DiskWatch {
@@ -22,6 +30,8 @@ export class DiskWatch {
   readonly #path: string;
   readonly #slowMs: number;
   readonly #windowMs: number;
+  readonly #recurrence: Recurrence;
+  #stalls: readonly Stall[] = [];
   /** The journal's rounds at the last tick, if records were waiting then. */
   #waitedAtRound: number | null = null;
   #probingSince: number | null = null;
@@ -35,18 +45,20 @@ export class DiskWatch {
     this.#path = `${dataDirectory}/logs/@speed-probe`;
     this.#slowMs = timing.brokerSession / 4;
     this.#windowMs = Math.max(timing.diskStall / 2, 5 * timing.brokerSession);
+    this.#recurrence = new Recurrence(timing.brokerSession);
   }
 
   get isSlow(): boolean {
-    return this.#slow !== null || this.#pendingMs() > 2 * this.#slowMs;
+    return this.#slow !== null || this.#pendingMs() > 2 * this.#slowMs || this.#isRecurring();
   }
 
-  tick(): void {
+  tick(isDemoted: boolean): void {
     const { waitingBytes, journalRounds, isFull } = this.#store.status();
     const waits = waitingBytes > 0 && !isFull;
     const lags = waits && this.#waitedAtRound !== null && journalRounds <= this.#waitedAtRound + 1;
     this.#waitedAtRound = waits ? journalRounds : null;
-    if (lags || this.#slow !== null) void this.#probe();
+    if (lags || isDemoted || this.#slow !== null || this.#recurrence.isRecent(this.#ports.clock.now()))
+      void this.#probe();
   }
 
   /** The slowest recent probe, or null before the first. Starts another. */
@@ -57,8 +69,31 @@ export class DiskWatch {
     return times.length === 0 ? null : Math.max(this.#pendingMs(), ...times);
   }
 
-  /** One long sync can be bad luck, so it counts only after twice the window. */
+  /** @param othersMs the slowest recent probe of the other disks */
   isOutlier(othersMs: number): boolean {
+    return this.#stutters(othersMs) || this.#staysSlow(othersMs);
+  }
+
+  #isRecurring(): boolean {
+    return this.#recurrence.isRecurring(this.#ports.clock.now());
+  }
+
+  /** Each stall is also compared with the others at its own time, so load that has ended first on them makes no outlier. */
+  #stutters(othersMs: number): boolean {
+    if (othersMs === Infinity) return false;
+    const now = this.#ports.clock.now();
+    let stalledMs = 0;
+    for (const stall of this.#stalls) {
+      if (now - stall.at <= this.#windowMs) stall.othersMs ??= othersMs;
+      // It began some time after the probe before, on average half a tick.
+      if (stall.ms >= OUTLIER_FACTOR * Math.max(othersMs, stall.othersMs ?? Infinity))
+        stalledMs += stall.ms + this.#slowMs / 2;
+    }
+    return stalledMs >= this.#windowMs && this.#isRecurring();
+  }
+
+  /** One long sync can be bad luck, so it counts only after twice the window. */
+  #staysSlow(othersMs: number): boolean {
     const pendingMs = this.#pendingMs();
     if (this.#slow === null) return pendingMs >= Math.max(2 * this.#windowMs, OUTLIER_FACTOR * othersMs);
     const { since, probes } = this.#slow;
@@ -81,17 +116,23 @@ export class DiskWatch {
     // The store reports a disk that is full or fails.
     if (ms instanceof DiskError) return log.log('debug', 'disk probe failed', { reason: ms.message });
     this.#recent = [...this.#recent.filter((sample) => at - sample.at <= this.#windowMs), { at, ms }];
-    if (ms >= this.#slowMs) this.#slow = { since: before?.since ?? since, probes: (before?.probes ?? 0) + 1 };
+    this.#stalls = this.#stalls.filter((stall) => at - stall.at <= STALL_WINDOWS * this.#windowMs);
+    if (ms < this.#slowMs) return this.#recurrence.onHealthy();
+    this.#slow = { since: before?.since ?? since, probes: (before?.probes ?? 0) + 1 };
+    this.#stalls = [...this.#stalls, { at, ms, othersMs: null }];
+    this.#recurrence.onFault(at, since);
   }
 
+  /** A stall may hold up the creation of the file instead of its sync. */
   async #timeWrite(): Promise<number> {
     const { disk, clock } = this.#ports;
+    const openedFrom = clock.now();
     const file = await disk.open(this.#path, 'create');
     try {
       const start = clock.now();
       await file.write([BLOCK], 0);
       await file.datasync();
-      return clock.now() - start;
+      return Math.max(start - openedFrom, clock.now() - start);
     } finally {
       await file.close();
       await disk.removeFile(this.#path);

@@ -6,7 +6,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { BrokerLifecycle, Controller, HealthReport } from '../../cluster/controller/index.ts';
-import { countMachines, machineOf } from '../../cluster/metadata/index.ts';
+import { FailureDomains } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { HealthFacts, VoterReach } from '../../cluster/serving/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
@@ -37,6 +37,7 @@ const REPORT_HEALTH = defineMethod<HealthReport, PeerView>('cluster.health', {
 const TICK = 0.25;
 const HEARD = 0.3;
 const MISSING = 0.75;
+const UNHEARD = 0.5;
 const SILENT = 1.5;
 const VIEW_VALID = 2;
 /** The controller has had time to demote one end of a link. */
@@ -59,9 +60,9 @@ export class HealthMonitor implements NodeHealth {
   readonly #onTick: () => void;
   readonly #self: NodeId;
   readonly #sessionMs: number;
-  readonly #links = new LinkWatch();
+  readonly #links: LinkWatch;
   readonly #disk: DiskWatch;
-  readonly #views = new Map<NodeId, PeerView & { readonly at: number }>();
+  readonly #views = new Map<NodeId, PeerView & { readonly askedAt: number; readonly at: number }>();
   #stuck: StuckClients | null = null;
   #wasTroubled = false;
   #probedAt = -Infinity;
@@ -73,6 +74,7 @@ export class HealthMonitor implements NodeHealth {
     this.#onTick = onTick;
     this.#self = config.node;
     this.#sessionMs = config.timing.brokerSession;
+    this.#links = new LinkWatch(this.#sessionMs);
     this.#disk = new DiskWatch(config, ports, store);
     node.rpc.serve(REPORT_HEALTH, (report, from) => this.#onReport(from.node, report));
   }
@@ -104,14 +106,24 @@ export class HealthMonitor implements NodeHealth {
     const silent = peers.filter((peer) => this.#isSilent(peer, SILENT));
     // A node that is starting has no session yet, and is fenced.
     if (this.#node.lifecycle.answeredAt === -Infinity && silent.length === 0 && !this.#wasTroubled) return;
-    this.#disk.tick();
+    this.#disk.tick(image.brokers.get(this.#self)?.demotion?.reason === 'disk-slow');
+    const now = this.#node.options.ports.clock.now();
+    const unheard = peers.filter((peer) => this.#wasUnheardAt(peer, now));
+    const hasBadLink = silent.length > 0 || unheard.length > 0 || this.#links.flapping(now).length > 0;
     const hasController = this.#isWithin(this.#node.lifecycle.answeredAt, SILENT);
-    const isTroubled = silent.length > 0 || !hasController || this.#disk.isSlow || this.#node.lifecycle.isDemoted;
+    const isTroubled = hasBadLink || !hasController || this.#disk.isSlow || this.#node.lifecycle.isDemoted;
     // One more tick withdraws the report.
     if (!isTroubled && !this.#wasTroubled) return;
     this.#wasTroubled = isTroubled;
     for (const [peer, { at }] of this.#views) if (!this.#isWithin(at, VIEW_VALID)) this.#views.delete(peer);
-    this.#report(image, { ...this.#links.tick(silent, (peer) => this.#isAlive(peer)), disk: this.#diskState(image) });
+    const links = this.#links.tick({
+      now,
+      silent,
+      unheard,
+      isAlive: (peer) => this.#isAlive(peer),
+      isCut: (peer) => this.#isCut(peer),
+    });
+    this.#report(image, { ...links, disk: this.#diskState(image) });
     // Without a controller, nobody tells it about peers that it hears but cannot connect to.
     const unreachable = hasController
       ? silent
@@ -145,25 +157,37 @@ export class HealthMonitor implements NodeHealth {
     return this.#hears(peer) || views.some(({ at, hears }) => this.#isWithin(at, 1.5 * TICK) && hears.includes(peer));
   }
 
-  /** Load that slows one more machine makes no outlier. */
+  #wasUnheardAt(peer: NodeId, at: number): boolean {
+    return at - (this.#node.transport.status(peer)?.lastFrameAt ?? at) >= UNHEARD * this.#sessionMs;
+  }
+
+  #isCut(peer: NodeId): boolean {
+    return [...this.#views.values()].some(
+      ({ askedAt, hears }) =>
+        hears.includes(peer) && this.#isWithin(askedAt, 1.5 * TICK) && this.#wasUnheardAt(peer, askedAt),
+    );
+  }
+
+  /** Load that slows one more failure domain makes no outlier. */
   #diskState(image: MetadataImage): HealthReport['disk'] {
     if (!this.#disk.isSlow) return 'ok';
-    const others = new Map(
-      [...this.#views].filter(([peer]) => machineOf(image, peer) !== machineOf(image, this.#self)),
-    );
+    const domains = new FailureDomains(image);
+    const others = new Map([...this.#views].filter(([peer]) => domains.of(peer) !== domains.of(this.#self)));
     const slowestMs = Math.max(...[...others.values()].map(({ syncMs }) => syncMs ?? Infinity));
-    return countMachines(image, others.keys()) >= 2 && this.#disk.isOutlier(slowestMs) ? 'outlier' : 'slow';
+    return domains.count(others.keys()) >= 2 && this.#disk.isOutlier(slowestMs) ? 'outlier' : 'slow';
   }
 
   #report({ brokers }: MetadataImage, report: HealthReport): void {
     const { rpc, options } = this.#node;
     this.#note(this.#self, report);
-    const witnesses = [...brokers.keys()].slice(0, report.disk === 'ok' ? WITNESSES : undefined);
+    const witnesses =
+      report.disk === 'ok' ? new FailureDomains({ brokers }).representatives().slice(0, WITNESSES) : brokers.keys();
+    const askedAt = options.ports.clock.now();
     for (const peer of new Set([...this.#voters(), ...witnesses, ...report.silent])) {
       if (peer === this.#self) continue;
       // A peer that is unreachable, or of an older release, has no say.
       void rpc.call(peer, REPORT_HEALTH, report).then(({ value }) => {
-        if (value !== undefined) this.#views.set(peer, { ...value, at: options.ports.clock.now() });
+        if (value !== undefined) this.#views.set(peer, { ...value, askedAt, at: options.ports.clock.now() });
       });
     }
   }

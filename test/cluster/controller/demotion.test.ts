@@ -5,13 +5,14 @@ import { place } from '../../../src/cluster/controller/topic-placement.ts';
 import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts';
 import { Scene } from './scene.ts';
 
-function cluster(machines: readonly number[] = [1, 2, 3]): Scene {
+/** A name stands for a machine of its own in that rack. */
+function cluster(machines: readonly (number | string)[] = [1, 2, 3]): Scene {
   const scene = new Scene({ featureLevel: 4 });
   for (const [index, machine] of machines.entries()) {
     const node = index + 1;
     scene.register(node, `life-${node}`, [], {
       levels: { minLevel: 1, maxLevel: 4 },
-      ...(machine !== node && { machine }),
+      ...(typeof machine === 'string' ? { rack: machine } : machine !== node && { machine }),
     });
     scene.heartbeat(node);
   }
@@ -97,7 +98,7 @@ describe('a demoted node', () => {
 describe('the odd one out', () => {
   /** Node 3 is the controller. Each round has the reports of its nodes: silent peers, or the state of the disk. */
   function demotedAfter(
-    machines: readonly number[],
+    machines: readonly (number | string)[],
     ...rounds: readonly Record<number, number[] | string>[]
   ): number[] {
     const [scene, impairments] = [cluster(machines), new Impairments(3, 2000)];
@@ -120,6 +121,21 @@ describe('the odd one out', () => {
   it('is one machine, with all its affected workers', () => {
     expect(demotedAfter([1, 2, 3, 1, 2, 3], { 1: [2, 5], 4: [2, 5] })).toEqual([2, 5]);
     expect(demotedAfter([1, 2, 3, 1], { 1: 'outlier', 2: 'outlier', 4: 'outlier' })).toEqual([1, 4]);
+  });
+
+  it('is one of three racks, with only its affected nodes', () => {
+    const disks = { 1: 'outlier', 2: 'outlier', 4: 'outlier' };
+    expect(demotedAfter([...'abcaa'], disks)).toEqual([1, 4]);
+    expect(demotedAfter([...'abbaa'], disks)).toEqual([1]);
+    expect(demotedAfter([...'abcaa'], { 2: [1, 4, 5], 3: [1, 4, 5] })).toEqual([1, 4, 5]);
+    expect(demotedAfter([...'abcaa'], { 2: [1, 4, 5] })).toEqual([2]);
+  });
+
+  it('stays out twice as long after a relapse, unless another disk is slow', () => {
+    const twice = [{ 1: 'outlier' }, { 1: 'ok' }, {}, { 1: 'outlier' }, { 1: 'ok' }];
+    expect(demotedAfter([1, 2, 3], ...twice, {})).toEqual([1]);
+    expect(demotedAfter([1, 2, 3], ...twice, {}, {})).toEqual([]);
+    expect(demotedAfter([1, 2, 3], ...twice, { 2: 'outlier' })).toEqual([2]);
   });
 
   it('does not exist among two machines, or among disks that are all slow', () => {
