@@ -3,7 +3,7 @@ import type { Random } from '../raft/index.ts';
 import { BACKUP_MARKERS, backupCampaign, drawBackupShape, smallerBackupShapes } from './backup/index.ts';
 import {
   drawLastingShape,
-  LASTING_FAULT_NAMES,
+  SIMULATED_FAULT_NAMES,
   LASTING_MARKERS,
   lastingCampaign,
   smallerLastingShapes,
@@ -57,7 +57,7 @@ export const OWN_PROFILES = {
     run: lastingCampaign,
     draw: drawLastingShape,
     smallerShapes: smallerLastingShapes,
-    faults: LASTING_FAULT_NAMES,
+    faults: SIMULATED_FAULT_NAMES,
     markers: LASTING_MARKERS,
   },
   mirror: {

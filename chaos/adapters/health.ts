@@ -38,6 +38,9 @@ export class Health implements FaultHistory {
   #servingSince = 0;
   #faultAt = 0;
   #impairedMs = 0;
+  /** Separate spans with a link or disk fault. */
+  #impairments = 0;
+  #wasHealed = true;
   #isStopped = false;
 
   /** @param decisions grows during the run */
@@ -86,6 +89,7 @@ export class Health implements FaultHistory {
     this.#readDecisions();
     if (!canServe) this.#servingSince = world.now();
     if (this.#hasNewLeader() || !canServe || full > 0) this.#disturb(world.now() - LOOK_MS);
+    else if (this.#isOnProbation()) this.#disturb(world.now() - LOOK_MS);
     world.after(LOOK_MS, () => this.#lookOften());
   }
 
@@ -96,6 +100,15 @@ export class Health implements FaultHistory {
     const isHealed =
       cluster.world.network.isHealed && cluster.numbers().every((node) => cluster.machine(node).disk.isHealed);
     if (!isHealed && cluster.numbers().length >= 3) this.#impairedMs += LOOK_MS;
+    if (!isHealed && this.#wasHealed) this.#impairments += 1;
+    this.#wasHealed = isHealed;
+  }
+
+  /** After a fault that has recurred, a demotion outlasts the usual aftermath. Progress is required all the same. */
+  #isOnProbation(): boolean {
+    if (this.#impairments < 2 || (this.#disturbed.at(-1)?.until ?? 0) > this.#cluster.world.now() + LOOK_MS)
+      return false;
+    return [...(this.#cluster.image()?.brokers.values() ?? [])].some(({ demotion }) => demotion !== undefined);
   }
 
   #readDecisions(): void {

@@ -14,11 +14,12 @@ const DRIFT = 0.05;
 
 export class ClusterTimes {
   readonly #cluster: SimCluster;
-  /** Machines whose clock has been set, each by its first worker. */
-  readonly #wrong = new Set<number | undefined>();
+  /** Machines whose clock has been set, each by its first worker, or by its rack if there are three. */
+  readonly #wrong = new Set<string | number | undefined>();
   readonly #agreed = new WeakSet<RunningNode>();
   /** By number of the node. */
   readonly #dueAt: number[] = [];
+  readonly #domains: (string | number | undefined)[] = [];
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
@@ -28,7 +29,7 @@ export class ClusterTimes {
     const cluster = this.#cluster;
     const [own, now] = [cluster.machine(number).clock, cluster.world.now()];
     const skew = own.skew - own.advancedMs;
-    if (skew !== 0) this.#wrong.add(cluster.workersWith(number)[0]);
+    if (skew !== 0) this.#wrong.add((this.#domains[number] ??= this.#domainOf(number)));
     if (this.#wrong.size > 1 || now < (this.#dueAt[number] ?? 0)) return;
     this.#dueAt[number] = now + INTERVAL_MS;
     if (this.#wrong.size === 0) return this.#noteAgreement(running);
@@ -39,6 +40,12 @@ export class ClusterTimes {
         'D11',
         `the clock of machine ${[...this.#wrong].join()} moved the cluster time of node ${number} by ${error} ms`,
       );
+  }
+
+  #domainOf(number: number): string | number | undefined {
+    const cluster = this.#cluster;
+    const racks = new Set(cluster.numbers().flatMap((node) => cluster.config(node).rack ?? []));
+    return (racks.size >= 3 ? cluster.config(number).rack : null) ?? cluster.workersWith(number)[0];
   }
 
   #noteAgreement(running: RunningNode): void {

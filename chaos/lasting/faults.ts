@@ -20,8 +20,8 @@ export interface LastingFault {
   named?(target: Target): RegExp;
 }
 
-const LINK_MS = 15_000;
-const DISK_MS = 30_000;
+export const LINK_MS = 15_000;
+export const DISK_MS = 30_000;
 const MTU_BYTES = 1400;
 const FLAPS = 3;
 const FLAP_PERIOD_MS = 17_000;
@@ -30,16 +30,16 @@ const FLAP_DOWN_MS = 3500;
 type Link = { readonly from: string; readonly to: string };
 
 const link = (from: number, to: number): Link => ({ from: `node${from}`, to: `node${to}` });
-const bothWays = (one: number, other: number): readonly Link[] => [link(one, other), link(other, one)];
+export const bothWays = (one: number, other: number): readonly Link[] => [link(one, other), link(other, one)];
 const block = (each: Link): Deed => ({ kind: 'block', ...each });
 const refuse = (each: Link): readonly Deed[] => [
   { kind: 'connects', how: 'refused', ...each },
   { kind: 'cut', how: 'reset', after: 0, which: null, ...each },
 ];
-const dropLarge = (each: Link): Deed => ({ kind: 'mtu', bytes: MTU_BYTES, ...each });
-const slowSync = (node: number, milliseconds: number): Deed => ({ kind: 'slow-sync', node, milliseconds });
+export const dropLarge = (each: Link): Deed => ({ kind: 'mtu', bytes: MTU_BYTES, ...each });
+export const slowSync = (node: number, milliseconds: number): Deed => ({ kind: 'slow-sync', node, milliseconds });
 
-function ofLink(deeds: LastingFault['deeds']): LastingFault {
+export function ofLink(deeds: LastingFault['deeds']): LastingFault {
   const named = ({ victim, peer }: Target): RegExp =>
     new RegExp(`node ${victim} .* link.*${peer}|node ${peer} .* link.*${victim}`);
   return { deeds, servedAfterMs: LINK_MS, named };

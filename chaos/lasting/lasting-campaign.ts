@@ -23,11 +23,14 @@ import { serveHttp } from '../wire/index.ts';
 import { Stage, violated } from '../workload/index.ts';
 import { CLIENTS, kafkaClient } from './clients.ts';
 import type { ClientName } from './clients.ts';
-import { LASTING_FAULTS } from './faults.ts';
-import type { LastingFault, Target } from './faults.ts';
+import { watchDepartures } from './departures.ts';
+import type { Target } from './faults.ts';
 import { Flow } from './flow.ts';
 import { drawLastingShape } from './shape.ts';
 import type { LastingShape } from './shape.ts';
+import { rackOf, SIMULATED_FAULTS } from './simulated-faults.ts';
+import type { SimulatedFault } from './simulated-faults.ts';
+import { TimedJobs } from './timed-jobs.ts';
 
 export const LASTING_MARKERS = {
   'leader-moved': 'a partition got another leader while the fault held',
@@ -104,24 +107,30 @@ class LastingRun {
 
   async play(decisions: readonly Decision[] | undefined): Promise<void> {
     const [cluster, shape] = [this.#cluster, this.#shape];
+    const fault: SimulatedFault = SIMULATED_FAULTS[present(shape.faults[0], 'the fault')];
+    if (shape.racks) for (const node of cluster.numbers()) cluster.configure(node, [`rack=rack-${rackOf(node)}`]);
     await this.#stage.open();
     const controller = present(cluster.controller(), 'the controller');
-    const [victim = 1, ...others] = this.#nodesFrom(controller + shape.victim);
-    const peer = present(others[shape.peer - 1], 'the peer');
+    const [victim = 1, ...others] = this.#nodesFrom(fault.needsRacks ? 1 : controller + shape.victim);
+    const peer = present(others[fault.needsRacks ? 0 : shape.peer - 1], 'the peer');
     const target = { victim, peer, others, random: this.#random.fork('fault') };
     await this.#startClients(target);
+    const timedJobs = fault.stepsTime ? new TimedJobs(this.#stage) : null;
+    await timedJobs?.open();
     await cluster.run(CALM_MS * (1 + this.#random.fraction()));
-    const fault: LastingFault = LASTING_FAULTS[present(shape.faults[0], 'the fault')];
     const [since, terms] = [cluster.world.now(), this.#terms()];
-    this.schedule.replay(
-      decisions ?? fault.deeds(target).map(({ delayMs = 0, ...deed }) => ({ at: since + delayMs, ...deed })),
-    );
-    await cluster.run((fault.servedAfterMs ?? OVERLOAD_MS) + shape.milliseconds);
+    const planned =
+      decisions ?? fault.deeds(target).map(({ delayMs = 0, ...deed }) => ({ at: since + delayMs, ...deed }));
+    this.schedule.replay(planned);
+    await timedJobs?.checkAfter(new Set(planned.map(({ at }) => at)));
+    const until = since + (fault.judgedAfterMs ?? fault.servedAfterMs ?? OVERLOAD_MS) + shape.milliseconds;
+    await watchDepartures(cluster, [...terms.keys()], until, fault.departuresMax ?? Infinity);
     if (cluster.node(controller)?.node.metadataLeader !== controller) this.markers.add('controller-moved');
     if (fault.servedAfterMs !== null) this.#checkServed(this.flows, since, fault.servedAfterMs);
-    this.#checkMoves(terms, fault.servedAfterMs === null ? 0 : MOVES_MAX);
+    this.#checkMoves(terms, fault.movesMax ?? (fault.servedAfterMs === null ? 0 : MOVES_MAX));
     if (fault.named !== undefined) this.#checkStatus(target, fault.named(target));
     if (fault.servedAfterMs !== null && shape.latecomer !== null) await this.#checkLatecomer(shape.latecomer, target);
+    await cluster.run(Math.max(0, ...planned.map(({ at }) => at + 1 - cluster.world.now())));
     await this.#finish();
   }
 

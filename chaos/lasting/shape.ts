@@ -3,15 +3,17 @@ import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { CLIENT_NAMES } from './clients.ts';
 import type { ClientName } from './clients.ts';
-import { LASTING_FAULT_NAMES } from './faults.ts';
-import type { LastingFaultName } from './faults.ts';
+import { SHARED_RACK, SIMULATED_FAULT_NAMES, SIMULATED_FAULTS } from './simulated-faults.ts';
+import type { SimulatedFaultName } from './simulated-faults.ts';
 
 export interface LastingShape {
   readonly profile: 'lasting';
   /** At least three. The first three vote. */
   readonly nodes: number;
+  /** There are three racks, and the nodes that do not vote are in that of node 1. A fault of a rack fixes this and `nodes`. */
+  readonly racks: boolean;
   /** One of these is applied. */
-  readonly faults: readonly LastingFaultName[];
+  readonly faults: readonly SimulatedFaultName[];
   /** Counted from the controller, which is 0. */
   readonly victim: number;
   /** The other end of a link, counted from the victim. */
@@ -33,10 +35,12 @@ function drawClients(random: Random): readonly ClientName[] {
 }
 
 export function drawLastingShape(random: Random, fixed: Partial<LastingShape> = {}): LastingShape {
-  const { faults = LASTING_FAULT_NAMES, nodes = random.fork('nodes').below(5) === 0 ? 4 : 3 } = fixed;
+  const { faults = SIMULATED_FAULT_NAMES, nodes = random.fork('nodes').below(5) === 0 ? 4 : 3 } = fixed;
+  const fault = present(faults[random.fork('fault').below(faults.length)], 'a fault');
   return {
     profile: 'lasting',
     nodes,
+    racks: random.fork('racks').below(3) === 0,
     victim: random.fork('victim').below(nodes),
     peer: 1 + random.fork('peer').below(nodes - 1),
     clients: drawClients(random.fork('clients')),
@@ -44,7 +48,8 @@ export function drawLastingShape(random: Random, fixed: Partial<LastingShape> = 
     latecomer: drawClients(random.fork('latecomer'))[0] ?? null,
     milliseconds: 12_000,
     ...fixed,
-    faults: [present(faults[random.fork('fault').below(faults.length)], 'a fault')],
+    ...('needsRacks' in SIMULATED_FAULTS[fault] && { racks: true, nodes: Math.max(...SHARED_RACK) }),
+    faults: [fault],
   };
 }
 

@@ -2,7 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
+import { lastingCampaign } from '../../chaos/lasting/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
+import { openClient } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 import { reportMethod } from '../../src/replication/legacy-rpc/index.ts';
 import { defineMethod } from '../../src/replication/rpc/index.ts';
@@ -83,6 +85,24 @@ describe.each([8 * DAY, -8 * DAY])('a clock that is wrong by %i ms', (skew) => {
     await keepsTime(cluster, 5, 3000);
   });
 
+  it('counts once for its rack, also when the rack boots beside one other node', async () => {
+    const cluster = new SimCluster({ nodes: 4, voters: 3, seed: 1 });
+    for (const node of cluster.numbers()) cluster.configure(node, [`rack=r${node % 3}`]);
+    await cluster.startAll();
+    cluster.kill(3);
+    for (const node of [1, 4]) setWrong(cluster, node);
+    await keepsTime(cluster, 3, 2000);
+    for (const node of [1, 4]) cluster.kill(node);
+    cluster.startDead([3]);
+    await keepsTime(cluster, 3, 12_000);
+  });
+
+  it('moves nothing on half of the machines', async () => {
+    const cluster = await start({ nodes: 4, voters: 3 });
+    for (const node of [1, 4]) setWrong(cluster, node);
+    await keepsTime(cluster, 4, 2000);
+  });
+
   it('is outvoted by nodes of an older release', async () => {
     const cluster = await start();
     cluster.kill(2);
@@ -112,4 +132,62 @@ it('follows advanceTime on a node that reaches no other', async () => {
   for (const node of [1, 3]) cluster.kill(node);
   await new TestCluster(cluster).advanceTime('1d');
   expect(errors(cluster)).toEqual([86_400]);
+});
+
+it('treats what is sent right after a sleep as new', async () => {
+  const shape = { nodes: 3, faults: ['sleep'], clients: [], latecomer: null, milliseconds: 0 };
+  expect((await lastingCampaign({ seed: '1', shape })).failure?.text).toBeUndefined();
+});
+
+it.each([
+  {
+    name: 'until a slow peer has the new time too',
+    stepped: [1, 2, 3],
+    pausedMs: 1300,
+    waitMs: [1300, 1500],
+    error: 86_400,
+  },
+  { name: 'for one round if only its own clock has stepped', stepped: [1], pausedMs: 0, waitMs: [0, 20], error: 0 },
+])('holds requests $name', async ({ stepped, pausedMs, waitMs, error }) => {
+  const cluster = await start();
+  const since = cluster.world.now();
+  cluster.machine(3).pause();
+  cluster.world.after(pausedMs, () => cluster.machine(3).resume());
+  for (const node of stepped) cluster.machine(node).clock.setWallSkew(DAY);
+  await cluster.wait(cluster.node(1).node.options.ports.clock.settling());
+  expect(cluster.world.now() - since).toBeGreaterThan(waitMs[0]);
+  expect(cluster.world.now() - since).toBeLessThan(waitMs[1]);
+  expect(errors(cluster)).toEqual([error, error, error]);
+});
+
+it('holds requests for at most 3 s on a node that reaches no other', async () => {
+  const cluster = await start();
+  for (const node of [2, 3]) cluster.kill(node);
+  const { clock } = cluster.node(1).node.options.ports;
+  cluster.machine(1).clock.setWallSkew(DAY);
+  await cluster.wait(clock.settling(), 3001);
+  expect(clock.settling()).toBeNull();
+});
+
+it('keeps the results of jobs that finish while the clock steps back', async () => {
+  const cluster = await start({ nodes: 1 });
+  const queues = await cluster.wait(
+    Promise.all(
+      Array.from({ length: 12 }, (_, index) =>
+        openClient(cluster.client(`w${index}`), () => undefined).queue('q', { keepResults: '1h' }),
+      ),
+    ),
+  );
+  const sent = await cluster.wait(Promise.all(queues.map((queue) => queue.send('job'))));
+  const finish: ((result: string) => void)[] = [];
+  for (const queue of queues) queue.work(() => new Promise((resolve) => finish.push(resolve)), { concurrency: 1 });
+  await cluster.until(() => finish.length === queues.length, 5000, 'all jobs run');
+  for (const [index, resolve] of finish.entries()) {
+    cluster.machine(1).clock.setWallSkew(-index * DAY);
+    resolve('done');
+    await cluster.run(1.5);
+  }
+  await cluster.run(100);
+  const jobs = await cluster.wait(Promise.all(sent.map(({ id }) => queues[0].get(id))));
+  expect(jobs.filter((job) => job?.result == null)).toEqual([]);
 });

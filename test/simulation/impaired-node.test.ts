@@ -40,6 +40,8 @@ it.each([
   ['large-frames-in', 0, ['amqp']],
   ['large-frames-out', 0, ['http']],
   ['slow-disk', 0, ['stomp']],
+  ['stuttering-disk', 1, ['kafka']],
+  ['stuttering-link', 1, ['kafka']],
 ])('clients are served while %s lasts', async (fault, victim, clients) => {
   const shape = { nodes: 3, faults: [fault], victim, peer: 1, clients, latecomer: clients[0], milliseconds: 5000 };
   const { failure, markers } = await lastingCampaign({ seed: fault, shape });
@@ -171,6 +173,25 @@ it('nodes that keep pausing are not demoted', () =>
       await cluster.run(300);
       expect(demoted(stage)).toEqual([]);
     }
+  }));
+
+it('disks that stall together demote nobody, and one that goes on alone stays demoted between its stalls', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    stage.writer({ topic: 't', everyMs: 500 }).start();
+    const stutter = async (nodes: readonly number[], pauseMs: number): Promise<number[]> => {
+      for (const node of nodes) cluster.machine(node).disk.stall('datasync');
+      await cluster.run(4000);
+      for (const node of nodes) cluster.machine(node).disk.unstall();
+      await cluster.run(pauseMs);
+      return demoted(stage);
+    };
+    for (const pauseMs of [1000, 1000, 1000, 14_000]) expect(await stutter([1, 2, 3], pauseMs)).toEqual([]);
+    const rounds = [await stutter([1], 14_000), await stutter([1], 14_000), await stutter([1], 14_000)];
+    expect(rounds).toEqual([[], [], [1]]);
+    await cluster.run(13_000);
+    expect(demoted(stage)).toEqual([]);
   }));
 
 it('a demoted node shows in the API, and reports the statistics of a queue that it still leads', () =>
