@@ -29,11 +29,19 @@ export function passesForOwn(disk: SimDisk, partition: PartitionLedger, range: B
   file.set(block, range.from);
   const fits = (at: number, base: number): boolean => {
     const next = at >= range.from && at < range.to ? nextBatch(file, at) : null;
+    if (next?.kind !== 'batch') return false;
     // Two logs may have the same bytes after the block, so its last batch can be whole too.
-    if (next?.kind !== 'batch' || typeof intactHeader(file.subarray(at, at + next.size)) === 'string') return false;
+    if (at + next.size > range.to && typeof intactHeader(file.subarray(at, at + next.size)) === 'string') return false;
     return partition.isCompacted || file.readBigInt64BE(at) === BigInt(base);
   };
-  if (segmentsOf(disk, partition).some(({ path, base }) => path === range.path && fits(0, base))) return true;
+  const first = segmentsOf(disk, partition).find(({ path }) => path === range.path)?.base ?? 0;
+  if (fits(0, first)) return true;
+  // The index still knows where a batch began that is damaged by now.
+  let position = 0;
+  for (const { base, bytes } of partition.isCompacted ? [] : partition.committed.filter((each) => each.base >= first)) {
+    if (fits(position, base)) return true;
+    position += bytes.length;
+  }
   return copiesInLog(disk, partition).some(
     ({ path, from, to, batch }) => path === range.path && (fits(from, batch.base) || fits(to, batch.end)),
   );
