@@ -52,6 +52,7 @@ export class BuriedBatches implements PieceSource {
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
     const chains = [...chainsOf(await this.#search(window), true), ...this.#contradicted.map((batch) => [batch])];
+    const traced: FoundBatch[] = [];
     for (const chain of chains) {
       if (!chain.some(isNeeded)) continue;
       const comparison = await compareChain(target.log, chain, witnesses);
@@ -64,10 +65,12 @@ export class BuriedBatches implements PieceSource {
       const unconfirmed = { chain, linked: await this.#linked(window, chain, hole), hole };
       const isProven =
         comparison?.isConfirmed === true || (await isInPlace(target.log, window, unconfirmed, witnesses));
-      const proven = isProven ? needed : await tracedByDonors(target.log, unconfirmed, needed, donors);
-      for (const batch of proven) this.#found.push(batch);
+      const proven = isProven ? needed : await tracedByDonors(target.log, unconfirmed, needed, witnesses);
+      for (const batch of proven) (isProven ? this.#found : traced).push(batch);
       this.hasDoubtful ||= proven.length < needed.length;
     }
+    // Of two batches at one offset, the first is used, and a trace is the weaker proof.
+    for (const batch of traced) this.#found.push(batch);
     this.#found.sort((left, right) => left.header.base - right.header.base);
   }
 

@@ -127,20 +127,25 @@ export async function isInPlace(
   return (await fitsLayout(window, chain, hole, around)) || fitsLayout(window, linked, hole, around);
 }
 
-/** Those of `needed` that the donors' damaged copies vouch for. A single batch has no neighbour to confirm its offset, so a donor must. */
+/**
+ * Those of `needed` that the donors' damaged copies vouch for. A single batch has no neighbour to confirm its offset, so a donor must.
+ * The first witness is this log.
+ */
 export async function tracedByDonors(
   log: RepairedLog['log'],
   { linked, hole }: Unconfirmed,
   needed: readonly FoundBatch[],
-  donors: readonly Donor[],
+  witnesses: readonly Donor[],
 ): Promise<readonly FoundBatch[]> {
   // A donor would take its twin of a batch that does not fit this log for a damaged copy.
   const fitting = linked.filter(({ header }) => header.end <= hole.end && misnamed(header, log.facts) === null);
+  // The other log may have rotted before its block was misplaced.
+  if ((await compareChain(log, fitting, witnesses)) === null) return [];
   const sought = [...new Set([...needed, ...fitting])].slice(0, TRACES_MAX);
   const { end } = endsOf(needed)[0].header;
   const range = firstTermOf(log.facts, { base: offset(end - 1), end: offset(end) });
   const traces: HeaderTrace[] = [];
-  for (const donor of donors) {
+  for (const donor of witnesses.slice(1)) {
     const response = await donor({ ...range, crcs: sought.map(({ header }) => header.crc) });
     if (response?.kind === 'missing') traces.push(...(response.traces ?? []));
   }

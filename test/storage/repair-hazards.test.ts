@@ -92,6 +92,21 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
     expect([copy.holes, donor.holes]).toEqual([[[8, 16]], [[8, 16]]]);
   });
 
+  it('are not used because a peer has a rotted copy of them', async () => {
+    const [copy, donor, third] = await misplace();
+    overwriteAtRest(copy.disk, pathOf(copy), 1300, Buffer.alloc(50));
+    overwriteAtRest(
+      donor.disk,
+      pathOf(donor),
+      800,
+      Buffer.from(copy.disk.cachedBytes(pathOf(copy))).subarray(800, 1600),
+    );
+    donor.disk.flipBit(pathOf(donor), 8 * 1150);
+    third.flip(BATCHES[5]);
+    await healAll([copy, donor, third]);
+    expect(third.holes).toEqual([[10, 12]]);
+  });
+
   it('are not used because both logs have the same marker', async () => {
     const marker = Buffer.from(BATCHES[6].bytes);
     writeBatchHeader(marker, { ...readBatchHeader(marker), control: true });
