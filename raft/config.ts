@@ -3,7 +3,7 @@
  */
 import type { TermStart, Voter } from './batch-position.ts';
 import type { HardState } from './effect.ts';
-import type { ByteCount, Incarnation, Millis, Offset, Term } from './ids.ts';
+import type { ByteCount, Incarnation, Millis, NodeId, Offset, Term } from './ids.ts';
 import type { Random } from './random.ts';
 
 /** Who leads and what commits: the only two things in which groups differ. */
@@ -64,6 +64,8 @@ export interface RecoveredLog {
   readonly highWatermark: Offset;
   /** An earlier process may have voted or acknowledged records as this voter. */
   readonly restarted?: boolean;
+  /** quorum: the voter that should win a new group's first election. The others let one election timeout pass. */
+  readonly firstLeader?: NodeId | undefined;
 }
 
 /** A busy disk can take seconds for one sync, and a new leader would only add to its work: see docs/internals/failure-detection.md. */

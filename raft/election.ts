@@ -120,7 +120,15 @@ export function startPreVote(state: CoreState): void {
 
 function settlePreVote(state: CoreState): void {
   if (state.role.kind !== 'prospective' || !maySupport(state, preVoteOf(state))) return;
-  if (tallyOf(state, state.role) === 'won') startElection(state, false);
+  const yields = state.campaigns === 1 && state.firstLeader !== null && state.firstLeader !== state.config.self.node;
+  if (!yields && tallyOf(state, state.role) === 'won') startElection(state, false);
+}
+
+/** The replicas of a new group start at different times. A voter's pre-vote tells the first leader that it can answer now. */
+function askLateVoter(state: CoreState, from: NodeId, { log }: PreVote): void {
+  const { role, firstLeader, config } = state;
+  if (role.kind !== 'prospective' || firstLeader !== config.self.node || role.votes.get(from) === true) return;
+  if (isUpToDate(log, lastPosition(state.log))) send(state, from, preVoteOf(state));
 }
 
 /** Without a full comparison, the terms after the log's last may have had leaders whose records this log lacks. */
@@ -163,6 +171,7 @@ export function onPreVote(state: CoreState, from: NodeId, message: PreVote): voi
   notePreVote(state, from, message);
   reportPosition(state, from, message);
   answerPreVote(state, from, message);
+  askLateVoter(state, from, message);
   // This position may complete a comparison. Those who waited for it need not wait for their next timeout.
   for (const [node, asked] of blocked) if (maySupport(state, asked)) answerPreVote(state, node, asked);
   if (state.guard?.unverified === true) settlePreVote(state);

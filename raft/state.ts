@@ -189,6 +189,8 @@ export interface CoreState {
   assignment: Assignment | null;
   /** Sender of appends in `term`; a second one in the same term is a bug. */
   senderInTerm: NodeId | null;
+  /** See `RecoveredLog.firstLeader`. Null once the term has risen. */
+  firstLeader: NodeId | null;
   /** Campaigns lost in a row since a leader was heard: the pause before the next one grows. */
   campaigns: number;
   lastProgressId: number;

@@ -101,6 +101,7 @@ export function createCore(config: GroupConfig, recovered: RecoveredLog, now: Mi
     guard: guarded ? createRestartGuard(recovered.restarted === true) : null,
     assignment: null,
     senderInTerm: null,
+    firstLeader: recovered.firstLeader ?? null,
     campaigns: 0,
     // Another core of this process may have led the same term: its replies must not match.
     lastProgressId: config.random.below(2 ** 20) * 2 ** 20,

@@ -39,6 +39,7 @@ export function adoptTerm(state: CoreState, term: Term): void {
   state.term = term;
   state.votedFor = null;
   state.senderInTerm = null;
+  state.firstLeader = null;
 }
 
 function refuseReads(state: CoreState, leader: NodeId | null): void {

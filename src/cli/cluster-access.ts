@@ -13,7 +13,7 @@ import { nearest } from '../config/index.ts';
 import { AdminServers } from './admin-servers.ts';
 import type { AdminRequest, AskAdmin } from './admin-servers.ts';
 import { CliError, cliErrorOf, EXIT } from './exit-code.ts';
-import { invalidTopicName } from '../cluster/metadata/index.ts';
+import { invalidTopicName, isServing } from '../cluster/metadata/index.ts';
 
 /** The broker config that tells a node's admin address. */
 export const ADMIN_ADDRESS_KEY = 'flotilla.admin.address';
@@ -190,12 +190,12 @@ export class ClusterAccess {
     const own = { address: first.address, status: first.answer as ClusterStatusView };
     const { brokers, node: self, clusterId } = own.status;
     this.#servers.setBrokers(brokers);
-    if (isServing(own.status)) return own;
+    if (hasCurrentView(own.status)) return own;
     const peers = brokers
       .filter(({ node }) => node !== self)
       .map(async ({ admin: address }): Promise<NodeStatus | undefined> => {
         const status = (await this.getOrNull(address, '/v1/status')) as ClusterStatusView | null;
-        return status?.clusterId === clusterId && isServing(status) ? { address, status } : undefined;
+        return status?.clusterId === clusterId && hasCurrentView(status) ? { address, status } : undefined;
       });
     const found = (await Promise.all(peers)).find((peer) => peer !== undefined) ?? own;
     this.#servers.setBrokers(found.status.brokers);
@@ -237,9 +237,9 @@ export class ClusterAccess {
 }
 
 /** Whether the node that gave this status has a controller, and is neither fenced nor demoted. */
-function isServing({ node, controller, brokers }: ClusterStatusView): boolean {
+function hasCurrentView({ node, controller, brokers }: ClusterStatusView): boolean {
   const self = brokers.find((broker) => broker.node === node);
-  return controller !== null && self?.fenced === false && self.demotion === undefined;
+  return controller !== null && isServing(self);
 }
 
 function noAdminAddress(): CliError {

@@ -51,6 +51,8 @@ import {
   nodeScrubber,
   partitionSettings,
   ProducerExchange,
+  QuorumHandover,
+  QuorumInSync,
   REQUEST_TIMEOUT,
   VoterReconciler,
   replicationLimits,
@@ -143,6 +145,8 @@ export class ClusterNode implements NodeServices {
   readonly #topicChanges = new TopicChanges();
   readonly #requests: ControllerRequests;
   readonly #voters: VoterReconciler;
+  readonly #handover: QuorumHandover;
+  readonly #inSync: QuorumInSync;
   readonly protocols: Record<string, ProtocolServer>;
   readonly #updateGate: () => void;
   /** The bound port of each protocol. */
@@ -188,7 +192,10 @@ export class ClusterNode implements NodeServices {
     this.#gaps = new GapWriter({ ...around, beforeWrite: (partition) => this.coordinators.beforeGap(partition) });
     const recovery = new GapRecovery({ ...around, store, rpc: this.rpc, repairs: this.repairs, gaps: this.#gaps });
     this.losses = new LossAcceptance({ ...around, store, recovery, waiters: this.#waiters });
-    this.#voters = new VoterReconciler({ ...around, metadata: () => this.#metadata?.replica ?? null });
+    const metadata = (): Replica | null => this.#metadata?.replica ?? null;
+    this.#handover = new QuorumHandover({ ...around, metadata, rpc: this.rpc, waiters: this.#waiters });
+    this.#voters = new VoterReconciler({ ...around, metadata, handover: this.#handover });
+    this.#inSync = new QuorumInSync(around);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
       config,
@@ -471,7 +478,7 @@ export class ClusterNode implements NodeServices {
           isFull: () => store.status().isFull,
           onLowNodes: (nodes) => {
             this.lowOnSpace = nodes;
-            this.#voters.onLowSpace(nodes);
+            this.#handover.onLowSpace(nodes);
           },
         },
         onState: (state) => this.#onLifecycle(state),
@@ -593,7 +600,7 @@ export class ClusterNode implements NodeServices {
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
     this.#requests.stop();
-    this.#voters.stop();
+    for (const part of [this.#handover, this.#voters, this.#inSync]) part.stop();
     this.#discovery.stop();
     this.failed.stop();
     this.security.stop();
@@ -694,7 +701,7 @@ export class ClusterNode implements NodeServices {
     this.mirrors.reconcile();
     this.failed.onImage();
     this.maintenance.onImage();
-    this.#voters.onImage();
+    for (const part of [this.#handover, this.#voters, this.#inSync]) part.onImage();
     this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.lifecycle.onApplied();
     this.#waiters.onImage();
@@ -734,6 +741,6 @@ export class ClusterNode implements NodeServices {
 
   #onHealth(): void {
     this.#updateGate();
-    if (this.serving.admission.handsOver) this.#voters.giveWay();
+    if (this.serving.admission.handsOver) this.#handover.giveWay();
   }
 }

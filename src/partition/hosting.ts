@@ -26,7 +26,7 @@ import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../sto
 import type { LogFailure, LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
 import { commitIsrSize, isOfflineReplica, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
-import { isRegistered } from '../cluster/serving/index.ts';
+import { isRegistered, rankSuccessors } from '../cluster/serving/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { BackgroundLoads } from './background-loads.ts';
@@ -459,7 +459,12 @@ export class Hosting {
       group: entry.group,
       policy: record.replication,
       log,
-      recovered: { restarted, ...log.recovered, initialVoters: initialVoters(record, log, created) },
+      recovered: {
+        restarted,
+        ...log.recovered,
+        initialVoters: initialVoters(record, log, created),
+        firstLeader: created ? firstLeader(record, image) : undefined,
+      },
       notify: (notice) => {
         partition.notice(notice);
         // The record that names the voters may lie below where its leader's log begins, and never come.
@@ -669,6 +674,19 @@ function initialVoters(record: PartitionRecord, log: ReplicaLog, created: boolea
   if (record.replication !== 'quorum') return null;
   const empty = log.recovered.hardState.term === 0 && log.recovered.logEnd === 0;
   return empty && !created && record.leaderTerm > 0 ? null : record.voters;
+}
+
+/** The preferred replica of a new quorum partition, unless another one is fitter. */
+function firstLeader(
+  { replication, replicas, isr, leaderTerm }: PartitionRecord,
+  image: MetadataImage,
+): NodeId | undefined {
+  if (replication !== 'quorum' || leaderTerm > 0) return undefined;
+  const [best] = rankSuccessors(
+    { image },
+    replicas.filter((node) => isr.includes(node)),
+  );
+  return best === replicas[0] ? best : undefined;
 }
 
 function replicatesAlike(a: PartitionRecord, b: PartitionRecord): boolean {

@@ -50,3 +50,5 @@ export { GapRecovery } from './recovery/gap-recovery.ts';
 export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';
 export type { TransactionSpan } from './recovery/transaction-spans.ts';
+export { QuorumHandover } from './quorum-handover.ts';
+export { QuorumInSync, whyOutOfSync } from './quorum-in-sync.ts';

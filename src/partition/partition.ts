@@ -447,7 +447,7 @@ export class Partition {
   /** A replica that never receives a tombstone or a marker would keep the deleted key, or the open transaction. */
   keepsTombstones(): boolean {
     if (!this.#hooks.inSession() || this.#hooks.hasAbsentReplica?.(this.id) === true) return true;
-    // The metadata does not show a live voter that is behind. Only the leader knows.
+    // A quorum commits without a voter that is still listed as in sync. Only the leader knows.
     const cleanableEnd = Math.min(this.replica.log.closedSegmentEnds().at(-1) ?? 0, this.#highWatermark);
     const { leader, peers } = this.replica.status();
     return leader === null || peers.some(({ isVoter, matchOffset }) => isVoter && matchOffset < cleanableEnd);

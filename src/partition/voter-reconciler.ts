@@ -16,7 +16,6 @@ import type { CatchUpRound, NodeId, Voter } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportQuorumVoters } from '../cluster/controller/index.ts';
 import {
-  liveVoters,
   machineOf,
   partitionVoters,
   targetVoters,
@@ -29,6 +28,7 @@ import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { REQUEST_TIMEOUT } from './controller-requests.ts';
 import type { Hosting } from './hosting.ts';
+import type { QuorumHandover } from './quorum-handover.ts';
 
 /** Interval between checks while any group differs from its target. */
 const CHECK_INTERVAL = millis(50);
@@ -39,6 +39,7 @@ export interface VoterReconcilerPorts {
   readonly clock: Clock;
   readonly sink: LogSink;
   readonly hosting: Pick<Hosting, 'quorumPartitions'>;
+  readonly handover: Pick<QuorumHandover, 'toBest'>;
   readonly image: () => MetadataImage;
   readonly metadata: () => Replica | null;
 }
@@ -60,7 +61,6 @@ export class VoterReconciler {
   /** The replica list for which each leader last reset its progress. */
   readonly #probed = new WeakMap<Replica, readonly NodeId[]>();
   #reporting = false;
-  #givesWayAt = 0;
   #stopped = false;
 
   constructor(ports: VoterReconcilerPorts) {
@@ -70,40 +70,8 @@ export class VoterReconciler {
   /** Every new leadership and every new target shows in an image. */
   onImage(): void {
     if (this.#stopped) return;
-    const { self, image, clock } = this.#ports;
-    if (image().brokers.get(self.node)?.leaving === true) clock.defer(() => this.#leave());
     if (this.#timer !== null || this.#ledGroups().every(isSettled)) return;
     this.#timer = this.#ports.clock.setTimer(CHECK_INTERVAL, () => this.#check());
-  }
-
-  /** If this node is one of `nodes`, its groups go to a voter that is not. The metadata group may use the reserve first. */
-  onLowSpace(nodes: readonly NodeId[]): void {
-    if (this.#stopped || !nodes.includes(this.#ports.self.node)) return;
-    for (const group of this.#ledGroups())
-      if (group.record !== null || group.replica.log.failure !== null) this.#handOver(group, nodes);
-  }
-
-  /** This node is demoted or cut off from the controller. Its groups go to voters that it hears, where there are any. */
-  giveWay(): void {
-    const { clock, hosting, image, metadata } = this.#ports;
-    if (this.#stopped || clock.now() < this.#givesWayAt) return;
-    const { brokers } = image();
-    // Its metadata may be too old to show that it leads.
-    for (const replica of [metadata(), ...Array.from(hosting.quorumPartitions(), (partition) => partition.replica)]) {
-      if (replica?.leads !== true) continue;
-      const { electionTimeoutMin, electionTimeoutMax } = replica.core.config;
-      const { peers, voters } = replica.status();
-      const unfit = peers.filter(
-        ({ peer, lastContact }) =>
-          clock.now() - lastContact > electionTimeoutMin || brokers.get(peer)?.demotion !== undefined,
-      );
-      this.#handOver(
-        { replica, recorded: voters ?? [] },
-        unfit.map(({ peer }) => peer),
-      );
-      // A transfer that fails holds up writes for an election timeout.
-      this.#givesWayAt = clock.now() + 2 * electionTimeoutMax;
-    }
   }
 
   stop(): void {
@@ -129,19 +97,6 @@ export class VoterReconciler {
         add(`${id.topic}-${id.index}`, replica, intendedReplicas(record), record);
     }
     return groups;
-  }
-
-  /** In a controlled shutdown. */
-  #leave(): void {
-    for (const group of this.#ledGroups()) if (group.record !== null) this.#handOver(group, []);
-  }
-
-  /** To the most advanced live voter that is not `excluded`. */
-  #handOver({ replica, recorded }: Pick<LedGroup, 'replica' | 'recorded'>, excluded: readonly NodeId[]): void {
-    const live = liveVoters(this.#ports.image(), recorded).filter((node) => !excluded.includes(node));
-    const peers = replica.status().peers.filter(({ peer, connected }) => connected && live.includes(peer));
-    const [best] = peers.sort((left, right) => right.matchOffset - left.matchOffset);
-    if (best !== undefined) replica.input({ kind: 'transfer', to: best.peer });
   }
 
   #check(): void {
@@ -173,11 +128,12 @@ export class VoterReconciler {
     if (voters === null) return;
     if (record !== null && voters.every(({ node }) => node !== this.#ports.self.node)) {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.
-      const staying = target.filter((voter) => includesVoter(voters, voter));
-      const successor = [...staying, ...voters].find(
-        (voter) => replica.hasVoter(voter.node) && isCaughtUp(replica.core, voter, round),
-      );
-      if (successor !== undefined) replica.input({ kind: 'transfer', to: successor.node });
+      const ready = voters.filter((voter) => replica.hasVoter(voter.node) && isCaughtUp(replica.core, voter, round));
+      const staying = target.filter((voter) => includesVoter(ready, voter));
+      for (const candidates of [staying, ready]) {
+        const nodes = candidates.map(({ node }) => node);
+        if (this.#ports.handover.toBest({ replica, record }, nodes)) break;
+      }
       return;
     }
     const before = replica.log.logEnd;

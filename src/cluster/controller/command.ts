@@ -315,7 +315,7 @@ export type InternalCommand =
     } & BrokerLife)
   /** Moves leaderships to preferred replicas that are in the ISR. */
   | { readonly kind: 'balance-leaders'; readonly excluded?: readonly NodeId[] }
-  /** Moves leaderships from these nodes to ISR members that are not among them. */
+  /** Moves leaderships from these nodes to ISR members with more disk space. */
   | { readonly kind: 'leave-full-disks'; readonly nodes: readonly NodeId[] }
   | ({ readonly kind: 'demote-broker' } & DemotionChange)
   /** Moves the leaderships of a demoted node, and takes it out of ISRs. `links` carry no data. */

@@ -31,10 +31,13 @@ import type { ControllerDefaults, DecisionContext, NodeVersions } from './decisi
 import { isNeeded } from './decide-demotion.ts';
 import { Impairments } from './impairments.ts';
 import type { HealthReport } from './impairments.ts';
+import { LeaderTransfers } from './leader-transfers.ts';
 import { awaitsComparison, awaitsLossy, LossyWait } from './lossy-wait.ts';
 import type { MetadataLog } from './metadata-log.ts';
 import { MoveVerifications } from './move-verifications.ts';
 import type { WaitingMove } from './move-verifications.ts';
+import { factsOf } from './partition-change.ts';
+import type { Facts } from './partition-change.ts';
 import { Sessions } from './sessions.ts';
 import type { ContactOf } from './sessions.ts';
 import { withCauses } from './change-cause.ts';
@@ -117,6 +120,7 @@ export class Controller {
   readonly #totals = new TopicTotals();
   readonly #impairments: Impairments;
   readonly #moves: MoveVerifications;
+  readonly #transfers: LeaderTransfers;
   #leadership: { readonly term: Term; readonly termStart: Offset } | null = null;
   #applied: MetadataImage;
   #active: Active | null = null;
@@ -128,6 +132,7 @@ export class Controller {
     this.#settings = settings;
     this.#applied = applied;
     this.#impairments = new Impairments(ports.self, settings.sessionTimeout);
+    this.#transfers = new LeaderTransfers(ports.rpc);
     this.#moves = new MoveVerifications(ports, 3 * settings.sessionTimeout);
   }
 
@@ -184,6 +189,8 @@ export class Controller {
   /** Carries out a command, or says that this node cannot. Never rejects. */
   async submit<C extends Command>(command: C): Promise<Outcome<C>> {
     if (this.#active === null && this.#leadership !== null) await this.#untilActive();
+    const transfers = this.#transfersFor(command);
+    const transferred = transfers === null ? undefined : await transfers;
     const active = this.#active;
     if (active === null) return this.#notController();
     if (command.kind === 'broker-heartbeat') {
@@ -193,8 +200,9 @@ export class Controller {
     }
     if (command.kind === 'alter-partition' && command.proposals.some(({ isr }) => isr.length === 1))
       this.#impairments.onLeaderAlone(command.node, this.#ports.clock.now());
-    const { records: decided, answer } = decide(active.image, command, this.#context(active));
-    const records = withCauses(active.image, command, decided, this.#ports.clock.wallNow());
+    const { records: decided, answer } = decide(active.image, command, this.#context(active, transferred));
+    let records = withCauses(active.image, command, decided, this.#ports.clock.wallNow());
+    if (command.kind === 'report-quorum-leader') records = this.#transfers.withCauses(this.#facts(active), records);
     active.backoff.observe(records, this.#ports.clock.now());
     this.#decided += 1;
     if (records.length === 0) return this.#answerUnchanged(active, command, answer);
@@ -213,6 +221,11 @@ export class Controller {
     active.inFlight -= 1;
     if (settled === 'committed') return { kind: 'answer', answer };
     return { kind: 'unknown', reason: 'leadership was lost before the commit' };
+  }
+
+  #transfersFor(command: Command): Promise<ReadonlySet<string>> | null {
+    if (command.kind !== 'elect-leaders' || this.#active === null) return null;
+    return this.#transfers.elect(this.#facts(this.#active), command);
   }
 
   /** An answer without records still speaks of a state: it must be committed, and this node must still be who decides. */
@@ -324,9 +337,8 @@ export class Controller {
     if (partitions.length > 0) void this.submit({ kind: 'elect-lossy', partitions });
     this.#moves.expire(now);
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
-    // Successors with space come first. Failing that, a full leader gives way to a node that is only low on space.
-    for (const nodes of [active.sessions.lowOnSpace(), active.sessions.lowOnSpace('diskFull')])
-      if (nodes.length > 0) void this.submit({ kind: 'leave-full-disks', nodes });
+    const nodes = active.sessions.lowOnSpace();
+    if (nodes.length > 0) void this.submit({ kind: 'leave-full-disks', nodes });
     if (now >= active.nextBalanceAt) this.#balance(active, now);
     if (active === this.#active)
       active.timer = this.#ports.clock.setTimer(interval, () => this.#tick(active), 'aligned');
@@ -377,12 +389,18 @@ export class Controller {
     if (brokerConfig(active.image, null, 'auto.leader.rebalance.enable') !== 'true') return;
     const excluded = [...active.backoff.excluded(now), ...active.sessions.lowOnSpace()];
     void this.submit({ kind: 'balance-leaders', excluded });
+    this.#transfers.balance(this.#facts(active), excluded);
   }
 
-  #context(active: Active): DecisionContext {
+  #facts(active: Active): Facts {
+    return factsOf(active.image, this.#context(active));
+  }
+
+  #context(active: Active, transferred?: ReadonlySet<string>): DecisionContext {
     const { clock, random } = this.#ports;
     return {
       random,
+      transferred,
       totals: this.#totals,
       moves: this.#moves,
       versions: this.#ports.versions,

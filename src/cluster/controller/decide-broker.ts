@@ -12,17 +12,24 @@
  */
 import { offset, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { applyRecords, CORDONED, isCordoned, isOfflineReplica, uncheckedFlag } from '../metadata/index.ts';
+import {
+  applyRecords,
+  CORDONED,
+  isCordoned,
+  isLive,
+  isOfflineReplica,
+  partitionVoters,
+  uncheckedFlag,
+} from '../metadata/index.ts';
 import type { Broker, MetadataImage, Partition, MetadataRecord } from '../metadata/index.ts';
 import { FeatureLevel, levelMismatch } from '../../platform/feature-level/index.ts';
 import { done } from './command.ts';
 import type { Answers, BrokerHeartbeat, BrokerLife, LogReport, RegisterBroker, UnregisterBroker } from './command.ts';
 import { isNeeded } from './decide-demotion.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive } from './election.ts';
 import { hasRestarted, isBlocked } from './log-comparison.ts';
 import { refuseMachine } from './machine-rules.ts';
-import { partitionChange } from './partition-change.ts';
+import { factsOf, partitionChange } from './partition-change.ts';
 import type { PartitionTarget } from './partition-change.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
@@ -181,11 +188,16 @@ function whyNeeded(image: MetadataImage, node: NodeId): string | null {
   if (image.assignedVoters.includes(node) || image.voters.some((voter) => voter.node === node))
     return `node ${node} is a voter; run \`flotilla cluster voters remove ${node}\` first`;
   for (const { name, partitions } of image.topicsById.values()) {
-    const last = partitions.find(({ isr, elr }) => isr.length + elr.length === 1 && [...isr, ...elr].includes(node));
+    const last = partitions.find((partition) => eligibleReplicas(partition).join() === String(node));
     if (last !== undefined)
       return `node ${node} holds the last in-sync replica of ${name}-${last.index}; start it, or delete the topic`;
   }
   return null;
+}
+
+function eligibleReplicas(partition: Partition): readonly NodeId[] {
+  const { replication, isr, elr } = partition;
+  return replication === 'isr' ? [...isr, ...elr] : partitionVoters(partition).map(({ node }) => node);
 }
 
 export type LivingBroker =
@@ -271,7 +283,7 @@ function changesWhere(
   where: (partition: Partition) => boolean,
   targetOf: (partition: Partition) => PartitionTarget,
 ): readonly MetadataRecord[] {
-  const facts = { image: applyRecords(image, first, image.end, image.term), flush: context.defaults.flush };
+  const facts = factsOf(applyRecords(image, first, image.end, image.term), context);
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {

@@ -27,7 +27,7 @@ import { done } from './command.ts';
 import type { AlterConfigs, Answers, ConfigChange, ConfigResource, ItemResult } from './command.ts';
 import { configChanges, layeredChanges } from './config-changes.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { partitionChange } from './partition-change.ts';
+import { factsOf, partitionChange } from './partition-change.ts';
 import { refusal } from './refusal.ts';
 import { refuseRepeated, repeated } from './repeated.ts';
 import type { Refusal } from './refusal.ts';
@@ -195,7 +195,7 @@ function partitionsAfter(
   );
   if (!reaching) return [];
   const after = applyRecords(image, records, image.end, image.term);
-  const facts = { image: after, flush: context.defaults.flush };
+  const facts = factsOf(after, context);
   const changes: MetadataRecord[] = [];
   for (const topic of after.topicsById.values()) {
     for (const partition of topic.partitions) {

@@ -8,16 +8,16 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { minInsyncReplicas } from '../metadata/index.ts';
+import { countingReplicas, isLive, isSound, minInsyncReplicas } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../metadata/index.ts';
+import { betterSuccessor } from '../serving/index.ts';
 import type { InternalCommand, IsrProposal } from './command.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive, isSound } from './election.ts';
 import { peersOf } from './impairments.ts';
 import type { DemotionChange } from './impairments.ts';
 import { hasRestarted } from './log-comparison.ts';
-import { partitionChange } from './partition-change.ts';
-import type { PartitionTarget } from './partition-change.ts';
+import { factsOf, partitionChange } from './partition-change.ts';
+import type { Facts, PartitionTarget } from './partition-change.ts';
 
 type RelieveBroker = Extract<InternalCommand, { readonly kind: 'relieve-broker' }>;
 
@@ -35,14 +35,13 @@ export function decideRelieveBroker(
   movesMax: number,
   context: DecisionContext,
 ): Decision<null> {
-  const facts = { image, flush: context.defaults.flush };
-  const full = context.lowOnSpace('lowOnSpace');
+  const facts = factsOf(image, context);
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
       if (records.length >= movesMax || partition.replication !== 'isr' || !partition.isr.includes(command.node))
         continue;
-      const target = relief(image, topic, partition, command, full);
+      const target = relief(facts, topic, partition, command);
       const change = target && partitionChange(facts, topic, partition, target);
       if (change !== null) records.push(change);
     }
@@ -51,21 +50,19 @@ export function decideRelieveBroker(
 }
 
 function relief(
-  image: MetadataImage,
+  facts: Facts,
   topic: Topic,
   partition: Partition,
   { node, links }: RelieveBroker,
-  full: readonly NodeId[],
 ): PartitionTarget | null {
+  const { image } = facts;
   const others = partition.isr.filter((member) => member !== node);
   const maySpare = others.length >= minInsyncReplicas(image, topic, partition);
   if (partition.leader !== node) return maySpare ? { isr: others } : null;
   const reachesAnother = (from: NodeId): boolean =>
     partition.replicas.some((to) => to !== from && isLive(image.brokers.get(to)) && !peersOf(links, from).includes(to));
   const complete = others.length > 0 ? others : partition.elr.filter((member) => !hasRestarted(partition, member));
-  const successor = complete.find(
-    (each) => isSound(image.brokers.get(each)) && !full.includes(each) && reachesAnother(each),
-  );
+  const successor = betterSuccessor({ ...facts, isReachable: reachesAnother }, node, complete);
   if (successor === undefined) return null;
   // An ELR member is promoted as if the leader had failed.
   if (others.length === 0) return { isr: [successor], rules: { successor } };
@@ -78,7 +75,8 @@ export function isNeeded(image: MetadataImage, node: NodeId): boolean {
     const { replicas, replication, isr, leader } = partition;
     if (leader === node || !replicas.includes(node)) return leader === node;
     if (replication === 'isr') return isr.includes(node) || isr.length < minInsyncReplicas(image, topic, partition);
-    return 2 * replicas.filter((other) => isSound(image.brokers.get(other))).length <= replicas.length;
+    const sound = countingReplicas(image, partition).filter((other) => isSound(image.brokers.get(other)));
+    return 2 * sound.length <= replicas.length;
   };
   return [...image.topicsById.values()].some((topic) => topic.partitions.some((partition) => needs(topic, partition)));
 }

@@ -22,7 +22,7 @@ import { eligibilityOf, livingBroker } from './decide-broker.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { ReportedPartition } from './decide-reports.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { partitionChange } from './partition-change.ts';
+import { factsOf, partitionChange } from './partition-change.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
 
@@ -58,7 +58,7 @@ export function decideAcceptLoss(
   if (partition.leader !== null)
     return refused(refusal('election-not-needed', `node ${partition.leader} leads the partition`));
   const { node, lastTerm, end } = command;
-  const record = partitionChange({ image, flush: context.defaults.flush }, topic, partition, {
+  const record = partitionChange(factsOf(image, context), topic, partition, {
     lost: [node],
     lossy: [{ node, lastTerm, end, failed: false }],
     rules: { unclean: true, lossy: 'now' },
@@ -80,7 +80,7 @@ function applyReport(
   const { topic, partition } = place;
   const { log = FAILED_LOG } = reported;
   if (partition.replication === 'quorum') return quorumChange(image, partition, node, log.failed);
-  const facts = { image, flush: context.defaults.flush };
+  const facts = factsOf(image, context);
   const eligibility = eligibilityOf(partition, node, log, true);
   if (!log.failed)
     return isOfflineReplica(partition, node) ? partitionChange(facts, topic, partition, eligibility) : null;

@@ -4,6 +4,7 @@ import {
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
+  isLive,
   isMirroredConfig,
   MIRROR_LIMITS,
   mirrorCopyOf,
@@ -26,7 +27,6 @@ import { configChanges } from './config-changes.ts';
 import { finishImportRecords } from './decide-import.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics } from './decide-topic.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive } from './election.ts';
 import type { ChangeMirror, CopyEnds, MirrorChange, SourceTopic } from './mirror-command.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';

@@ -6,8 +6,10 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { Member, NodeId } from '../../../raft/index.ts';
-import { checkingNodes } from '../metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { checkingNodes, isLive } from '../metadata/index.ts';
 import type { MetadataImage, Partition, Topic, MetadataRecord, PartitionChanged } from '../metadata/index.ts';
+import { betterSuccessor, mayReturnTo } from '../serving/index.ts';
 import { done } from './command.ts';
 import type {
   AlterPartition,
@@ -23,12 +25,15 @@ import { livingBroker } from './decide-broker.ts';
 import { dropsSoundFollowers } from './decide-demotion.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive, leaderCandidates } from './election.ts';
-import { partitionChange, topicFlush } from './partition-change.ts';
+import { factsOf, partitionChange, topicFlush, unchanged } from './partition-change.ts';
 import type { Facts } from './partition-change.ts';
+import { quorumIsr } from './quorum-isr.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
 import { workerHandover } from './worker-move.ts';
+
+/** Most leaderships that move in one pass of the balancer: each is a short pause for its producers. */
+export const BALANCE_MOVES_MAX = 1000;
 
 export function decideAlterPartition(
   image: MetadataImage,
@@ -38,7 +43,7 @@ export function decideAlterPartition(
   const found = livingBroker(image, command);
   if (found.kind === 'refused') return { records: [], answer: command.proposals.map(() => found) };
   const records: PartitionChanged[] = [];
-  const facts: Facts = { image, flush: context.defaults.flush };
+  const facts = factsOf(image, context);
   const changed = new Set<string>();
   const answer = command.proposals.map((proposal): ItemResult<{ readonly version: number }> => {
     const key = `${proposal.topicId}/${proposal.partition}`;
@@ -62,6 +67,8 @@ function alter(
   const place = reportedPartition(facts.image, proposal);
   if ('reason' in place) return place;
   const { topic, partition } = place;
+  if (partition.replication === 'quorum' && facts.image.featureLevel < FeatureLevel.V5)
+    return refusal('invalid-request', 'a quorum partition has no ISR below feature level 5');
   const refused = staleProposal(life, proposal, partition) ?? senselessProposal(proposal, partition);
   if (refused !== null) return refused;
   for (const member of proposal.isr) {
@@ -69,6 +76,8 @@ function alter(
     if (ineligible !== null) return refusal('ineligible-replica', ineligible);
   }
   const isr = proposal.isr.map((member) => member.node);
+  if (partition.replication === 'quorum')
+    return { ...unchanged(partition), isr: quorumIsr(facts.image, partition, isr) };
   // A leader that leaves the ISR wants to be replaced.
   const successors = isr.includes(life.node) ? isr : isr.filter((node) => isLive(facts.image.brokers.get(node)));
   if (successors.length === 0) return refusal('ineligible-replica', 'no ISR member can take over from the leader');
@@ -84,7 +93,6 @@ function alter(
 }
 
 function staleProposal(life: BrokerLife, proposal: IsrProposal, partition: Partition): Refusal | null {
-  if (partition.replication !== 'isr') return refusal('invalid-request', 'a quorum partition has no ISR to change');
   if (proposal.leaderTerm !== partition.leaderTerm)
     return refusal('stale-term', `the partition is in term ${partition.leaderTerm}, not ${proposal.leaderTerm}`);
   if (partition.leader !== life.node || partition.leaderIncarnation !== life.incarnation)
@@ -121,13 +129,17 @@ export function decideElectLeaders(
   command: ElectLeaders,
   context: DecisionContext,
 ): Decision<Answers['elect-leaders']> {
-  const facts: Facts = { image, flush: context.defaults.flush };
+  const facts = factsOf(image, context);
   const all = command.partitions === null;
   const wanted = command.partitions ?? everyPartition(image);
   const records: PartitionChanged[] = [];
   const changed = new Set<string>();
   const answer: Answers['elect-leaders'][number][] = [];
   for (const { topic: name, partition: index } of wanted) {
+    if (context.transferred?.has(`${name}/${index}`) === true) {
+      answer.push({ topic: name, partition: index, result: transferResult(image, name, index) });
+      continue;
+    }
     const result = electOne(facts, name, index, command.election);
     if ('kind' in result && !changed.has(`${result.topicId}/${index}`)) {
       changed.add(`${result.topicId}/${index}`);
@@ -141,6 +153,13 @@ export function decideElectLeaders(
     });
   }
   return { records, answer };
+}
+
+function transferResult(image: MetadataImage, name: string, index: number): ItemResult {
+  const partition = image.topicsByName.get(name)?.partitions[index];
+  if (partition !== undefined && partition.leader === partition.replicas[0]) return done(null);
+  const message = `the preferred replica of ${name}-${index} did not take over; retry when it has caught up`;
+  return { kind: 'refused', refusal: refusal('preferred-leader-not-available', message) };
 }
 
 function everyPartition(image: MetadataImage): readonly { readonly topic: string; readonly partition: number }[] {
@@ -159,26 +178,33 @@ function electOne(
   const partition = topic?.partitions[index];
   if (topic === undefined || partition === undefined)
     return refusal('unknown-topic', `partition ${name}-${index} does not exist`);
-  if (partition.replication !== 'isr')
+  if (partition.replication === 'quorum' && (election === 'unclean' || facts.image.featureLevel < FeatureLevel.V5))
     return refusal('election-not-needed', `${name}-${index} uses quorum replication and elects its own leader`);
   return election === 'preferred' ? electPreferred(facts, topic, partition) : electUnclean(facts, topic, partition);
 }
 
 function electPreferred(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | Refusal {
   const [preferred] = partition.replicas;
-  const change = movesToPreferred(facts.image, partition)
-    ? partitionChange(facts, topic, partition, { rules: { preferred: true } })
-    : null;
+  const change = returnToPreferred(facts, topic, partition);
   if (change !== null) return change;
   if (partition.leader === preferred) return refusal('election-not-needed', `node ${preferred} is already the leader`);
-  return refusal('preferred-leader-not-available', `node ${preferred} is not live or not in the ISR`);
+  return refusal(
+    'preferred-leader-not-available',
+    `node ${preferred} is not live or not in the ISR, or is demoted or low on disk space`,
+  );
 }
 
-function movesToPreferred(image: MetadataImage, partition: Partition): boolean {
-  const [preferred] = partition.replicas;
-  if (preferred === undefined || partition.leader === preferred || partition.replication !== 'isr') return false;
-  if (image.brokers.get(preferred)?.demotion !== undefined) return false;
-  return partition.isr.includes(preferred) && isLive(image.brokers.get(preferred));
+/** The preferred replica, if it should take over. */
+export function preferredSuccessor(facts: Facts, { replicas, leader, isr }: Partition): NodeId | undefined {
+  const [preferred] = replicas;
+  if (preferred === undefined || leader === null || leader === preferred || !isr.includes(preferred)) return undefined;
+  return mayReturnTo(facts, leader, preferred) ? preferred : undefined;
+}
+
+/** Null for a quorum partition, whose leader is asked instead (`leader-transfers.ts`). */
+function returnToPreferred(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | null {
+  const successor = partition.replication === 'isr' ? preferredSuccessor(facts, partition) : undefined;
+  return successor === undefined ? null : partitionChange(facts, topic, partition, { rules: { successor } });
 }
 
 function electUnclean(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | Refusal {
@@ -200,34 +226,32 @@ export function decideBalanceLeaders(
   context: DecisionContext,
   excluded: readonly NodeId[],
 ): Decision<null> {
-  const facts: Facts = { image, flush: context.defaults.flush };
+  const facts = factsOf(image, context);
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
-      if (records.length >= movesMax || !movesToPreferred(image, partition)) continue;
-      if (excluded.some((node) => node === partition.replicas[0])) continue;
-      const change = partitionChange(facts, topic, partition, { rules: { preferred: true } });
+      if (records.length >= movesMax || excluded.some((node) => node === partition.replicas[0])) continue;
+      const change = returnToPreferred(facts, topic, partition);
       if (change !== null) records.push(change);
     }
   }
   return { records, answer: null };
 }
 
-/** A leader without disk space can neither take records nor deliver a queue's messages. It stays if no ISR member has space. */
+/** A leader without disk space can neither take records nor deliver a queue's messages. It stays if no ISR member has more. */
 export function decideLeaveFullDisks(
   image: MetadataImage,
   movesMax: number,
   context: DecisionContext,
   full: readonly NodeId[],
 ): Decision<null> {
-  const facts: Facts = { image, flush: context.defaults.flush };
-  const hasSpace = (node: NodeId): boolean => !full.includes(node);
+  const facts = { ...factsOf(image, context), lowOnSpace: full };
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
       const { replication, leader, isr } = partition;
       if (records.length >= movesMax || replication !== 'isr' || leader === null || !full.includes(leader)) continue;
-      const successor = leaderCandidates(isr, image.brokers).find(hasSpace);
+      const successor = betterSuccessor(facts, leader, isr);
       if (successor === undefined) continue;
       const change = partitionChange(facts, topic, partition, { rules: { successor } });
       if (change !== null) records.push(change);
@@ -242,7 +266,7 @@ export function decideElectLossy(
   command: Extract<InternalCommand, { readonly kind: 'elect-lossy' }>,
   context: DecisionContext,
 ): Decision<null> {
-  const facts: Facts = { image, flush: context.defaults.flush };
+  const facts = factsOf(image, context);
   const records: MetadataRecord[] = [];
   for (const { topicId, partition: index } of command.partitions) {
     const topic = image.topicsById.get(topicId);

@@ -12,6 +12,7 @@ import {
   integerOf,
   invalidTarget,
   isCordoned,
+  isLive,
   isUncheckedIsr,
   machineOf,
   minInsyncReplicas,
@@ -35,8 +36,7 @@ import type {
 import { done } from './command.ts';
 import type { Answers, ReassignPartitions } from './command.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive } from './election.ts';
-import { partitionChange } from './partition-change.ts';
+import { factsOf, partitionChange, unchanged } from './partition-change.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
 import { refuseRepeated, repeated } from './repeated.ts';
@@ -156,7 +156,7 @@ function isrCompletion(
   if (!isVerified(image, partition, isr, context)) return null;
   // A new term makes the leader forget what the removed replicas acknowledged.
   const newTerm = removingReplicas(partition).length > 0;
-  const facts = { image, flush: context.defaults.flush };
+  const facts = factsOf(image, context);
   const change = partitionChange(facts, topic, { ...rest, replicas: target, lossy }, { isr, newTerm, always: true });
   return { ...present(change, 'a forced change'), replicas: target, lossy: change?.lossy ?? lossy, reassignment: null };
 }
@@ -206,7 +206,8 @@ export function withQuorumCompletions<Answer>(
       return sameVoters(partitionVoters(partition), record.reported.voters) ? [] : [record];
     const reported = { ...partition, version: partition.version + 1 };
     const lossy = reported.lossy.length === 0 ? null : reported.lossy.filter(({ node }) => target.includes(node));
-    return [record, { ...unchanged(reported), replicas: target, isr: target, lossy, reassignment: null }];
+    const isr = image.featureLevel < FeatureLevel.V5 ? target : target.filter((node) => partition.isr.includes(node));
+    return [record, { ...unchanged(reported), replicas: target, isr, lossy, reassignment: null }];
   });
   return { records: completed, answer };
 }
@@ -221,9 +222,4 @@ export function withThrottleReset(image: MetadataImage, records: readonly Metada
 
 function reassignmentOf(partition: Partition): Reassignment {
   return present(partition.reassignment, 'a reassignment');
-}
-
-function unchanged({ topicId, index, version }: Partition): PartitionChanged {
-  const fields = { replicas: null, isr: null, elr: null, lossy: null, leadership: null };
-  return { kind: 'partition-changed', topicId, partition: index, version: version + 1, ...fields };
 }

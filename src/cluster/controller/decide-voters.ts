@@ -1,13 +1,12 @@
 /** Decides which nodes should vote in the metadata group, and records the voters of quorum partitions. */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { hasVote, liveVoters, machineOf, majorityOf, siblingIn, targetVoters } from '../metadata/index.ts';
+import { hasVote, isLive, liveVoters, machineOf, majorityOf, siblingIn, targetVoters } from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { ChangeVoter, ItemResult, ReportQuorumVoters } from './command.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { Decision } from './decision.ts';
-import { isLive } from './election.ts';
 import { votingNodes } from './machine-rules.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';

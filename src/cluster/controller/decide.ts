@@ -16,6 +16,7 @@ import { decideBackup } from './decide-backup.ts';
 import { decideAlterConfigs } from './decide-config.ts';
 import { decideDemoteBroker, decideRelieveBroker } from './decide-demotion.ts';
 import {
+  BALANCE_MOVES_MAX,
   decideAlterPartition,
   decideBalanceLeaders,
   decideElectLeaders,
@@ -28,6 +29,7 @@ import { decideGaps } from './decide-gaps.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics, randomId } from './decide-topic.ts';
 import { decideChangeVoter, decideReportQuorumVoters } from './decide-voters.ts';
 import type { Decision, DecisionContext } from './decision.ts';
+import { withQuorumIsrs } from './quorum-isr.ts';
 import { refusal } from './refusal.ts';
 import { decideRaiseFeatureLevel } from './decide-feature-level.ts';
 import {
@@ -49,8 +51,6 @@ import { decideAlterQuotas } from './decide-quota.ts';
 
 /** Producer ids that a broker gets at a time, as in Kafka. */
 export const PRODUCER_ID_BLOCK = 1000;
-/** Most leaderships that move in one pass of the balancer: each is a short pause for its producers. */
-const BALANCE_MOVES_MAX = 1000;
 
 /** Decides `command` against `image`. Pure but for the draws from `context.random`. */
 export function decide<C extends Command>(
@@ -60,7 +60,7 @@ export function decide<C extends Command>(
 ): Decision<AnswerOf<C>> {
   // TypeScript cannot tie the row to the type parameter.
   const { records, answer } = (DECIDERS[command.kind] as unknown as Decider<C>)(image, command, context);
-  return { records: withThrottleReset(image, records), answer };
+  return { records: withThrottleReset(image, withQuorumIsrs(image, records)), answer };
 }
 
 type Decider<C extends Command> = (image: MetadataImage, command: C, context: DecisionContext) => Decision<AnswerOf<C>>;

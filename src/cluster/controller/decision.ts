@@ -63,6 +63,8 @@ export interface DecisionContext {
   readonly isStuck: (broker: Broker) => boolean;
   /** True for a while after this leader first asked for an ISR without followers. */
   readonly awaitsDiagnosis?: (node: NodeId) => boolean;
+  /** As `topic/index`, the quorum partitions whose leaders were asked to hand over for this command. */
+  readonly transferred?: ReadonlySet<string> | undefined;
   /** The nodes that have reported a lack of disk space. */
   readonly lowOnSpace: (level: 'lowOnSpace' | 'diskFull') => readonly NodeId[];
 }

@@ -9,17 +9,17 @@
  *           never one whose log has failed; one whose disk is empty only when no other copy is live, however old
  * ```
  *
- * "First" is by order of assignment, with demoted nodes last. Live: registered, unfenced and not leaving.
+ * "First" is by `rankSuccessors`. Live: registered, unfenced and not leaving.
  * A leaving leader keeps the partition while nobody else may have it without loss.
  * Only the last two steps may lose records, and they say so.
  */
 import type { NodeId } from '../../../raft/index.ts';
-import type { Broker, MetadataImage, Partition } from '../metadata/index.ts';
+import type { MetadataImage, Partition } from '../metadata/index.ts';
+import { rankSuccessors } from '../serving/index.ts';
+import type { SuccessorFacts } from '../serving/index.ts';
 import { compareLogs, hasRestarted, mostComplete } from './log-comparison.ts';
 
 export interface ElectionRules {
-  /** Prefer the first replica in the ISR to the present leader. */
-  readonly preferred: boolean;
   /** Prefer this replica, if it is live and in the ISR, to all others. */
   readonly successor?: NodeId;
   /** Any live replica will do if nobody else can lead (config, or an operator's word). */
@@ -43,28 +43,15 @@ type Candidates = Pick<
 >;
 type Brokers = MetadataImage['brokers'];
 
-export function isLive(broker: Broker | undefined): broker is Broker {
-  return broker !== undefined && !broker.fenced && !broker.leaving;
-}
-
-export function isSound(broker: Broker | undefined): boolean {
-  return isLive(broker) && broker.demotion === undefined;
-}
-
-/** The live ones of `nodes`, with the demoted ones last. */
-export function leaderCandidates(nodes: readonly NodeId[], brokers: Brokers): readonly NodeId[] {
-  const rank = (node: NodeId): number => (isSound(brokers.get(node)) ? 0 : 1);
-  return nodes.filter((node) => isLive(brokers.get(node))).sort((left, right) => rank(left) - rank(right));
-}
-
 /** Null: nobody can lead under these rules. */
-export function electLeader(partition: Candidates, brokers: Brokers, rules: ElectionRules): Elected | null {
+export function electLeader(partition: Candidates, facts: SuccessorFacts, rules: ElectionRules): Elected | null {
+  const { brokers } = facts.image;
   const { replicas, isr, elr, leader } = partition;
-  const live = leaderCandidates(replicas, brokers);
+  const live = rankSuccessors(facts, replicas);
   const successor = live.find((node) => node === rules.successor && isr.includes(node));
   if (successor !== undefined) return { leader: successor, from: 'isr' };
   const stays = leader !== null && isr.includes(leader) && isSameLife(partition, brokers);
-  if (stays && live.includes(leader) && !rules.preferred) return { leader, from: 'isr' };
+  if (stays && live.includes(leader)) return { leader, from: 'isr' };
   const inSync = live.find((node) => isr.includes(node));
   if (inSync !== undefined) return { leader: inSync, from: 'isr' };
   if (stays) return { leader, from: 'isr' };

@@ -4,8 +4,8 @@
  * Volatile: a new controller waits anew. Says which partitions have waited long enough; electing is a decision.
  */
 import type { Millis } from '../../../raft/index.ts';
+import { isLive } from '../metadata/index.ts';
 import type { MetadataImage, Partition } from '../metadata/index.ts';
-import { isLive } from './election.ts';
 import { isBlocked } from './log-comparison.ts';
 
 type Waits = (partition: Partition, image: MetadataImage) => boolean;

@@ -15,6 +15,8 @@ import type { NodeId } from '../../../raft/index.ts';
 import { isUncheckedIsr, minInsyncReplicas, topicConfigFlag, topicConfig, withoutSiblings } from '../metadata/index.ts';
 import type { LossyReplica, MetadataImage, Partition, Topic, Leadership, PartitionChanged } from '../metadata/index.ts';
 import type { FlushPolicy } from '../../../storage/index.ts';
+import type { SuccessorFacts } from '../serving/index.ts';
+import type { DecisionContext } from './decision.ts';
 import { electLeader } from './election.ts';
 import type { ElectionRules, Elected } from './election.ts';
 
@@ -35,9 +37,13 @@ export interface PartitionTarget {
 }
 
 /** What a change depends on: the image, already showing brokers and configs as they are to be, and the flush of topics that set none. */
-export interface Facts {
+export interface Facts extends SuccessorFacts {
   readonly image: MetadataImage;
   readonly flush: FlushPolicy;
+}
+
+export function factsOf(image: MetadataImage, { defaults, lowOnSpace }: DecisionContext): Facts {
+  return { image, flush: defaults.flush, lowOnSpace: lowOnSpace('lowOnSpace'), diskFull: lowOnSpace('diskFull') };
 }
 
 /** The record, or null when nothing changes. */
@@ -67,11 +73,7 @@ export function partitionChange(
     lossy: lossyAfter(partition, target),
   };
   const rules = defaultRules(facts, topic);
-  const elected = electLeader(
-    before,
-    image.brokers,
-    target.rules === undefined ? rules : { ...rules, ...target.rules },
-  );
+  const elected = electLeader(before, facts, target.rules === undefined ? rules : { ...rules, ...target.rules });
   const sets = afterElection(image, before, elected, min);
   const after = partition.reassignment === undefined ? sets : withoutSiblings(image, sets, elected?.leader ?? null);
   const leadership = leadershipAfter(image, partition, elected, target.newTerm === true);
@@ -90,6 +92,12 @@ export function partitionChange(
   return changes || target.always === true ? change : null;
 }
 
+/** A record that only raises the version. */
+export function unchanged({ topicId, index, version }: Partition): PartitionChanged {
+  const fields = { replicas: null, isr: null, elr: null, lossy: null, leadership: null };
+  return { kind: 'partition-changed', topicId, partition: index, version: version + 1, ...fields };
+}
+
 /** When an acknowledged record of this topic is durable. */
 export function topicFlush({ image, flush }: Facts, topic: Topic): string {
   return topicConfig(image, topic, 'flush') ?? flush;
@@ -98,7 +106,6 @@ export function topicFlush({ image, flush }: Facts, topic: Topic): string {
 /** `always` topics never lose silently: without an operator's word no lossy replica of theirs leads (docs/internals/controller.md). */
 function defaultRules(facts: Facts, topic: Topic): ElectionRules {
   return {
-    preferred: false,
     unclean: topicConfigFlag(facts.image, topic, 'unclean.leader.election.enable'),
     lossy: topicFlush(facts, topic) === 'always' ? 'never' : 'when-all-live',
   };
@@ -149,7 +156,7 @@ function inOrder(partition: Partition, nodes: readonly NodeId[]): readonly NodeI
   return partition.replicas.filter((node) => nodes.includes(node));
 }
 
-function sameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
+export function sameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((node, index) => node === b[index]);
 }
 

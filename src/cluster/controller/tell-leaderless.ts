@@ -5,8 +5,8 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import type { MetadataImage } from '../metadata/index.ts';
-import { isLive } from './election.ts';
+import { availableVoters, hasVote, isLive, majorityOf, partitionVoters } from '../metadata/index.ts';
+import type { MetadataImage, Partition } from '../metadata/index.ts';
 
 /** Partitions that one line names. */
 const NAMED_MAX = 100;
@@ -16,14 +16,19 @@ export function tellLeaderless(image: MetadataImage, self: NodeId, sink: LogSink
   const others = [...image.brokers.values()].filter((broker) => broker.node !== self && isLive(broker));
   if (others.length === 0) return;
   const left: string[] = [];
-  for (const { name, partitions } of image.topicsById.values()) {
-    for (const { replication, isr, elr, index } of partitions) {
-      const eligible = [...isr, ...elr];
-      if (replication !== 'isr' || !eligible.includes(self)) continue;
-      if (!others.some(({ node }) => eligible.includes(node))) left.push(`${name}-${index}`);
-    }
-  }
+  for (const { name, partitions } of image.topicsById.values())
+    for (const partition of partitions) if (needsNode(image, partition, self)) left.push(`${name}-${partition.index}`);
   if (left.length === 0) return;
   const partitions = left.slice(0, NAMED_MAX).join(' ');
   sink.log('warn', 'partitions are offline until this node restarts', { count: left.length, partitions });
+}
+
+function needsNode(image: MetadataImage, partition: Partition, self: NodeId): boolean {
+  if (partition.replication === 'quorum') {
+    const voters = partitionVoters(partition);
+    const others = availableVoters(image, partition).filter((node) => node !== self);
+    return hasVote(image, voters, self) && others.length < majorityOf(voters);
+  }
+  const eligible = [...partition.isr, ...partition.elr];
+  return eligible.includes(self) && !eligible.some((node) => node !== self && isLive(image.brokers.get(node)));
 }

@@ -3,14 +3,15 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { NodeId, Random } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Broker, MetadataImage, Partition, Replication, MetadataRecord } from '../metadata/index.ts';
 import { term } from '../../../raft/index.ts';
-import { isLive, isSound, leaderCandidates } from './election.ts';
+import { rankSuccessors } from '../serving/index.ts';
 import { placePartitions } from './placement.ts';
 import type { PlacementNode } from './placement.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
-import { countMachines, isCordoned, machineOf, sharedMachine, siblingIn } from '../metadata/index.ts';
+import { countMachines, isCordoned, isLive, isSound, machineOf, sharedMachine, siblingIn } from '../metadata/index.ts';
 
 export type Assignments = readonly (readonly NodeId[])[];
 /** Replicas and leads of each node over all topics. A command adds to it while it creates. */
@@ -120,12 +121,13 @@ export function partitionCreated(
   replication: Replication,
   termAbove = 0,
 ): MetadataRecord {
+  const isr = replicas.filter((node) => isLive(image.brokers.get(node)));
   if (replication === 'quorum') {
     const leadership = { leader: null, leaderIncarnation: null, leaderTerm: term(0), unclean: false };
-    return { kind: 'partition-created', topicId, partition, replicas, isr: replicas, leadership, replication };
+    const stored = image.featureLevel < FeatureLevel.V5 ? replicas : isr;
+    return { kind: 'partition-created', topicId, partition, replicas, isr: stored, leadership, replication };
   }
-  const isr = replicas.filter((node) => isLive(image.brokers.get(node)));
-  const leader = present(leaderCandidates(isr, image.brokers)[0], 'a serving replica');
+  const leader = present(rankSuccessors({ image }, isr)[0], 'a serving replica');
   const leaderIncarnation = present(image.brokers.get(leader), `broker ${leader}`).incarnation;
   const leadership = { leader, leaderIncarnation, leaderTerm: term(termAbove + 1), unclean: false };
   return { kind: 'partition-created', topicId, partition, replicas, isr, leadership, replication };

@@ -4,8 +4,8 @@
  *
  * Invariants of isr partitions: isr ∩ elr = ∅; |isr| ≥ `commitIsrSize` ⇒ elr = ∅; a fenced broker is
  * in no isr; `leader` ∈ isr; every change of a partition raises its `version`, every change of its leader (or of the
- * leader's incarnation, or to none) its `leaderTerm`. For quorum partitions `isr` is all replicas but those being added, and leader
- * and term are what the leader itself reported.
+ * leader's incarnation, or to none) its `leaderTerm`. For quorum partitions, leader and term are what the leader reported. So is `isr`
+ * from feature level 5; below, it is all replicas but those being added. Views use `countingReplicas`.
  */
 import { offset, term } from '../../../raft/index.ts';
 import type { DirectoryId, Incarnation, LogPosition, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';

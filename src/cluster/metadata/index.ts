@@ -38,6 +38,7 @@ export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
 export { checkingNodes, commitIsrSize, isUncheckedIsr, uncheckedFlag } from './unchecked-leader.ts';
 export { DOMAINS_MIN, FailureDomains } from './failure-domains.ts';
+export { isLive, isServing, isSound } from './broker-fitness.ts';
 export { describeDemotion } from './demotion.ts';
 export type { Demotion } from './demotion.ts';
 export { PersistentMap } from './persistent-map.ts';
@@ -47,11 +48,13 @@ export type { ReportedVoters } from './image.ts';
 export { countMachines, machineOf, sharedMachine, siblingIn, withoutSiblings } from './machines.ts';
 export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
 export {
+  availableVoters,
   controllerTolerance,
   countingReplicas,
   isOfflineReplica,
   hasAbsentReplica,
   partitionTolerance,
+  requiredReplicas,
   whyIrreplaceable,
 } from './redundancy.ts';
 export type { Reassignment } from './image.ts';

@@ -3,6 +3,7 @@
  * of a machine, so counting its members counts machines.
  */
 import type { NodeId, Voter } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { minInsyncReplicas } from './effective-config.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import { hasVote, liveVoters, majorityOf, partitionVoters } from './voters.ts';
@@ -12,13 +13,25 @@ export function isOfflineReplica({ lossy }: Pick<Partition, 'lossy'>, node: Node
   return lossy.some((each) => each.node === node && each.failed);
 }
 
-/** The replicas that count towards a commit: the ISR, or the live voters of a quorum partition that are not offline. */
-export function countingReplicas(image: MetadataImage, partition: Partition): readonly NodeId[] {
-  if (partition.replication === 'isr') return partition.isr;
+/** The live voters of a quorum partition that are not offline, however far behind. */
+export function availableVoters(image: MetadataImage, partition: Partition): readonly NodeId[] {
   return liveVoters(image, partitionVoters(partition)).filter((node) => !isOfflineReplica(partition, node));
 }
 
-/** Whether a replica is outside the ISR, or is no live voter of a quorum partition. */
+/** The in-sync replicas. Below feature level 5, the metadata does not show which voters of a quorum partition lag. */
+export function countingReplicas(image: MetadataImage, partition: Partition): readonly NodeId[] {
+  const isRecorded = partition.replication === 'isr' || image.featureLevel >= FeatureLevel.V5;
+  return isRecorded ? partition.isr : availableVoters(image, partition);
+}
+
+/** The number of in-sync replicas that an acks=all write needs. */
+export function requiredReplicas(image: MetadataImage, topic: Topic, partition: Partition): number {
+  return partition.replication === 'isr'
+    ? minInsyncReplicas(image, topic, partition)
+    : majorityOf(partitionVoters(partition));
+}
+
+/** Whether a replica is out of sync. */
 export function hasAbsentReplica(image: MetadataImage, topicId: string, index: number): boolean {
   const partition = image.topicsById.get(topicId)?.partitions[index];
   return partition === undefined || countingReplicas(image, partition).length < partition.replicas.length;
@@ -31,11 +44,7 @@ export function controllerTolerance(image: MetadataImage): number {
 
 /** Further machine failures after which the partition still accepts acks=all writes. */
 export function partitionTolerance(image: MetadataImage, topic: Topic, partition: Partition): number {
-  const needed =
-    partition.replication === 'isr'
-      ? minInsyncReplicas(image, topic, partition)
-      : majorityOf(partitionVoters(partition));
-  return Math.max(0, countingReplicas(image, partition).length - needed);
+  return Math.max(0, countingReplicas(image, partition).length - requiredReplicas(image, topic, partition));
 }
 
 /** Why the data directory of `node` cannot be discarded now. Null if it can. A first worker's directory holds the others' too. */

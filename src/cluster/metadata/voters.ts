@@ -1,6 +1,7 @@
 /** Who votes, and who should, according to the metadata image. */
 import { directoryId } from '../../../raft/index.ts';
 import type { NodeId, Voter } from '../../../raft/index.ts';
+import { isLive } from './broker-fitness.ts';
 import type { MetadataImage, Partition } from './image.ts';
 
 /** Stands in for a node that is not registered. No peer has this directory. */
@@ -39,7 +40,7 @@ export function hasVote(image: MetadataImage, voters: readonly Voter[], node: No
 export function liveVoters(image: MetadataImage, voters: readonly Voter[]): readonly NodeId[] {
   return voters.flatMap(({ node, directory }) => {
     const broker = image.brokers.get(node);
-    return broker?.directory === directory && !broker.fenced && !broker.leaving ? [node] : [];
+    return isLive(broker) && broker.directory === directory ? [node] : [];
   });
 }
 

@@ -1,6 +1,6 @@
 /** What the applied metadata allows for a replica that is offline, or is shown as offline. See docs/internals/replica-stages.md. */
 import type { NodeId } from '../../../raft/index.ts';
-import { countingReplicas, isOfflineReplica, isUncheckedIsr } from '../../cluster/metadata/index.ts';
+import { availableVoters, isOfflineReplica, isUncheckedIsr } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Outage, ReplicaState } from '../replica-stage.ts';
@@ -78,8 +78,7 @@ export function recoveryStep(situation: Situation, { cause, since }: Outage): Re
       if (record.replicas.length === 1) return { action: 'wait', advice: ADVICE.alone };
       if (isQuorum) {
         if (image.featureLevel < FeatureLevel.V5) return { action: 'reopen', advice: ADVICE.unknownVote };
-        const hasSource =
-          now >= since + LEADER_WAIT_MS && countingReplicas(image, record).some((node) => node !== self);
+        const hasSource = now >= since + LEADER_WAIT_MS && availableVoters(image, record).some((node) => node !== self);
         return hasLeader || hasSource ? { action: 'rebuild' } : { action: 'reopen', advice: ADVICE.noQuorumLeader };
       }
       if (isUncheckedIsr(image, record.isr)) return { action: 'reopen', advice: ADVICE.uncheckedLeader };

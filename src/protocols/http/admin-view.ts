@@ -186,7 +186,7 @@ export interface ReplicaStatus {
   readonly inflight: number;
   readonly lastContactMs: number | null;
   readonly lastCaughtUpMs: number | null;
-  /** isr: in the ISR; quorum: null. */
+  /** Older releases report null for quorum partitions. */
   readonly inIsr: boolean | null;
   /**
    * Why it is not in the ISR, or about to leave it, as one word: `lagging`, `disconnected`, `below-high-watermark` …;

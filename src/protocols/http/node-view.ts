@@ -9,13 +9,13 @@ import {
   describeDemotion,
   hasVote,
   checkingNodes,
-  minInsyncReplicas,
+  requiredReplicas,
   topicReplicationFactor,
   replicationFactorOf,
 } from '../../cluster/metadata/index.ts';
 import type { Broker, MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';
 import { describeSkew, SKEW_ERROR_MS } from '../../platform/clock-skew/index.ts';
-import { partitionGroup } from '../../partition/index.ts';
+import { partitionGroup, whyOutOfSync } from '../../partition/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
@@ -146,11 +146,11 @@ export class NodeView implements AdminView {
     let partitions = 0;
     for (const [topic, record] of partitionsOf(image)) {
       partitions += 1;
-      const isr = record.replication === 'isr';
+      const inSync = countingReplicas(image, record).length;
       const live = record.leader !== null && image.brokers.get(record.leader)?.fenced === false;
       if (!live) leaderless.push(named(topic, record));
-      if (countingReplicas(image, record).length < replicationFactorOf(record)) under.push(named(topic, record));
-      if (isr && record.isr.length < minInsyncReplicas(image, topic, record)) underMin.push(named(topic, record));
+      if (inSync < replicationFactorOf(record)) under.push(named(topic, record));
+      if (inSync < requiredReplicas(image, topic, record)) underMin.push(named(topic, record));
     }
     const brokers = [...image.brokers.values()].map((broker) => this.#broker(image, broker, metadata));
     const refused = metadata === null ? null : refusedSends(this.#node);
@@ -282,13 +282,13 @@ export class NodeView implements AdminView {
       term: record.leaderTerm,
       version: record.version,
       replicas: record.replicas,
-      isr: record.isr,
+      isr: countingReplicas(image, record),
       elr: record.elr,
-      minInsyncReplicas: minInsyncReplicas(image, topic, record),
+      minInsyncReplicas: requiredReplicas(image, topic, record),
       unclean: record.unclean,
       local: hosted === null ? null : localOf(hosted, hosted.replica),
       integrity: { damaged, mismatches },
-      progress: status === null ? [] : this.#progress(status, record),
+      progress: hosted === null || status === null ? [] : this.#progress(hosted.replica, status, record),
     };
   }
 
@@ -312,10 +312,11 @@ export class NodeView implements AdminView {
     });
   }
 
-  #progress(status: Status, record: PartitionRecord): readonly ReplicaStatus[] {
+  #progress({ core }: Replica, status: Status, record: PartitionRecord): readonly ReplicaStatus[] {
     if (status.role !== 'leader') return [];
     const now = this.#node.options.ports.clock.now();
     const isr = record.replication === 'isr';
+    const image = this.#node.image();
     const self: ReplicaStatus = {
       node: this.#node.options.config.node,
       kind: 'leader',
@@ -326,7 +327,7 @@ export class NodeView implements AdminView {
       inflight: 0,
       lastContactMs: 0,
       lastCaughtUpMs: 0,
-      inIsr: isr ? true : null,
+      inIsr: true,
       whyNot: null,
       voter: isr ? null : true,
     };
@@ -342,8 +343,8 @@ export class NodeView implements AdminView {
         inflight: peer.inflight,
         lastContactMs: Math.max(0, Math.round(now - peer.lastContact)),
         lastCaughtUpMs: Math.max(0, Math.round(now - peer.lastCaughtUp)),
-        inIsr: isr ? peer.inIsr : null,
-        whyNot: isr ? peer.why : null,
+        inIsr: isr ? peer.inIsr : countingReplicas(image, record).includes(peer.peer),
+        whyNot: isr ? peer.why : whyOutOfSync({ image, record, core, now }, peer.peer),
         voter: isr ? null : peer.isVoter,
       }));
     return [self, ...peers];

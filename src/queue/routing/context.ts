@@ -40,8 +40,3 @@ export interface RoutingContext {
 export const RETRY_MS = 20;
 /** Timers are set again after this long, because a longer delay would overflow. */
 export const TIMER_MAX_MS = 3_600_000;
-
-export function isServing(image: MetadataImage, node: NodeId): boolean {
-  const broker = image.brokers.get(node);
-  return broker?.fenced === false && broker.demotion === undefined;
-}

@@ -5,8 +5,8 @@
  * 3 meanwhile and clients ask again, as with Kafka. However often a topic is asked for, it is told once.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { brokersOn, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
-import type { Partition, Topic } from '../../../cluster/metadata/index.ts';
+import { brokersOn, countingReplicas, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage, Partition, Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, RequestContext } from '../server/index.ts';
 import { API_TABLE, CLUSTER_OPERATIONS, errorCode, TOPIC_OPERATIONS, ZERO_UUID } from '../../../kafka-wire/index.ts';
@@ -29,7 +29,12 @@ export interface MetadataOptions {
   readonly controller: () => NodeId | null;
 }
 
-function partitionResponse(record: Partition, live: readonly number[], version: number): PartitionResponse {
+function partitionResponse(
+  image: MetadataImage,
+  record: Partition,
+  live: readonly number[],
+  version: number,
+): PartitionResponse {
   const offline = record.replicas.filter((node) => !live.includes(node) || isOfflineReplica(record, node));
   const { leader } = record;
   const available = leader !== null && live.includes(leader);
@@ -42,13 +47,13 @@ function partitionResponse(record: Partition, live: readonly number[], version: 
     leaderId: available ? leader : -1,
     leaderEpoch: record.leaderTerm,
     replicaNodes: record.replicas,
-    isrNodes: record.isr,
+    isrNodes: countingReplicas(image, record),
     offlineReplicas: offline,
   };
 }
 
-function topicResponse(topic: Topic, live: readonly number[], version: number): TopicResponse {
-  const partitions = topic.partitions.map((record) => partitionResponse(record, live, version));
+function topicResponse(image: MetadataImage, topic: Topic, live: readonly number[], version: number): TopicResponse {
+  const partitions = topic.partitions.map((record) => partitionResponse(image, record, live, version));
   return { errorCode: 0, name: topic.name, topicId: topic.id, isInternal: topic.internal, partitions };
 }
 
@@ -87,7 +92,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     if (all)
       return [...image.topicsByName.values()]
         .filter(({ name }) => access?.allows('describe', 'topic', name) !== false)
-        .map((topic) => topicResponse(topic, live, version));
+        .map((topic) => topicResponse(image, topic, live, version));
     const { staleness } = broker.serving;
     const creates = request.allowAutoTopicCreation && options.autoCreateTopics() && staleness?.isIncomplete !== true;
     const denied = errorCode('TOPIC_AUTHORIZATION_FAILED');
@@ -99,7 +104,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       const known = byId ? topic?.name : name;
       if (known !== undefined && access?.denies('describe', 'topic', known) === true)
         return byId ? missing(null, topicId, denied, version) : missing(name, ZERO_UUID, denied, version);
-      if (topic !== undefined) return topicResponse(topic, live, version);
+      if (topic !== undefined) return topicResponse(image, topic, live, version);
       // A node that is cut off does not learn of new topics.
       context.work?.refuse();
       if (byId) return missing(null, topicId, errorCode('UNKNOWN_TOPIC_ID'), version);

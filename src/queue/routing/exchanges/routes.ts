@@ -5,12 +5,11 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { homeInstance, isReachable } from '../../../cluster/controller/index.ts';
-import { PersistentMap, refuseRestrictedTarget } from '../../../cluster/metadata/index.ts';
+import { isServing, PersistentMap, refuseRestrictedTarget } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { exchangeKey, exchangeSettings, findExchange, queueSettings } from '../../../cluster/metadata/routing/index.ts';
 import type { Binding, Exchange } from '../../../cluster/metadata/routing/index.ts';
 import { textHeader } from '../../../message/index.ts';
-import { isServing } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 import { ROUTING_HEADERS } from '../envelope.ts';
 import { ExchangeMatcher } from './exchange-matcher.ts';
@@ -215,7 +214,7 @@ export class Routes {
 
   #onNode(node: NodeId, vhost: string, name: string): Target | null {
     const temporary = { node, address: replyKey(vhost, name) };
-    return isServing(this.#image, node) ? { name, topic: name, temporary, priorityMax: 0 } : null;
+    return isServing(this.#image.brokers.get(node)) ? { name, topic: name, temporary, priorityMax: 0 } : null;
   }
 
   readonly #isReachable = ({ topic, destination }: Binding): boolean =>

@@ -5,11 +5,12 @@
  * fenced this node: one session from its last heartbeat. After any gap, the node reads the controller's version and catches up.
  */
 import { millis } from '../../../../raft/index.ts';
+import { isServing } from '../../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
-import { isServing, RETRY_MS } from '../context.ts';
+import { RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 
 export const NO_CONTROLLER = timedOut(REQUEST_TIMEOUT_MS, 'no controller is reachable');
@@ -50,7 +51,7 @@ export class TableLease {
   }
 
   onImage(): void {
-    if (!isServing(this.#context.image(), this.#context.self)) this.#validUntil = -Infinity;
+    if (!isServing(this.#context.image().brokers.get(this.#context.self))) this.#validUntil = -Infinity;
   }
 
   async #acquire(): Promise<boolean> {
@@ -58,7 +59,8 @@ export class TableLease {
     const deadline = ports.clock.now() + REQUEST_TIMEOUT_MS;
     while (ports.clock.now() < deadline && !queues.leaders.closed) {
       const until = leasedAt() + sessionMs;
-      if (ports.clock.now() < until && (await this.#catchUp()) && isServing(image(), self)) this.#validUntil = until;
+      if (ports.clock.now() < until && (await this.#catchUp()) && isServing(image().brokers.get(self)))
+        this.#validUntil = until;
       if (this.isCurrent()) return true;
       await sleep(ports.clock, RETRY_MS);
     }

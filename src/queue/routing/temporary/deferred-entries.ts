@@ -6,6 +6,7 @@
 import { millis } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import { homeInstance } from '../../../cluster/controller/index.ts';
+import { isServing } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import * as routing from '../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, QueueHome, RoutingChange, RoutingTable } from '../../../cluster/metadata/routing/index.ts';
@@ -16,7 +17,7 @@ import type { StreamMethod } from '../../../replication/rpc/index.ts';
 import type { RequestAccess } from '../../../security/index.ts';
 import { ok } from '../../service/index.ts';
 import type { Result } from '../../service/index.ts';
-import { isServing, RETRY_MS } from '../context.ts';
+import { RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 import type { RoutingError, RoutingResult } from '../result.ts';
 import type { ChangeConditions, Reach, TableWriter } from '../table/table-writer.ts';
@@ -142,7 +143,7 @@ export class DeferredEntries {
     const deadline = ports.clock.now() + timeoutMs;
     const left = (): number => deadline - ports.clock.now();
     // The timeout grows, because the call queues behind replication traffic.
-    for (let callMs = POLL_MS; isServing(image(), node); callMs += POLL_MS) {
+    for (let callMs = POLL_MS; isServing(image().brokers.get(node)); callMs += POLL_MS) {
       if (left() <= 0 || queues.leaders.closed) return false;
       const result = await streams.call(node, FLUSH, null, Math.min(callMs, left()));
       if (result.kind === 'ok') return untilApplied((applied) => applied.routing.version >= result.value, left());

@@ -3,11 +3,12 @@
  * again until the node responds, and the node remembers its last response. The queues of a fenced node count as gone.
  */
 import type { NodeId } from '../../../../raft/index.ts';
+import { isServing } from '../../../cluster/metadata/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { StreamMethod } from '../../../replication/rpc/index.ts';
 import { ok, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
 import type { BufferShare, NewMessage, PublishBuffer, QueueError, Result } from '../../service/index.ts';
-import { isServing, RETRY_MS } from '../context.ts';
+import { RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 import type { Demand, TemporaryQueue } from './temporary-queue.ts';
 import { memoryOf } from './temporary-totals.ts';
@@ -129,7 +130,7 @@ export class TemporarySender {
   ): Promise<Result<Refusals> | null> {
     const { image, ports, queues } = this.#context;
     const deadline = ports.clock.now() + REQUEST_TIMEOUT_MS;
-    for (let timeoutMs = CALL_TIMEOUT_MS; isServing(image(), node); timeoutMs += CALL_TIMEOUT_MS) {
+    for (let timeoutMs = CALL_TIMEOUT_MS; isServing(image().brokers.get(node)); timeoutMs += CALL_TIMEOUT_MS) {
       const result = await this.#context.streams.call(node, method, request, Math.min(timeoutMs, 5 * CALL_TIMEOUT_MS));
       if (result.kind === 'ok' || queues.leaders.closed) return result;
       if (ports.clock.now() >= deadline) return timedOut(REQUEST_TIMEOUT_MS, result.message);

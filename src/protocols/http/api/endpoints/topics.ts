@@ -159,12 +159,13 @@ const partitions = endpoint({
     const rows = wanted
       .flatMap((index) => topic.partitions[index] ?? [])
       .map((record) => {
-        const { index: partition, leaderTerm: term, isr } = record;
+        const { index: partition, leaderTerm: term } = record;
+        const isr = countingReplicas(image, record);
         const reportOf = (node: number | null) => reports.get(node ?? -1)?.find((each) => each.partition === partition);
         const leader = liveLeader(image, record);
         const replicas = record.replicas.map((node) => ({
           node,
-          inSync: countingReplicas(image, record).includes(node),
+          inSync: isr.includes(node),
           whyNot: reportOf(leader)?.followers.find((each) => each.node === node)?.whyNot ?? null,
           log: reportOf(node)?.log ?? null,
         }));
