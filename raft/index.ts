@@ -42,3 +42,4 @@ export {
 } from './status.ts';
 export { describeEffect, describeInput, describeMessage, describeStatus } from './describe.ts';
 export { votersOf } from './state.ts';
+export { offlinePosition } from './restart-guard.ts';

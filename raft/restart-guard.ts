@@ -9,9 +9,11 @@
  * Two exceptions keep the group available:
  * - A witness speaks for the absent voters. It was caught up when a process exit cost the group its leader, and still runs.
  * - After `compareWait` with a majority present, the plain Raft rule applies. The candidate then skips `uncomparedTermMargin` terms.
+ *
+ * A voter whose replica is offline on a running node is not absent: its node reports a position for it (`offlinePosition`).
  */
-import { millis, type NodeId, type Offset } from './ids.ts';
-import { isUpToDate, lastPosition } from './log-view.ts';
+import { millis, type NodeId, type Offset, term as toTerm } from './ids.ts';
+import { isUpToDate, lastPosition, termBefore } from './log-view.ts';
 import type { Append, PreVote } from './message.ts';
 import { majoritySize } from './quorum.ts';
 import { type CoreState, isSelf, type RestartGuard, votersOf } from './state.ts';
@@ -67,6 +69,20 @@ export function notePreVote(state: CoreState, from: NodeId, preVote: PreVote): v
   if (guard.wait === null || now - guard.wait.lastHeard > limit + 2 * config.electionTimeoutMax)
     guard.wait = { until: millis(now + limit), lastHeard: now };
   else guard.wait.lastHeard = now;
+}
+
+/**
+ * The position report of a stopped voter, in answer to a pre-vote. A log that may have lost records can no longer supply them, so
+ * it is compared only up to its high watermark. Null if the candidate is behind: the others then wait for this voter.
+ */
+export function offlinePosition(state: CoreState, asked: PreVote, isIntact: boolean): PreVote | null {
+  const end = isIntact ? state.durableEnd : state.highWatermark;
+  const log =
+    end <= state.log.start
+      ? { end: state.log.start, term: state.log.startTerm }
+      : { end, term: termBefore(state.log, end) };
+  if (!isUpToDate(asked.log, log)) return null;
+  return { kind: 'pre-vote', term: toTerm(state.term + 1), candidate: state.config.self, log };
 }
 
 /** The log matches the leader's up to `verified`. A new leader's high watermark may lag, so its term start counts too. */

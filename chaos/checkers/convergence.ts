@@ -8,7 +8,9 @@
 import { Producer } from '../../src/client/index.ts';
 import { partitionVoters } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
+import { partitionGroup } from '../../src/partition/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
+import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
 import type { History } from '../workload/history.ts';
@@ -125,9 +127,7 @@ function missingSync(
 
 function isCopied(cluster: SimCluster, dead: readonly number[], record: PartitionRecord, isBusy: boolean): boolean {
   const { topicId, index, replicas, replication } = record;
-  // A replica that votes, and whose log has failed, stays offline until an operator replaces its node: its vote is lost.
-  const waits = (node: number): boolean =>
-    replication === 'quorum' && hasFailed(cluster.node(node)?.node.hosting.partition(topicId, index));
+  const waits = (node: number): boolean => replication === 'quorum' && hasLostVote(cluster, node, record);
   const alive = replicas.filter((node) => !dead.includes(node) && !waits(node));
   const hosted = alive.map((node) => cluster.node(node)?.node.hosting.partition(topicId, index) ?? null);
   const [first] = hosted;
@@ -138,15 +138,18 @@ function isCopied(cluster: SimCluster, dead: readonly number[], record: Partitio
   return equal && alive.every((node) => hasJoined(record, node, dead));
 }
 
-/** A quorum partition's stored ISR changes only when its move completes. Until a dead target returns, the live targets must vote. */
+/** Below feature level 5, a quorum partition's stored ISR changes only when its move completes. Until a dead target returns, the live targets must vote. */
 function hasJoined(record: PartitionRecord, node: number, dead: readonly number[]): boolean {
   const target: readonly number[] = record.replication === 'quorum' ? (record.reassignment?.target ?? []) : [];
   if (!target.some((each) => dead.includes(each))) return record.isr.some((each) => each === node);
   return !target.includes(node) || partitionVoters(record).some((voter) => voter.node === node);
 }
 
-function hasFailed(partition: Partition | null | undefined): boolean {
-  return partition?.failed !== null && partition?.failed !== undefined;
+/** Data directories below format 5 do not keep the vote of a failed log, so an operator must move that replica. */
+function hasLostVote(cluster: SimCluster, number: number, { topicId, index }: PartitionRecord): boolean {
+  const node = cluster.node(number)?.node;
+  if (node === undefined || (node.options.config.initialFeatureLevel ?? Infinity) >= FeatureLevel.V5) return false;
+  return node.hosting.stageOf(partitionGroup(topicId, index)) === 'failed';
 }
 
 /** One line for messages. */

@@ -49,6 +49,7 @@ import {
   LossAcceptance,
   NodeBackups,
   nodeScrubber,
+  OfflineVoters,
   partitionSettings,
   ProducerExchange,
   QuorumHandover,
@@ -146,6 +147,7 @@ export class ClusterNode implements NodeServices {
   readonly #requests: ControllerRequests;
   readonly #voters: VoterReconciler;
   readonly #handover: QuorumHandover;
+  readonly #offlineVoters: OfflineVoters;
   readonly #inSync: QuorumInSync;
   readonly protocols: Record<string, ProtocolServer>;
   readonly #updateGate: () => void;
@@ -195,6 +197,7 @@ export class ClusterNode implements NodeServices {
     const metadata = (): Replica | null => this.#metadata?.replica ?? null;
     this.#handover = new QuorumHandover({ ...around, metadata, rpc: this.rpc, waiters: this.#waiters });
     this.#voters = new VoterReconciler({ ...around, metadata, handover: this.#handover });
+    this.#offlineVoters = new OfflineVoters({ ...around, transport: this.transport });
     this.#inSync = new QuorumInSync(around);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
@@ -648,6 +651,7 @@ export class ClusterNode implements NodeServices {
     return {
       onMessage: (from, group, message, attachment) => {
         this.hosting.beforeMessage(group, message.kind);
+        if (message.kind === 'pre-vote') this.#offlineVoters.onPreVote(from.node, group, message);
         this.replicas.onMessage(from.node, group, message, attachment);
       },
       onConnected: (peer) => {

@@ -229,6 +229,12 @@ export class Hosting {
     );
   }
 
+  recoveringReplica(group: GroupId): RecoveringReplica | null {
+    const entry = this.#entries.get(group);
+    if (entry?.partition == null || !this.#recovering.has(entry)) return null;
+    return { record: entry.record, partition: entry.partition, state: entry.state };
+  }
+
   /** Call when the holes of the group's log have changed. */
   refreshStage(group: GroupId): void {
     const entry = this.#entries.get(group);

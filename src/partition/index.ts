@@ -52,3 +52,4 @@ export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';
 export type { TransactionSpan } from './recovery/transaction-spans.ts';
 export { QuorumHandover } from './quorum-handover.ts';
 export { QuorumInSync, whyOutOfSync } from './quorum-in-sync.ts';
+export { OfflineVoters } from './recovery/offline-voters.ts';

@@ -125,3 +125,16 @@ it('an operator can make a half-rebuilt replica lead', () =>
     const outcome = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
     expect([outcome, stages(stage)]).toMatchObject([{ accepted: { leader: 3, unasked: [2] } }, ['down', 'active']]);
   }));
+
+it('a restarted voter does not wait for a failed one whose node runs', () =>
+  tell(CLUSTER, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[2, 3, 4]], configs: { replication: 'quorum' } });
+    await fill(stage);
+    for (const node of [2, 3, 4]) await cluster.wait(cluster.stop(node));
+    removeDirectory(stage, 4);
+    cluster.startDead();
+    await cluster.until(() => cluster.leader('t', 0) !== null, 4000, 'a leader');
+    await untilActive(stage);
+    await stage.end();
+  }));
