@@ -20,6 +20,7 @@ export type ToNode =
   | { readonly kind: 'inspect'; readonly call: number; readonly topics: readonly string[] | null };
 
 export type FromNode =
+  | { readonly kind: 'worker-exited'; readonly how: string }
   | { readonly kind: 'listening' | 'ready' }
   | { readonly kind: 'used-up'; readonly rule: number }
   /** Asks the proxy to reset the client connection that the node sees coming from this port. */
@@ -29,6 +30,8 @@ export type FromNode =
 
 /** What one node believes. */
 export interface NodeReport {
+  /** Absent until the node has started. */
+  readonly node?: number;
   /** Its term, if it leads the metadata group. */
   readonly controllerTerm: number | null;
   /** Its last check found no free space. */

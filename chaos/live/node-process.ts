@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { NodeReport } from './node-messages.ts';
+import type { FromNode, NodeReport } from './node-messages.ts';
 
 export interface LifeEnd {
   readonly code: number | null;
@@ -35,6 +35,8 @@ export interface NodeProcessOptions {
   readonly logFile: string;
   /** Receives the answers to `inspect` messages. */
   readonly onReport?: (report: NodeReport) => void;
+  /** Its supervisor restarts a worker, so `onEnd` does not show this. */
+  readonly onWorkerExit?: (how: string) => void;
   /** Called once for each life. */
   readonly onEnd: (end: LifeEnd) => void;
 }
@@ -103,6 +105,10 @@ export class NodeProcess {
       if (message.view !== undefined) this.#options.onReport?.(message.view);
       if (message.kind === 'refused') this.#refusal = message.message ?? '';
     });
+    child.on(
+      'message',
+      (message: FromNode) => message.kind === 'worker-exited' && this.#options.onWorkerExit?.(message.how),
+    );
     child.on('error', () => undefined);
     this.#gone = new Promise((resolve) => {
       child.on('exit', (code, signal) => {

@@ -5,13 +5,14 @@
  *
  * It takes the arguments of `dist/bin/node.js`, its initial state from the environment, and faults over IPC (`node-messages.ts`).
  */
+import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, openSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../raft/index.ts';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { NodeConfig } from '../../src/config/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
-import { runNode } from '../../src/node/node-main.ts';
+import { runNode, WORKER_FLAG } from '../../src/node/node-main.ts';
 import type { Host, Ports } from '../../src/platform/ports/index.ts';
 import { START_VARIABLE } from './node-messages.ts';
 import type { FromNode, NodeReport, NodeStart, ToNode } from './node-messages.ts';
@@ -50,6 +51,7 @@ function viewOf(node: Node | null, wanted: readonly string[] | null): NodeReport
   );
   const metadata = node.metadata?.replica;
   return {
+    node: node.options.config.node,
     controllerTerm: metadata?.leads === true ? metadata.term : null,
     isDiskFull: node.options.store.status().freeBytes === 0,
     topics: topics.map(({ name, partitions }) => ({ name, partitions: partitions.length })),
@@ -73,6 +75,18 @@ function behindProxies(config: NodeConfig, { privatePorts = {} }: NodeStart): No
   return { ...config, admin: moved(config.admin), protocols: config.protocols.map(moved) };
 }
 
+/** In a supervisor: every worker gets the faults of its machine, wrapped to tell them from the supervisor's own messages. */
+function relayFaults(worker: ChildProcess): void {
+  const relay = (fault: ToNode): void =>
+    void (worker.connected && worker.send({ kind: 'fault', fault }, () => undefined));
+  process.on('message', relay);
+  worker.on('message', (message: FromNode) => message.kind === 'view' && send(message));
+  worker.on('exit', (code, signal) => {
+    process.off('message', relay);
+    send({ kind: 'worker-exited', how: signal ?? `code ${code}` });
+  });
+}
+
 function main(start: NodeStart): Promise<unknown> {
   const requests = new RequestFaults(start.claims ?? '', send);
   let node: Node | null = null;
@@ -91,7 +105,8 @@ function main(start: NodeStart): Promise<unknown> {
       else requests.receive(message);
     };
     for (const message of start.messages ?? []) receive(message);
-    process.on('message', receive);
+    if (process.argv[2] !== WORKER_FLAG) process.on('message', receive);
+    else process.on('message', ({ fault }: { readonly fault?: ToNode }) => fault && receive(fault));
     return { ...real, disk, clock, host: hostOf(real.host, start.boot) };
   };
   const image = (): MetadataImage => present(node, 'a started node').image();
@@ -106,6 +121,7 @@ function main(start: NodeStart): Promise<unknown> {
     ports,
     onStarted,
     http: (answer) => withHttpFaults(requests, answer, image),
+    workers: { program: present(process.argv[1], 'this program'), onSpawn: relayFaults },
     faultController: start.controller,
   });
 }

@@ -52,8 +52,11 @@ import { startNode } from './start-node.ts';
 import type { RunningNode } from './start-node.ts';
 import { tellOtherVoters, tellWaiting } from './tell-voters.ts';
 import { WORKER_FLAG } from './workers/messages.ts';
+import type { WorkerHooks } from './workers/supervisor-main.ts';
 import type { WorkerLink } from './workers/worker-main.ts';
 import type { NodeTls } from '../platform/runtime/index.ts';
+
+export { WORKER_FLAG };
 
 /** What a node of a test cluster does differently. The production entry, `entry/index.ts`, passes none. */
 export interface NodeHooks {
@@ -63,6 +66,7 @@ export interface NodeHooks {
   readonly ports?: (real: Ports, config: NodeConfig) => Ports;
   /** Called when the Kafka and peer listeners are open. */
   readonly onStarted?: (running: RunningNode) => void;
+  readonly workers?: WorkerHooks;
   /** For the console's chaos panel. */
   readonly faultController?: { readonly url: string; readonly token: string } | undefined;
 }
@@ -263,7 +267,7 @@ type StartPath = 'alone' | 'controller' | 'broker' | 'supervisor';
 
 export async function runNode(hooks: NodeHooks = {}): Promise<StartPath> {
   acceptStopRequests();
-  if (process.argv[2] === WORKER_FLAG) return runWorker();
+  if (process.argv[2] === WORKER_FLAG) return runWorker(hooks);
   const given = readArguments(process.argv.slice(2));
   const read = await readConfiguration(given);
   const own = configure(read);
@@ -274,18 +278,19 @@ export async function runNode(hooks: NodeHooks = {}): Promise<StartPath> {
   if (read.settings.workers !== 1 || existsSync(`${config.dataDirectory}/${WORKERS_DIRECTORY}`)) {
     const { planWorkers, superviseWorkers } = await import('./workers/supervisor-main.ts');
     const plan = await planWorkers({ read, config, real });
-    if (plan.count > 1) return superviseWorkers({ read, config, real }, plan, given.stay).then(() => 'supervisor');
+    if (plan.count > 1)
+      return superviseWorkers({ read, config, real }, plan, given.stay, hooks.workers).then(() => 'supervisor');
   }
   return serve(configured, real, { hooks, stay: given.stay, link: null });
 }
 
-async function runWorker(): Promise<StartPath> {
+async function runWorker(hooks: NodeHooks): Promise<StartPath> {
   const link = await (await import('./workers/worker-main.ts')).connectToSupervisor();
   const own = configure(link.start.read);
   const configured = { ...own, config: { ...own.config, machine: nodeId(link.start.machine) } };
   const real = openPorts(configured, link);
   link.log = real.ports.log;
-  return serve(configured, real, { hooks: {}, stay: false, link });
+  return serve(configured, real, { hooks, stay: false, link });
 }
 
 interface Role {

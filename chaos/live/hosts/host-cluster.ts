@@ -1,4 +1,4 @@
-/** A cluster with one node in each namespace, on the default ports and with the shipped timeouts. */
+/** A cluster with one machine in each namespace, on the default ports and with the shipped timeouts. */
 import { execFile } from 'node:child_process';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
@@ -29,9 +29,10 @@ export class HostCluster {
   /** Describes each node that exited by itself. */
   readonly exits: string[] = [];
   readonly #directory: string;
-  readonly #reports = new Map<number, NodeReport>();
+  /** By worker. `id` is its machine. */
+  readonly #reports = new Map<number, { readonly id: number; readonly report: NodeReport }>();
 
-  constructor(namespaces: Namespaces, nodes: number) {
+  constructor(namespaces: Namespaces, nodes: number, workers: number) {
     this.#directory = namespaces.directory;
     this.nodes = Array.from({ length: nodes }, (_, index) => {
       const [number, host] = [index + 1, hostOf(index + 1)];
@@ -40,13 +41,15 @@ export class HostCluster {
         number,
         launcher: namespaces.launcher(host),
         program: nodePrograms().power,
-        parameters: () => settingFlags({ ...SETTINGS, ...own }),
+        parameters: () => settingFlags({ ...SETTINGS, ...own, workers }),
         environment: () => ({ [START_VARIABLE]: JSON.stringify(START) }),
         handles: () => null,
         logFile: join(this.#directory, 'logs', `${host}.log`),
-        onReport: (report) => void this.#reports.set(number, report),
+        onReport: (report) =>
+          void (report.node !== undefined && this.#reports.set(report.node, { id: number, report })),
+        onWorkerExit: (how) => void this.exits.push(`a worker of node ${number} exited with ${how}: see its log`),
         onEnd: ({ asked, code, signal, refusal }) => {
-          this.#reports.delete(number);
+          for (const [worker, { id }] of this.#reports) if (id === number) this.#reports.delete(worker);
           if (!asked)
             this.exits.push(`node ${number} exited with ${signal ?? `code ${code}`}: ${refusal ?? 'see its log'}`);
         },
@@ -61,7 +64,12 @@ export class HostCluster {
   /** Returns what the nodes last reported, and asks them again. */
   pollLeadership(): Leadership {
     for (const { number } of this.nodes) this.send(number, { kind: 'inspect', call: 0, topics: null });
-    return mergeReports([...this.#reports].map(([id, report]) => ({ id, report })));
+    return mergeReports([...this.#reports.values()]);
+  }
+
+  /** Replaces the ids of workers with those of their machines. */
+  byMachine(text: string): string {
+    return text.replaceAll(/\d+/g, (id) => String(this.#reports.get(Number(id))?.id ?? id));
   }
 
   /** The verdict and reasons of `flotilla cluster status`, or its error. */

@@ -10,11 +10,13 @@ import type { Namespaces } from './namespaces.ts';
 export class HostFaults {
   readonly #network: Pick<Namespaces, 'filter'>;
   readonly #cluster: Pick<HostCluster, 'send'>;
+  readonly #peerPorts: string;
   /** By receiver, then by sender. */
   readonly #rules = new Map<string, Map<string, string>>();
   readonly #impaired = new Set<number>();
 
-  constructor(network: Pick<Namespaces, 'filter'>, cluster: Pick<HostCluster, 'send'>) {
+  constructor(network: Pick<Namespaces, 'filter'>, cluster: Pick<HostCluster, 'send'>, workers = 1) {
+    this.#peerPorts = workers === 1 ? `${PEER_PORT}` : `${PEER_PORT}-${PEER_PORT + workers - 1}`;
     this.#network = network;
     this.#cluster = cluster;
   }
@@ -26,7 +28,7 @@ export class HostFaults {
     else if (deed.kind === 'mtu') this.#setRule(deed, `meta length gt ${deed.bytes} drop`);
     // One rule refuses new connections and resets open ones.
     else if (deed.kind === 'connects' || deed.kind === 'cut')
-      this.#setRule(deed, `tcp dport ${PEER_PORT} reject with tcp reset`);
+      this.#setRule(deed, `tcp dport ${this.#peerPorts} reject with tcp reset`);
     else if (deed.kind === 'slow-sync')
       this.#cluster.send(deed.node, { kind: 'disk', change: { syncDelayMs: deed.milliseconds } });
     else if (deed.kind === 'skew')

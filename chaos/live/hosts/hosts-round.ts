@@ -9,6 +9,8 @@ import { loadavg } from 'node:os';
 import { present, seededRandom } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
 import { AdminClient } from '../../../src/client/index.ts';
+import type { Replication } from '../../../src/cluster/metadata/index.ts';
+import { workerNodeId } from '../../../src/config/index.ts';
 import { LASTING_FAULTS } from '../../lasting/faults.ts';
 import type { LastingFault, LastingFaultName, Target } from '../../lasting/faults.ts';
 import { drawnDecisions } from '../../report/drawn-decisions.ts';
@@ -31,6 +33,8 @@ export interface RoundPlan {
   readonly fault: LastingFaultName;
   readonly seed: string;
   readonly nodes: number;
+  readonly workers: number;
+  readonly replication: Replication;
 }
 
 export interface RoundOutcome {
@@ -60,8 +64,8 @@ export class HostsRound {
 
   constructor(namespaces: Namespaces, plan: RoundPlan) {
     this.#plan = plan;
-    this.cluster = new HostCluster(namespaces, plan.nodes);
-    this.#faults = new HostFaults(namespaces, this.cluster);
+    this.cluster = new HostCluster(namespaces, plan.nodes, plan.workers);
+    this.#faults = new HostFaults(namespaces, this.cluster, plan.workers);
     this.#random = seededRandom(`hosts ${plan.seed}`).fork(plan.fault);
   }
 
@@ -132,11 +136,13 @@ export class HostsRound {
     const bootstrap = addresses.map((host) => ({ host, port: KAFKA_PORT }));
     const home = new LiveHome(bootstrap, (port) => port, this.#random.fork('admin'));
     const admin = new AdminClient(home.client('admin', { requestTimeoutMs: GIVE_UP_MS, callTimeoutMs: GIVE_UP_MS }));
-    for (const client of HOST_CLIENTS.filter(isInstalled)) {
+    const { workers, replication } = this.#plan;
+    for (const [turn, client] of HOST_CLIENTS.filter(isInstalled).entries()) {
       const creating = [victim, peer].map(async (leader) => {
         const name = `${client.name}-${leader}`;
-        const assignments = [[...new Set([leader, victim, peer, ...others])].slice(0, 3)];
-        const configs = client.isQueue ? QUEUE : {};
+        const machines = [...new Set([leader, victim, peer, ...others])].slice(0, 3);
+        const assignments = [machines.map((machine) => workerNodeId(machine, (turn + machine) % workers))];
+        const configs = { ...(client.isQueue && QUEUE), replication };
         await admin.createTopic({ name, partitions: null, replicationFactor: null, assignments, configs });
         return new Traffic(name, () => this.#time.now());
       });
@@ -172,7 +178,7 @@ export class HostsRound {
     const pattern = fault.named?.(target);
     for (let leftMs = GIVE_UP_MS; ; leftMs -= STATUS_EVERY_MS) {
       const lines = await this.cluster.status(witness);
-      const named = pattern === undefined ? null : lines.some((line) => pattern.test(line));
+      const named = pattern === undefined ? null : lines.some((line) => pattern.test(this.cluster.byMachine(line)));
       if (named !== false || leftMs <= 0) return { status: lines.join('; '), named };
       await this.#time.pass(STATUS_EVERY_MS);
     }

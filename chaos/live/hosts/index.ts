@@ -21,7 +21,7 @@ interface RoundReport extends HostsResult {
 const progress = (line: string): void => void process.stderr.write(`${line}\n`);
 
 export async function hostsCommand(args: readonly string[]): Promise<number> {
-  const { faults, seed, nodes, out, json } = readHostsOptions(args);
+  const { faults, seed, out, json, ...shape } = readHostsOptions(args);
   requireTools();
   makeDirectory(out);
   const htmlOf = (fault: string): string => join(out, `hosts-${fault}.html`);
@@ -33,7 +33,7 @@ export async function hostsCommand(args: readonly string[]): Promise<number> {
   const rounds: RoundReport[] = [];
   let code: number = EXIT.nothing;
   try {
-    for (const fault of faults) rounds.push(await play({ fault, seed, nodes }, htmlOf(fault), interrupt.signal));
+    for (const fault of faults) rounds.push(await play({ fault, seed, ...shape }, htmlOf(fault), interrupt.signal));
   } catch (error) {
     const { aborted } = interrupt.signal;
     if (error instanceof UsageError && !aborted) throw error;

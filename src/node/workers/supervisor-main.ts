@@ -1,5 +1,6 @@
 /** The supervisor's process: settles the worker count, listens on the shared ports, and spawns the workers. */
 import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -28,6 +29,12 @@ export interface Machine {
 
 export interface MachinePlan extends WorkerPlan {
   readonly newWorkers: readonly number[];
+}
+
+/** For test clusters: the program that workers run instead of the production one. */
+export interface WorkerHooks {
+  readonly program: string;
+  readonly onSpawn: (child: ChildProcess) => void;
 }
 
 /** Ends the process if the configuration or the data directory does not allow the count. */
@@ -63,8 +70,12 @@ function workerScript(): string {
 }
 
 /** The settings go over IPC: they may hold a password, and a restarted worker must not see a file that was edited since. */
-function spawnWorker(start: WorkerStart, { onMessage, onExit }: WorkerEvents): WorkerProcess<Socket> {
-  const child = spawn(process.execPath, [...process.execArgv, workerScript(), WORKER_FLAG], {
+function spawnWorker(
+  start: WorkerStart,
+  { onMessage, onExit }: WorkerEvents,
+  hooks?: WorkerHooks,
+): WorkerProcess<Socket> {
+  const child = spawn(process.execPath, [...process.execArgv, hooks?.program ?? workerScript(), WORKER_FLAG], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     serialization: 'advanced',
     windowsHide: true,
@@ -87,6 +98,7 @@ function spawnWorker(start: WorkerStart, { onMessage, onExit }: WorkerEvents): W
     kill: (signal) => endChild(child, signal),
   };
   worker.send(start);
+  hooks?.onSpawn(child);
   return worker;
 }
 
@@ -120,6 +132,7 @@ export async function superviseWorkers(
   { read, config, real }: Machine,
   plan: MachinePlan,
   stay: boolean,
+  hooks?: WorkerHooks,
 ): Promise<void> {
   const shared = config.protocols.filter(({ name }) => !isHttpProtocol(name));
   const common = { kind: 'start', machine: config.node, sharedPorts: shared.map(({ port }) => port) } as const;
@@ -130,7 +143,7 @@ export async function superviseWorkers(
     clock: real.ports.clock,
     log: real.ports.log,
     spawn: (worker, newWorkers, events) =>
-      spawnWorker({ ...common, worker, newWorkers, read: workerSettings(read, config, plan, worker) }, events),
+      spawnWorker({ ...common, worker, newWorkers, read: workerSettings(read, config, plan, worker) }, events, hooks),
     report,
   });
   const listeners: Listener[] = [];

@@ -16,6 +16,8 @@ describe('the command', () => {
     ['--faults cut-link,cut-link', 'twice'],
     ['--minutes 1', "Unknown option '--minutes'"],
     ['--nodes 2', '--nodes'],
+    ['--workers 0', '--workers'],
+    ['--replication raft', 'use isr or quorum'],
   ])('refuses %s', (args, message) => {
     expect(() => readHostsOptions(['--hosts', ...args.split(' ')])).toThrow(message);
   });
