@@ -18,6 +18,7 @@ import { outgoingContent } from '../workload/record-content.ts';
 import { compactedReplicas } from './compacted-replicas.ts';
 import { changesEnded, memoryGivenBack } from './endings.ts';
 import type { LogChains } from './log-chains.ts';
+import { preferredLeadersElected } from './quorum-partitions.ts';
 import { readBack } from './read-back.ts';
 import { sameReplicas } from './whole-logs.ts';
 
@@ -231,6 +232,7 @@ export async function allIsWell(
   chains: LogChains | null = null,
 ): Promise<Recovery> {
   const recovery = await recovered(cluster, expected);
+  await preferredLeadersElected(cluster);
   await writable(cluster, history, expected);
   await recovered(cluster, expected);
   await changesEnded(cluster, expected.patience ?? 1);

@@ -25,6 +25,7 @@ import type { DurableCopies } from './durable-copies.ts';
 import { judgeImageDomains } from './failure-domains.ts';
 import { Handovers } from './handovers.ts';
 import { LivingNames } from './living-names.ts';
+import { judgeQuorumIsrs } from './quorum-partitions.ts';
 import type { Restarts } from './restarts.ts';
 import { SameImages } from './same-images.ts';
 import { judgeUncheckedLogs } from './unchecked-logs.ts';
@@ -65,6 +66,7 @@ export class ImageChecks {
     this.#names.check(this.newest, image);
     if (this.newest !== null) this.handovers.check({ before: this.newest, after: image });
     if (this.newest !== null) judgeUncheckedLogs(this.#options.cluster, this.newest, image);
+    judgeQuorumIsrs(this.#options.cluster, this.newest, image);
     this.newest = image;
     judgeImageDomains(this.#options.cluster, image);
     for (const topic of image.topicsById.values()) {

@@ -1,5 +1,5 @@
 /** Stories of topics whose replicas elect their leader by votes, as the metadata group does. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { tell } from './story.ts';
 
 const QUORUM = { configs: { replication: 'quorum' } };
@@ -80,6 +80,39 @@ describe('a topic with replication=quorum', () => {
       await stage.end();
     });
   });
+
+  it('keeps delivering after a transfer that fails, and does not repeat it at the next balance', () =>
+    tell({}, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('q', { assignments: [[1, 2, 3]], configs: { ...QUORUM.configs, 'queue.mode': 'queue' } });
+      await cluster.run(300);
+      await cluster.wait(cluster.stop(1));
+      const { node } = await cluster.wait(cluster.start(1));
+      const onMessage = node.replicas.onMessage.bind(node.replicas);
+      let transfers = 0;
+      vi.spyOn(node.replicas, 'onMessage').mockImplementation((from, group, message, attachment) => {
+        if (message.kind === 'timeout-now') transfers += 1;
+        else onMessage(from, group, message, attachment);
+      });
+      await cluster.untilReady();
+      const queues = node.queues.internal;
+      await stage.wait(queues.publish('q', { value: Buffer.from('x') }));
+      await cluster.until(() => transfers === 1, 12_000, 'a transfer');
+      const onDeliveries = vi.fn();
+      queues.consume({ sources: [{ topic: 'q' }], prefetch: 1, onEnd: () => expect.unreachable(), onDeliveries });
+      await cluster.until(() => onDeliveries.mock.calls.length > 0, 3000, 'a delivery');
+      await cluster.run(11_000);
+      expect(transfers).toBe(1);
+    }));
+
+  it('writes no in-sync list below feature level 5, and still shows no dead replica', () =>
+    tell({ settings: ['feature.level.initial=4'] }, async (stage) => {
+      await stage.topic('q', { ...QUORUM, assignments: [[1, 2, 3]] });
+      await stage.wait(stage.cluster.stop(3));
+      await stage.cluster.run(500);
+      expect(stage.cluster.record('q', 0).isr).toEqual([1, 2, 3]);
+      expect((await stage.wait(stage.admin.describeTopic('q'))).partitions[0].isr).toEqual([1, 2]);
+    }));
 
   it('loses nothing when its leader is stopped for a while', async () => {
     await tell({}, async (stage) => {

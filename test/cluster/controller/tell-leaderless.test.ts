@@ -19,7 +19,7 @@ it('a node that stops names the partitions that only it could lead', () => {
   scene.topic('alone', [1]);
   scene.topic('voted', [1, 2], { replication: 'quorum' });
   scene.proposeIsr('behind', [1]);
-  const expected = [{ count: 2, partitions: 'behind-0 alone-0' }];
+  const expected = [{ count: 3, partitions: 'behind-0 alone-0 voted-0' }];
   expect(told(scene, 1)).toEqual(expected);
   scene.heartbeat(1, { wantsShutdown: true });
   expect(told(scene, 1)).toEqual(expected);
