@@ -64,6 +64,8 @@ export interface RecoveredLog {
   readonly highWatermark: Offset;
   /** An earlier process may have voted or acknowledged records as this voter. */
   readonly restarted?: boolean;
+  /** quorum: terms up to this one had appointed leaders, of which this replica may not have heard. */
+  readonly termFloor?: Term | undefined;
   /** quorum: the voter that should win a new group's first election. The others let one election timeout pass. */
   readonly firstLeader?: NodeId | undefined;
 }

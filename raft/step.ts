@@ -26,7 +26,7 @@ import {
   onVoteReply,
   startPreVote,
 } from './election.ts';
-import type { DirectoryId, Incarnation, Millis, NodeId, Offset } from './ids.ts';
+import type { DirectoryId, Incarnation, Millis, NodeId, Offset, Term } from './ids.ts';
 import type { Input } from './input.ts';
 import { lastPosition, recoverLogView } from './log-view.ts';
 import { onChangeVoters } from './membership.ts';
@@ -58,7 +58,7 @@ import { adoptTerm, becomeFollower, noteLeader } from './transitions.ts';
 /** A core as storage left it. Nothing has happened yet: the first step announces role, voters and high watermark. */
 export function createCore(config: GroupConfig, recovered: RecoveredLog, now: Millis): CoreState {
   const log = recoverLogView(recovered);
-  const lastTerm = lastPosition(log).term;
+  const lastTerm = Math.max(lastPosition(log).term, recovered.termFloor ?? 0) as Term;
   const behind = lastTerm > recovered.hardState.term;
   assert(
     recovered.highWatermark <= log.end,

@@ -164,12 +164,10 @@ async function restore(
   const client = cluster.client('restore');
   const repository = await operator.repository();
   let isInterrupted = false;
-  const configs = new Map([['replication', 'isr']]);
   const options = {
     client,
     repository,
     manifest,
-    configs,
     crypto: operator.crypto,
     isInterrupted: () => isInterrupted,
   };

@@ -31,7 +31,7 @@ export interface Restored extends TakenBackup {
 type Shown = ReadonlyMap<string, ReadonlyMap<number, string>>;
 
 /** A smaller cluster changes these. */
-const ADAPTED_CONFIGS = new Set(['min.insync.replicas', 'replication', 'flush']);
+const ADAPTED_CONFIGS = new Set(['min.insync.replicas']);
 
 export async function checkTopics(restored: Restored): Promise<void> {
   const { source, target, manifest, image } = restored;

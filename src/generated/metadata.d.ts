@@ -873,6 +873,9 @@ export namespace flotilla {
             /** ImportFinished topicId. */
             topicId: string;
 
+            /** ImportFinished startsQuorum. */
+            startsQuorum: boolean;
+
             /**
              * Encodes the specified ImportFinished message. Does not implicitly {@link flotilla.metadata.ImportFinished.verify|verify} messages.
              * @param message ImportFinished message or plain object to encode
@@ -899,6 +902,9 @@ export namespace flotilla {
 
                 /** ImportFinished topicId */
                 topicId?: (string|null);
+
+                /** ImportFinished startsQuorum */
+                startsQuorum?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6105,6 +6111,9 @@ export namespace flotilla {
             /** PartitionState removedAt. */
             removedAt: number;
 
+            /** PartitionState importedTerm. */
+            importedTerm: number;
+
             /**
              * Encodes the specified PartitionState message. Does not implicitly {@link flotilla.metadata.PartitionState.verify|verify} messages.
              * @param message PartitionState message or plain object to encode
@@ -6164,6 +6173,9 @@ export namespace flotilla {
 
                 /** PartitionState removedAt */
                 removedAt?: (number|null);
+
+                /** PartitionState importedTerm */
+                importedTerm?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1250,6 +1250,7 @@ export const flotilla = $root.flotilla = (() => {
                             this[keys[i]] = properties[keys[i]];
             };
             ImportFinished.prototype.topicId = "";
+            ImportFinished.prototype.startsQuorum = false;
             ImportFinished.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1259,6 +1260,8 @@ export const flotilla = $root.flotilla = (() => {
                     throw $Error("max depth exceeded");
                 if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
                     writer.uint32(/* id 1, wireType 2 =*/10).string(message.topicId);
+                if (message.startsQuorum != null && $Object.hasOwnProperty.call(message, "startsQuorum") && message.startsQuorum !== false)
+                    writer.uint32(/* id 2, wireType 0 =*/16).bool(message.startsQuorum);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1298,6 +1301,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.topicId = value;
                             else
                                 delete message.topicId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.startsQuorum = value;
+                            else
+                                delete message.startsQuorum;
                             continue;
                         }
                     }
@@ -8912,6 +8924,7 @@ export const flotilla = $root.flotilla = (() => {
             PartitionState.prototype.reportedVoters = null;
             PartitionState.prototype.reassignment = null;
             PartitionState.prototype.removedAt = 0;
+            PartitionState.prototype.importedTerm = 0;
             PartitionState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -8945,6 +8958,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.Reassignment.encode(message.reassignment, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
                 if (message.removedAt != null && $Object.hasOwnProperty.call(message, "removedAt") && (typeof message.removedAt === "object" ? message.removedAt.low || message.removedAt.high : message.removedAt !== 0))
                     writer.uint32(/* id 22, wireType 0 =*/176).uint64(message.removedAt);
+                if (message.importedTerm != null && $Object.hasOwnProperty.call(message, "importedTerm") && (typeof message.importedTerm === "object" ? message.importedTerm.low || message.importedTerm.high : message.importedTerm !== 0))
+                    writer.uint32(/* id 23, wireType 0 =*/184).uint64(message.importedTerm);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9087,6 +9102,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.removedAt = value;
                             else
                                 delete message.removedAt;
+                            continue;
+                        }
+                    case 23: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.importedTerm = value;
+                            else
+                                delete message.importedTerm;
                             continue;
                         }
                     }

@@ -21,6 +21,7 @@ export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   'loss-accepted': 'An operator ran `flotilla partition recover`.',
   'election-wait-expired': 'The controller stopped waiting for missing replicas.',
   'terms-skipped': 'Metadata may have been lost, so the controller skipped the terms that it may have used.',
+  'restore-finished': 'The restore ended, and the replicas began to elect their own leader.',
   'quorum-election': 'The replicas elected a leader by vote.',
   unknown: 'The controller ran a release that records no reasons.',
 };

@@ -20,13 +20,12 @@ import type {
   NodeId,
   RecoveredLog,
   Term,
-  Voter,
 } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { LogFailure, LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
 import { commitIsrSize, isOfflineReplica, replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
-import { isRegistered, rankSuccessors } from '../cluster/serving/index.ts';
+import { isRegistered } from '../cluster/serving/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { BackgroundLoads } from './background-loads.ts';
@@ -36,6 +35,7 @@ import { quarantineRecords } from './orphan-logs.ts';
 import { Partition } from './partition.ts';
 import type { PartitionHooks } from './partition.ts';
 import type { PartitionSettings } from './partition-settings.ts';
+import { quorumStart } from './quorum-start.ts';
 import { isRunning, nextState, OPENING } from './replica-stage.ts';
 import type { Activity, Outage, ReplicaEvent, ReplicaStage, ReplicaState } from './replica-stage.ts';
 import { Traffic } from './traffic.ts';
@@ -319,6 +319,7 @@ export class Hosting {
     const mine = record.replicas.includes(this.#options.self);
     if (!mine) return;
     if (entry === undefined) return this.#open(group, topic, record, created);
+    if (entry.record.replication !== record.replication) return this.#restartAsVoter(entry, topic, record);
     entry.topic = topic;
     entry.record = record;
     const { partition } = entry;
@@ -336,6 +337,28 @@ export class Hosting {
     this.#opening += 1;
     if (record.replication === 'quorum') this.#quorum.add(entry);
     this.#after(group, () => this.#openLog(entry, created));
+  }
+
+  /** At the end of a restore. A core cannot change its policy, so the log is opened again. */
+  #restartAsVoter(entry: Entry, topic: Topic, record: PartitionRecord): void {
+    const { group } = entry;
+    const wasRunning = isRunning(entry.state);
+    this.#drop(entry);
+    this.#options.forgetLog(group);
+    const failed = this.#logDiskError(group, 'cannot close a restored log');
+    this.#after(group, () => this.#options.store.closeLog(group).then(undefined, failed));
+    this.#open(group, topic, record, wasRunning);
+  }
+
+  #drop(entry: Entry): void {
+    this.#entries.delete(entry.group);
+    this.#quorum.delete(entry);
+    this.#deferred.delete(entry.group);
+    this.#unchecked.delete(entry.group);
+    this.#hosted = null;
+    this.#advance(entry, { kind: 'removed' });
+    entry.partition?.close();
+    if (entry.partition !== null) this.#options.stopReplica(entry.group);
   }
 
   async #openLog(entry: Entry, created: boolean): Promise<void> {
@@ -465,12 +488,7 @@ export class Hosting {
       group: entry.group,
       policy: record.replication,
       log,
-      recovered: {
-        restarted,
-        ...log.recovered,
-        initialVoters: initialVoters(record, log, created),
-        firstLeader: created ? firstLeader(record, image) : undefined,
-      },
+      recovered: { restarted, ...log.recovered, ...quorumStart(image, record, log, created) },
       notify: (notice) => {
         partition.notice(notice);
         // The record that names the voters may lie below where its leader's log begins, and never come.
@@ -560,15 +578,8 @@ export class Hosting {
       if (record === old || record?.replicas.includes(this.#options.self) === true) continue;
       const entry = this.#entries.get(partitionGroup(old.topicId, old.index));
       if (entry === undefined) continue;
-      this.#entries.delete(entry.group);
-      this.#quorum.delete(entry);
-      this.#deferred.delete(entry.group);
-      this.#unchecked.delete(entry.group);
-      this.#hosted = null;
-      this.#advance(entry, { kind: 'removed' });
       this.#options.sink.log('info', 'partition removed', { topic: entry.topic.name, partition: entry.record.index });
-      entry.partition?.close();
-      if (entry.partition !== null) this.#options.stopReplica(entry.group);
+      this.#drop(entry);
       this.#delete(entry.group);
     }
   }
@@ -667,32 +678,6 @@ function assignmentOf(record: PartitionRecord, image: MetadataImage, minInsyncRe
     uncleanTerm: record.uncleanTerm,
     uncomparedTerm: record.uncomparedTerm,
   };
-}
-
-/**
- * The first voters of a quorum partition. They are the same for whoever asks and whenever: a replica whose disk was replaced before the
- * first election is another voter, and would else be counted by some and not by others. One that begins with nothing
- * although the partition has had a leader may have forgotten its vote: it waits until the log names voters, and votes for
- * nobody until then (docs/internals/replication.md, voters are directories). One that was `created` before our eyes has
- * never had anything to forget.
- */
-function initialVoters(record: PartitionRecord, log: ReplicaLog, created: boolean): readonly Voter[] | null {
-  if (record.replication !== 'quorum') return null;
-  const empty = log.recovered.hardState.term === 0 && log.recovered.logEnd === 0;
-  return empty && !created && record.leaderTerm > 0 ? null : record.voters;
-}
-
-/** The preferred replica of a new quorum partition, unless another one is fitter. */
-function firstLeader(
-  { replication, replicas, isr, leaderTerm }: PartitionRecord,
-  image: MetadataImage,
-): NodeId | undefined {
-  if (replication !== 'quorum' || leaderTerm > 0) return undefined;
-  const [best] = rankSuccessors(
-    { image },
-    replicas.filter((node) => isr.includes(node)),
-  );
-  return best === replicas[0] ? best : undefined;
 }
 
 function replicatesAlike(a: PartitionRecord, b: PartitionRecord): boolean {

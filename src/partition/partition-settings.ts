@@ -5,6 +5,7 @@
 import {
   brokerConfig,
   integerOf,
+  isQuorumTopic,
   minInsyncReplicas,
   queueMode,
   setTopicConfig,
@@ -127,7 +128,10 @@ export function partitionSettings(
   return {
     log: {
       // A voter that lost what it acknowledged would elect who lacks it, too: nobody can leave it out, as an ISR does.
-      flush: quorum ? 'always' : ((topicConfig(image, topic, 'flush', node) ?? defaults.flush) as FlushPolicy),
+      flush:
+        quorum || isQuorumTopic(topic)
+          ? 'always'
+          : ((topicConfig(image, topic, 'flush', node) ?? defaults.flush) as FlushPolicy),
       ...addedSyncs(
         finite(set('flush.messages', defaults.flushMessages ?? Infinity)),
         finite(set('flush.ms', defaults.flushMs ?? Infinity)),

@@ -55,6 +55,55 @@ it('keeps pipelined runs with gaps through a failover and a restart of all nodes
   }
 });
 
+it('imports a quorum topic only from feature level 5', async () => {
+  const cluster = await start(1, ['feature.level.initial=4']);
+  const admin = new ImportAdmin(cluster.client('restore'), 'r');
+  const created = admin.create([{ name: 't', partitions: 1, configs: { replication: 'quorum' } }]);
+  await expect(cluster.wait(created)).rejects.toThrow('replication=quorum needs feature level 5');
+});
+
+it.each(['nothing', 'a power loss', 'late metadata'])(
+  'gives a quorum topic its ISR as first voters, and survives %s',
+  (fault) =>
+    tell({ nodes: 4, voters: 1 }, async (stage) => {
+      const { cluster } = stage;
+      const admin = new ImportAdmin(cluster.client('restore'), 'r');
+      const topic = { name: 't', partitions: 2, replicationFactor: 4, configs: { replication: 'quorum', flush: 'os' } };
+      const [topicId] = await stage.wait(admin.create([topic]));
+      cluster.kill(4);
+      await stage.wait(admin.append({ topic: 't', topicId, partition: 0, from: 0, records: batchAt(0) }));
+      cluster.kill(3);
+      await cluster.run(300);
+      const finished = admin.finish([topicId]);
+      await cluster.run(300);
+      expect(cluster.record('t', 0).replication).toBe('isr');
+      cluster.startDead([4]);
+      await cluster.until(
+        () => [0, 1].every((index) => cluster.record('t', index).isr.length === 3),
+        5000,
+        'a majority',
+      );
+      const { hosting } = cluster.node(2).node;
+      if (fault === 'late metadata') hosting.apply = () => undefined;
+      await stage.wait(finished);
+      expect(new Set(cluster.record('t', 0).voters.map(({ node }) => node))).toEqual(new Set([1, 2, 3]));
+      expect(decodeImage(encodeImage(cluster.image())).image.topicsById.get(topicId).partitions[0]).toEqual(
+        cluster.record('t', 0),
+      );
+      if (fault === 'a power loss') for (const node of [1, 2, 3]) cluster.powerLoss(node, 'lose-all');
+      await cluster.run(2000);
+      delete hosting.apply;
+      cluster.startDead();
+      await cluster.until(() => cluster.isWhole(), 15_000, 'all vote');
+      await cluster.run(200);
+      for (const node of cluster.numbers()) {
+        const { replica } = cluster.replica(node, 't', 0);
+        expect([...(await stage.wait(readLoggedRecords(replica))).records.keys()]).toEqual([0]);
+        expect([replica.core.config.policy, replica.status().voters.length]).toEqual(['quorum', 4]);
+      }
+    }),
+);
+
 it('is read-only until it is finished, and refuses what cannot be imported', async () => {
   const cluster = await start(1);
   const client = cluster.client('restore');
@@ -67,7 +116,6 @@ it('is read-only until it is finished, and refuses what cannot be imported', asy
   expect(decodeImage(encodeImage(cluster.image())).image.topicsById.get(topicId).importing).toEqual(owner);
   await expect(create({}, new ImportAdmin(client, 'other'))).rejects.toThrow('already exists');
   await expect(create({ name: 'u', topicId })).rejects.toThrow('already exists');
-  await expect(create({ name: 'u', configs: { replication: 'quorum' } })).rejects.toThrow('replication=quorum');
   await expect(create({ name: 'u', termAbove: 2 ** 30 })).rejects.toThrow('first term');
   await expect(create({ name: '__consumer_offsets' })).rejects.toThrow('internal topic');
   await expect(create({ name: 'u' }, new ImportAdmin(client, 'a\nb'))).rejects.toThrow('name of a restore');

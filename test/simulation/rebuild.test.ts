@@ -69,7 +69,7 @@ it('a half-rebuilt voter keeps its term, and elects nobody who lacks what it ack
     cluster.powerLoss(3, 'lose-all');
     cluster.startDead([2]);
     await cluster.run(8000);
-    expect([cluster.leader('t', 0), counting(stage)]).toEqual([null, [4]]);
+    expect([cluster.leader('t', 0), counting(stage)]).toEqual([null, []]);
     cluster.startDead();
     await untilActive(stage);
     await stage.end();

@@ -101,8 +101,8 @@ it('restores records, offsets and share state into a smaller cluster, and decide
     const backup = await Backup.of(stage);
     const { nextProducerId } = stage.cluster.image();
 
-    const target = await backup.replacement(ONE);
-    await expect(backup.restore(target)).rejects.toThrow('replication=quorum cannot be restored: raft');
+    const target = await backup.replacement({ ...ONE, settings: [...ONE.settings, 'feature.level.initial=4'] });
+    await expect(backup.restore(target)).rejects.toThrow('cannot be restored below feature level 5: raft');
     const report = await backup.restore(target, { configs: new Map([['replication', 'isr']]) });
     expect(target.cluster.image().topicsByName.get('emptied').configs.has('replication')).toBe(false);
     expect(report.warnings).toEqual([

@@ -4,6 +4,7 @@ import {
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
+  isQuorumTopic,
   queueMode,
   queueNumber,
   successorId,
@@ -135,7 +136,6 @@ export function planRestore(input: PlanInput): RestorePlan {
       chosen.delete(each);
   const needsEmpty = full && records && ![...target.topics.values()].some(({ restoredBy }) => restoredBy === name);
   refuseExisting(target, name, [...(needsEmpty ? target.topics : chosen).keys()], needsEmpty);
-  refuseQuorum(chosen, selection);
   const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
   // Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice.
   const keepsIds = full && records && !target.mayHaveUsedIds;
@@ -218,19 +218,6 @@ function refuseExisting(target: Target, restore: string, names: readonly string[
       );
 }
 
-/** An importing topic cannot hold elections, and `replication` is fixed at creation. So the operator must accept the change. */
-function refuseQuorum(chosen: ReadonlyMap<string, Topic>, selection: RestoreSelection): void {
-  const names = [...chosen.values()].flatMap(({ name, configs }) =>
-    configs.get('replication') === 'quorum' ? name : [],
-  );
-  if (names.length > 0 && selection.configs?.get('replication') !== 'isr')
-    throw new BackupError(
-      'refused',
-      `replication=quorum cannot be restored: ${someOf(names)}`,
-      'add --config replication=isr: these topics then get flush=always and a majority as min.insync.replicas',
-    );
-}
-
 function planTopic(
   input: PlanInput,
   logs: ReadonlyMap<string, PartitionBackup>,
@@ -265,7 +252,7 @@ function fitConfigs(
   selection: RestoreSelection,
 ): ReadonlyMap<string, string> {
   const configs = new Map([...source.configs].filter(([key]) => !key.endsWith('.throttled.replicas')));
-  if (configs.get('replication') === 'quorum') {
+  if (isQuorumTopic(source) && selection.configs?.get('replication') === 'isr') {
     const majority = Math.floor(replicas / 2) + 1;
     configs.set('replication', 'isr').set('flush', 'always').set('min.insync.replicas', String(majority));
   }
@@ -273,7 +260,7 @@ function fitConfigs(
   if (source.internal && name !== source.name)
     configs.set('queue.forward.topic', name.slice(DELAY_TOPIC_PREFIX.length));
   for (const [key, value] of source.internal ? [] : (selection.configs ?? [])) {
-    if (key === 'replication' && value === 'isr') continue;
+    if (key === 'replication' && value === (configs.get(key) ?? 'isr')) continue;
     configs.set(key, value);
     const invalid =
       key === 'queue.mode' || key === 'replication'

@@ -3,9 +3,10 @@ import { Buffer } from 'node:buffer';
 import { AdminClient, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
-import { isAllowedAtLevel } from '../../cluster/metadata/index.ts';
+import { isAllowedAtLevel, isQuorumTopic } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { API_TABLE } from '../../kafka-wire/index.ts';
+import { FEATURE_NAME, FeatureLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupCrypto } from '../envelope.ts';
 import { sharesDirectory } from '../lineage.ts';
@@ -74,6 +75,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     newTopicId: () => randomId(client.ports.random),
     digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
   });
+  await requireQuorumLevel(client, plan);
   const checked = definitions.checkedEntries(plan);
   // A release that reports no settings would drop the fields that it does not know, instead of refusing them.
   if (target.settings.length === 0 && checked.flat().some((record) => !isAllowedAtLevel(record, FeatureLevel.V3)))
@@ -155,6 +157,22 @@ async function scan(
       'missing',
       `backup ${manifest.id} disappeared from ${repository.store.location} while it was read`,
     );
+}
+
+async function requireQuorumLevel(client: KafkaClient, { topics }: RestorePlan): Promise<void> {
+  const names = topics.filter(isQuorumTopic).map(({ name }) => name);
+  if (names.length === 0) return;
+  const request = { clientSoftwareName: 'flotilla', clientSoftwareVersion: THIS_SOFTWARE.version };
+  const { finalizedFeatures } = await client.retry(() => client.any(API_TABLE.apiVersions.schema, request));
+  if (
+    finalizedFeatures.some(({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= FeatureLevel.V5)
+  )
+    return;
+  throw new BackupError(
+    'refused',
+    `replication=quorum cannot be restored below feature level 5: ${someOf(names)}`,
+    'run `flotilla cluster upgrade`, or add --config replication=isr',
+  );
 }
 
 async function describeTarget(client: KafkaClient, image: MetadataImage): Promise<Target> {

@@ -2,6 +2,7 @@
 import {
   defaultDeadLetterTopic,
   isHalfTopic,
+  isQuorumTopic,
   queueMode,
   subscriptionsOf,
   topicReplicationFactor,
@@ -47,7 +48,7 @@ function* topicWarnings(
   if (replicationFactor !== replicas) yield `the replication factor is ${replicationFactor} instead of ${replicas}`;
   const [minimum, before] = [configs, source.configs].map((each) => each.get('min.insync.replicas'));
   if (minimum !== before) yield `min.insync.replicas is ${minimum} instead of ${before ?? 'the default'}`;
-  if (source.configs.get('replication') === 'quorum')
+  if (isQuorumTopic(source) && !isQuorumTopic(topic))
     yield `replication=quorum becomes replication=isr with flush=${configs.get('flush')}`;
   if (source.importing !== undefined)
     yield `it was still being written by a ${source.importing.kind}, and comes back as an ordinary topic with what it had`;

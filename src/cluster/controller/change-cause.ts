@@ -16,6 +16,7 @@ const REASONS: Readonly<Partial<Record<Command['kind'], string>>> = {
   'reassign-partitions': 'reassignment-requested',
   'advance-reassignments': 'reassignment',
   'report-quorum-voters': 'reassignment',
+  'finish-import': 'restore-finished',
   'skip-ids': 'terms-skipped',
   'elect-lossy': 'election-wait-expired',
 };

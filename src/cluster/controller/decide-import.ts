@@ -1,8 +1,10 @@
 /** Decisions about importing topics: whether one may be created, and finishing an import (docs/internals/import.md). */
+import { term } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { isSameOwner } from '../metadata/index.ts';
-import type { ImportOwner, MetadataImage, MetadataRecord, Replication, Topic } from '../metadata/index.ts';
+import { isQuorumTopic, isSameOwner, isUncheckedIsr, replicationFactorOf } from '../metadata/index.ts';
+import type { ImportOwner, MetadataImage, MetadataRecord, Partition, Replication, Topic } from '../metadata/index.ts';
 import type { Decision } from './decision.ts';
+import { unchanged } from './partition-change.ts';
 import { refusal } from './refusal.ts';
 import type { ItemResult, Refusal } from './refusal.ts';
 
@@ -33,7 +35,38 @@ export function importingTopics(image: MetadataImage, owner: ImportOwner): reado
 }
 
 export function finishImportRecords(image: MetadataImage, owner: ImportOwner): readonly MetadataRecord[] {
-  return importingTopics(image, owner).map(({ id }) => ({ kind: 'import-finished', topicId: id }));
+  return importingTopics(image, owner).flatMap((topic): readonly MetadataRecord[] => {
+    const finished = { kind: 'import-finished', topicId: topic.id } as const;
+    return isQuorumTopic(topic)
+      ? [...topic.partitions.map(endAppointment), { ...finished, startsQuorum: true }]
+      : [finished];
+  });
+}
+
+function endAppointment(partition: Partition): MetadataRecord {
+  const leaderTerm = term(partition.leaderTerm + 1);
+  return {
+    ...unchanged(partition),
+    isr: partition.replicas.filter((node) => partition.isr.includes(node)),
+    elr: [],
+    lossy: partition.lossy.filter(({ failed }) => failed),
+    leadership: { leader: null, leaderIncarnation: null, leaderTerm, unclean: false },
+  };
+}
+
+/** Only the ISR is known to be complete, so only it may vote at first. Fewer voters than a majority would commit on too few disks. */
+function refuseQuorumStart(image: MetadataImage, topics: readonly Topic[]): Refusal | null {
+  for (const { name, partitions } of topics.filter(isQuorumTopic)) {
+    const short = partitions.find(
+      (each) => 2 * each.isr.length <= replicationFactorOf(each) || isUncheckedIsr(image, each.isr),
+    );
+    if (short !== undefined)
+      return refusal(
+        'eligible-leaders-not-available',
+        `${name}-${short.index} needs a majority of its replicas in sync`,
+      );
+  }
+  return null;
 }
 
 export function decideFinishImport(
@@ -48,6 +81,8 @@ export function decideFinishImport(
     const message = `${topicIds.length - topics.length} of its ${topicIds.length} topics no longer exist`;
     return { records: [], answer: { kind: 'refused', refusal: refusal('resource-not-found', message) } };
   }
+  const refused = refuseQuorumStart(image, importingTopics(image, owner));
+  if (refused !== null) return { records: [], answer: { kind: 'refused', refusal: refused } };
   const value = importingTopics(image, owner).map(({ name }) => name);
   return { records: finishImportRecords(image, owner), answer: { kind: 'done', value } };
 }
@@ -66,7 +101,12 @@ export function refuseImport(
     );
   if (!OWNER_NAME.test(owner.name))
     return refusal('invalid-request', `the name of a ${owner.kind} must be 1 to 249 letters, digits or . _ : -`);
-  if (replication === 'quorum')
+  if (replication === 'quorum' && owner.kind === 'restore' && image.featureLevel < FeatureLevel.V5)
+    return refusal(
+      'invalid-config',
+      'restoring replication=quorum needs feature level 5: run `flotilla cluster upgrade`',
+    );
+  if (replication === 'quorum' && owner.kind === 'mirror')
     return refusal('invalid-config', `a ${owner.kind} cannot use replication=quorum, whose elections take offsets`);
   if (!Number.isInteger(termAbove) || termAbove < 0 || termAbove >= FIRST_TERM_MAX)
     return refusal('invalid-request', `the first term must be between 1 and ${FIRST_TERM_MAX}, not ${termAbove + 1}`);

@@ -127,8 +127,10 @@ function createTopic(
   });
   for (const { key, value } of configs)
     progress.records.push({ kind: 'config-set', scope: { kind: 'topic', topicId }, key, value });
+  // Elections take offsets, so a quorum topic is imported through an ISR.
+  const mode = importing === undefined ? replication : 'isr';
   for (const [index, replicas] of assignments.entries())
-    progress.records.push(partitionCreated(image, topicId, index, replicas, replication, importing?.termAbove));
+    progress.records.push(partitionCreated(image, topicId, index, replicas, mode, importing?.termAbove));
   return { topicId, partitions: assignments.length, replicationFactor: assignments[0]?.length ?? 0, configs };
 }
 

@@ -12,7 +12,14 @@
  */
 import { present, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { isUncheckedIsr, minInsyncReplicas, topicConfigFlag, topicConfig, withoutSiblings } from '../metadata/index.ts';
+import {
+  isQuorumTopic,
+  isUncheckedIsr,
+  minInsyncReplicas,
+  topicConfigFlag,
+  topicConfig,
+  withoutSiblings,
+} from '../metadata/index.ts';
 import type { LossyReplica, MetadataImage, Partition, Topic, Leadership, PartitionChanged } from '../metadata/index.ts';
 import type { FlushPolicy } from '../../../storage/index.ts';
 import type { SuccessorFacts } from '../serving/index.ts';
@@ -100,7 +107,7 @@ export function unchanged({ topicId, index, version }: Partition): PartitionChan
 
 /** When an acknowledged record of this topic is durable. */
 export function topicFlush({ image, flush }: Facts, topic: Topic): string {
-  return topicConfig(image, topic, 'flush') ?? flush;
+  return isQuorumTopic(topic) ? 'always' : (topicConfig(image, topic, 'flush') ?? flush);
 }
 
 /** `always` topics never lose silently: without an operator's word no lossy replica of theirs leads (docs/internals/controller.md). */

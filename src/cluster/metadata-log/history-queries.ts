@@ -144,6 +144,7 @@ async function eventsIn(
       if (!('topicId' in record) || record.topicId !== topicId) continue;
       const isOwn = 'partition' in record && record.partition === index;
       if (isOwn || record.kind === 'topic-created' || record.kind === 'partition-created') pending.push(record);
+      if (record.kind === 'import-finished') pending.push(record);
       if (!isOwn) continue;
       const before = image.topicsById.get(topicId)?.partitions[index];
       image = applyRecords(image, pending.splice(0), image.end, image.term);

@@ -146,7 +146,7 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'topic-created':
       return createTopic(draft, record);
     case 'import-finished':
-      return finishImport(topicOf(draft, record.topicId));
+      return finishImport(draft, record);
     case 'topic-removed':
       draft.routing = withoutTopic(draft.routing, topicOf(draft, record.topicId).topic.name);
       draft.topics.set(record.topicId, null);
@@ -240,10 +240,16 @@ function demoteBroker(draft: Draft, record: Extract<MetadataRecord, { readonly k
   brokersOf(draft).set(record.node, { ...broker, ...(record.demotion && { demotion: record.demotion }) });
 }
 
-function finishImport(touched: TopicDraft): void {
+function finishImport(draft: Draft, record: Extract<MetadataRecord, { kind: 'import-finished' }>): void {
+  const touched = topicOf(draft, record.topicId);
   const { importing, ...topic } = touched.topic;
   assert(importing !== undefined, () => `topic ${topic.name} is not importing`);
   touched.topic = topic;
+  if (record.startsQuorum !== true) return;
+  for (const [index, partition] of touched.partitions.entries()) {
+    const voters = partition.isr.map((node) => voterOf(draft, node));
+    touched.partitions[index] = { ...partition, replication: 'quorum', voters, importedTerm: partition.leaderTerm };
+  }
 }
 
 function createTopic(draft: Draft, record: Extract<MetadataRecord, { kind: 'topic-created' }>): void {
@@ -340,12 +346,16 @@ function changedPartition(before: Partition, record: PartitionChanged, at: Offse
     version: record.version,
     replication: before.replication,
     voters: before.voters,
-  } satisfies Omit<Required<Partition>, 'uncomparedTerm' | 'reportedVoters' | 'reassignment' | 'removedAt'>;
+  } satisfies Omit<
+    Required<Partition>,
+    'uncomparedTerm' | 'reportedVoters' | 'importedTerm' | 'reassignment' | 'removedAt'
+  >;
   const uncomparedTerm = leadership.uncomparedTerm ?? before.uncomparedTerm;
   const removes = replicas !== null && before.replicas.some((node) => !replicas.includes(node));
   const removedAt = removes ? at : before.removedAt;
   if (uncomparedTerm !== undefined) after.uncomparedTerm = uncomparedTerm;
   if (before.reportedVoters !== undefined) after.reportedVoters = before.reportedVoters;
+  if (before.importedTerm !== undefined) after.importedTerm = before.importedTerm;
   if (reassignment !== null) after.reassignment = reassignment;
   if (removedAt !== undefined) after.removedAt = removedAt;
   return after;

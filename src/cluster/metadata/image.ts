@@ -104,6 +104,8 @@ export interface Partition {
   readonly voters: readonly Voter[];
   /** quorum: absent until the voters first change. */
   readonly reportedVoters?: ReportedVoters;
+  /** quorum: the last term of its restore, during which it was an ISR partition. */
+  readonly importedTerm?: Term;
   readonly reassignment?: Reassignment;
   /** Metadata offset of the last record that removed a replica. */
   readonly removedAt?: Offset;

@@ -46,7 +46,7 @@ export { topicChanges, TopicChanges } from './topic-changes.ts';
 export type { TopicChange } from './topic-changes.ts';
 export type { ReportedVoters } from './image.ts';
 export { countMachines, machineOf, sharedMachine, siblingIn, withoutSiblings } from './machines.ts';
-export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
+export { hasVote, isQuorumTopic, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
 export {
   availableVoters,
   controllerTolerance,

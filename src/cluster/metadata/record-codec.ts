@@ -209,7 +209,10 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
       ...readImportOwner(importing),
     };
   }
-  if (message.importFinished) return { kind: 'import-finished', topicId: message.importFinished.topicId ?? '' };
+  if (message.importFinished) {
+    const { topicId, startsQuorum } = message.importFinished;
+    return { kind: 'import-finished', topicId: topicId ?? '', ...(startsQuorum === true && { startsQuorum }) };
+  }
   if (message.topicRemoved) return { kind: 'topic-removed', topicId: message.topicRemoved.topicId ?? '' };
   if (message.configSet) {
     const { scope, key, value } = message.configSet;

@@ -97,8 +97,8 @@ export type MetadataRecord =
       readonly internal: boolean;
       readonly importing?: ImportOwner;
     }
-  /** An importing topic becomes writable. */
-  | { readonly kind: 'import-finished'; readonly topicId: string }
+  /** An importing topic becomes writable. With `startsQuorum`, the ISR of each partition becomes its first voters. */
+  | { readonly kind: 'import-finished'; readonly topicId: string; readonly startsQuorum?: true }
   /** With its partitions, configs and subscriptions. */
   | { readonly kind: 'topic-removed'; readonly topicId: string }
   /** `partition` is the topic's partition count before this record. The partition's version is 0. */

@@ -165,6 +165,7 @@ function writePartition(partition: Partition): PartitionMessage {
     replication: writeReplication(partition.replication),
     voters: [...partition.voters],
     reassignment: writeReassignment(partition.reassignment),
+    importedTerm: partition.importedTerm ?? null,
     removedAt: partition.removedAt ?? null,
     reportedVoters: partition.reportedVoters ? writeReportedVoters(partition.reportedVoters) : null,
   };
@@ -177,6 +178,7 @@ function readUncleanTerm({ uncleanTerm }: PartitionMessage, { unclean, leaderTer
 
 function readPartition(topicId: string, index: number, message: PartitionMessage): Partition {
   const leadership = readLeadership(message.leadership);
+  const importedTerm = term(message.importedTerm ?? 0);
   const removedAt = offset(message.removedAt ?? 0);
   return {
     topicId,
@@ -191,6 +193,7 @@ function readPartition(topicId: string, index: number, message: PartitionMessage
     replication: readReplication(message.replication),
     voters: readVoters(message.voters),
     ...(message.reassignment ? { reassignment: readReassignment(message.reassignment) } : {}),
+    ...(importedTerm > 0 ? { importedTerm } : {}),
     ...(removedAt > 0 ? { removedAt } : {}),
     ...(message.reportedVoters ? { reportedVoters: readReportedVoters(message.reportedVoters) } : {}),
   };

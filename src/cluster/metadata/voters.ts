@@ -2,7 +2,7 @@
 import { directoryId } from '../../../raft/index.ts';
 import type { NodeId, Voter } from '../../../raft/index.ts';
 import { isLive } from './broker-fitness.ts';
-import type { MetadataImage, Partition } from './image.ts';
+import type { MetadataImage, Partition, Topic } from './image.ts';
 
 /** Stands in for a node that is not registered. No peer has this directory. */
 const NO_DIRECTORY = directoryId('unregistered');
@@ -46,4 +46,9 @@ export function liveVoters(image: MetadataImage, voters: readonly Voter[]): read
 
 export function majorityOf(voters: readonly unknown[]): number {
   return Math.floor(voters.length / 2) + 1;
+}
+
+/** Also while it is being restored, when its partitions still use an ISR. */
+export function isQuorumTopic({ configs }: Pick<Topic, 'configs'>): boolean {
+  return configs.get('replication') === 'quorum';
 }
