@@ -139,7 +139,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   L12: 'the cluster status names a lasting fault',
   L13: 'a leader sends a batch again only after a refusal or a reconnect',
   L14: 'a replica whose fault comes and goes does not leave and rejoin the ISR every time',
-  L16: 'the preferred replica of a quorum partition can be elected after faults end',
+  L15: 'the preferred replica of a quorum partition can be elected after faults end',
   X2: 'simulated code uses no real clock, randomness, file or socket',
   assertion: 'no assertion in the product fails',
   error: 'simulated code throws no unexpected exception',

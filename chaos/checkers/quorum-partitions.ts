@@ -1,4 +1,4 @@
-/** P16 and L16: the in-sync list and the preferred leader of quorum partitions, from feature level 5. */
+/** P16 and L15: the in-sync list and the preferred leader of quorum partitions, from feature level 5. */
 import { lastPosition, millis } from '../../raft/index.ts';
 import { isOfflineReplica, partitionVoters } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
@@ -40,7 +40,7 @@ export function judgeQuorumIsrs(cluster: SimCluster, before: MetadataImage | nul
   }
 }
 
-/** L16, on a cluster that has recovered. It requests the elections, because the balancer avoids a faulty node for minutes. */
+/** L15, on a cluster that has recovered. It requests the elections, because the balancer avoids a faulty node for minutes. */
 export async function preferredLeadersElected(cluster: SimCluster): Promise<void> {
   for (let attempt = 0; ; attempt += 1) {
     const image = cluster.image();
@@ -53,7 +53,7 @@ export async function preferredLeadersElected(cluster: SimCluster): Promise<void
     if (first === undefined || running === undefined || isImpaired) return;
     if (attempt === ELECTIONS_MAX)
       violated(
-        'L16',
+        'L15',
         `the preferred replica does not lead ${first.topic}-${first.partition} after ${attempt} elections`,
       );
     const command = { kind: 'elect-leaders', election: 'preferred', partitions } as const;

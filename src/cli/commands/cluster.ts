@@ -242,6 +242,8 @@ const WHY_NOT: Readonly<Record<string, string>> = {
   disconnected: 'the leader has no connection to it',
   unverified: 'its log has not been checked against the leader yet',
   'below-high-watermark': 'it has not reached the high watermark',
+  offline: 'its replica is blocked, failed or rebuilding',
+  'not-a-voter': 'it has no vote yet',
   'below-term-start': 'it has not reached the start of the leader’s term',
   'below-log-start': 'it still has records that the leader has deleted',
   flapping: 'it has left the ISR repeatedly, and waits up to 40 s before it rejoins',
