@@ -49,13 +49,10 @@ import {
   LossAcceptance,
   NodeBackups,
   nodeScrubber,
-  OfflineVoters,
   partitionSettings,
   ProducerExchange,
-  QuorumHandover,
-  QuorumInSync,
+  QuorumGroups,
   REQUEST_TIMEOUT,
-  VoterReconciler,
   replicationLimits,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
@@ -145,10 +142,7 @@ export class ClusterNode implements NodeServices {
   readonly #waiters: ImageWaiters;
   readonly #topicChanges = new TopicChanges();
   readonly #requests: ControllerRequests;
-  readonly #voters: VoterReconciler;
-  readonly #handover: QuorumHandover;
-  readonly #offlineVoters: OfflineVoters;
-  readonly #inSync: QuorumInSync;
+  readonly #quorums: QuorumGroups;
   readonly protocols: Record<string, ProtocolServer>;
   readonly #updateGate: () => void;
   /** The bound port of each protocol. */
@@ -194,11 +188,7 @@ export class ClusterNode implements NodeServices {
     this.#gaps = new GapWriter({ ...around, beforeWrite: (partition) => this.coordinators.beforeGap(partition) });
     const recovery = new GapRecovery({ ...around, store, rpc: this.rpc, repairs: this.repairs, gaps: this.#gaps });
     this.losses = new LossAcceptance({ ...around, store, recovery, waiters: this.#waiters });
-    const metadata = (): Replica | null => this.#metadata?.replica ?? null;
-    this.#handover = new QuorumHandover({ ...around, metadata, rpc: this.rpc, waiters: this.#waiters });
-    this.#voters = new VoterReconciler({ ...around, metadata, handover: this.#handover });
-    this.#offlineVoters = new OfflineVoters({ ...around, transport: this.transport });
-    this.#inSync = new QuorumInSync(around);
+    this.#quorums = this.#makeQuorums(life);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
       config,
@@ -266,6 +256,18 @@ export class ClusterNode implements NodeServices {
       { self, clock: this.options.ports.clock, rpc, controller, knownController },
       CLIENT_SETTINGS,
     );
+  }
+
+  #makeQuorums(self: BrokerLife): QuorumGroups {
+    const { hosting, rpc, transport } = this;
+    const { clock, log: sink } = this.options.ports;
+    return new QuorumGroups({
+      ...{ self, hosting, rpc, transport, clock, sink },
+      client: this.#client,
+      waiters: this.#waiters,
+      image: () => this.image(),
+      metadata: () => this.#metadata?.replica ?? null,
+    });
   }
 
   #makeController(): Controller {
@@ -481,7 +483,7 @@ export class ClusterNode implements NodeServices {
           isFull: () => store.status().isFull,
           onLowNodes: (nodes) => {
             this.lowOnSpace = nodes;
-            this.#handover.onLowSpace(nodes);
+            this.#quorums.handover.onLowSpace(nodes);
           },
         },
         onState: (state) => this.#onLifecycle(state),
@@ -603,7 +605,7 @@ export class ClusterNode implements NodeServices {
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
     this.#requests.stop();
-    for (const part of [this.#handover, this.#voters, this.#inSync]) part.stop();
+    this.#quorums.stop();
     this.#discovery.stop();
     this.failed.stop();
     this.security.stop();
@@ -651,7 +653,7 @@ export class ClusterNode implements NodeServices {
     return {
       onMessage: (from, group, message, attachment) => {
         this.hosting.beforeMessage(group, message.kind);
-        if (message.kind === 'pre-vote') this.#offlineVoters.onPreVote(from.node, group, message);
+        if (message.kind === 'pre-vote') this.#quorums.offlineVoters.onPreVote(from.node, group, message);
         this.replicas.onMessage(from.node, group, message, attachment);
       },
       onConnected: (peer) => {
@@ -705,7 +707,7 @@ export class ClusterNode implements NodeServices {
     this.mirrors.reconcile();
     this.failed.onImage();
     this.maintenance.onImage();
-    for (const part of [this.#handover, this.#voters, this.#inSync]) part.onImage();
+    this.#quorums.onImage();
     this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.lifecycle.onApplied();
     this.#waiters.onImage();
@@ -745,6 +747,6 @@ export class ClusterNode implements NodeServices {
 
   #onHealth(): void {
     this.#updateGate();
-    if (this.serving.admission.handsOver) this.#handover.giveWay();
+    if (this.serving.admission.handsOver) this.#quorums.handover.giveWay();
   }
 }

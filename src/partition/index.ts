@@ -35,7 +35,7 @@ export type { LossAccepted, LossOptions, LossOutcome } from './recovery/loss-out
 export { allGroups, groupName, nodeScrubber, topicGroups } from './scrub/node-scrub.ts';
 export { namedRange, VerifyJob } from './scrub/verify-job.ts';
 export type { NamedRange, VerifyReport, VerifyResult } from './scrub/verify-job.ts';
-export { VoterReconciler } from './voter-reconciler.ts';
+export { QuorumGroups } from './quorum-groups.ts';
 export { replicationLimits } from './replication-limits.ts';
 export type { ImportRun } from './imported-batches.ts';
 export type { ImportEnd, ImportOutcome } from './partition-import.ts';
@@ -50,6 +50,4 @@ export { GapRecovery } from './recovery/gap-recovery.ts';
 export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';
 export type { TransactionSpan } from './recovery/transaction-spans.ts';
-export { QuorumHandover } from './quorum-handover.ts';
-export { QuorumInSync, whyOutOfSync } from './quorum-in-sync.ts';
-export { OfflineVoters } from './recovery/offline-voters.ts';
+export { whyOutOfSync } from './quorum-in-sync.ts';

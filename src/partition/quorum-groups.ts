@@ -1,0 +1,31 @@
+/** What a node does for the groups that elect by vote, beyond running their replicas. */
+import { QuorumHandover } from './quorum-handover.ts';
+import type { QuorumHandoverPorts } from './quorum-handover.ts';
+import { QuorumInSync } from './quorum-in-sync.ts';
+import type { QuorumInSyncPorts } from './quorum-in-sync.ts';
+import { OfflineVoters } from './recovery/offline-voters.ts';
+import type { OfflineVotersPorts } from './recovery/offline-voters.ts';
+import { VoterReconciler } from './voter-reconciler.ts';
+import type { VoterReconcilerPorts } from './voter-reconciler.ts';
+
+type Ports = QuorumHandoverPorts & QuorumInSyncPorts & OfflineVotersPorts & Omit<VoterReconcilerPorts, 'handover'>;
+
+export class QuorumGroups {
+  readonly handover: QuorumHandover;
+  readonly offlineVoters: OfflineVoters;
+  readonly #parts: readonly (QuorumHandover | VoterReconciler | QuorumInSync)[];
+
+  constructor(ports: Ports) {
+    this.handover = new QuorumHandover(ports);
+    this.offlineVoters = new OfflineVoters(ports);
+    this.#parts = [this.handover, new VoterReconciler({ ...ports, handover: this.handover }), new QuorumInSync(ports)];
+  }
+
+  onImage(): void {
+    for (const part of this.#parts) part.onImage();
+  }
+
+  stop(): void {
+    for (const part of this.#parts) part.stop();
+  }
+}
