@@ -139,7 +139,7 @@ function isCopied(cluster: SimCluster, dead: readonly number[], record: Partitio
   return equal && alive.every((node) => hasJoined(record, node, dead));
 }
 
-/** Below feature level 5, a quorum partition's stored ISR changes only when its move completes. Until a dead target returns, the live targets must vote. */
+/** Below level 5, a quorum partition's ISR changes only when its move completes. Until a dead target returns, the live ones must vote. */
 function hasJoined(record: PartitionRecord, node: number, dead: readonly number[]): boolean {
   const target: readonly number[] = record.replication === 'quorum' ? (record.reassignment?.target ?? []) : [];
   if (!target.some((each) => dead.includes(each))) return record.isr.some((each) => each === node);

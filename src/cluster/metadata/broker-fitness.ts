@@ -1,4 +1,4 @@
-/** What the metadata says that a node is fit for. */
+/** The predicates on a registered broker: whether it may lead, and whether it keeps its clients. */
 import type { Broker } from './image.ts';
 
 /** It may lead, vote and join an ISR. */
