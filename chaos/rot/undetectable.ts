@@ -2,7 +2,8 @@
  * Damage that Kafka's batch format cannot show to a reader: its CRC covers neither the base offset nor the partition. See
  * docs/internals/formats.md.
  */
-import { intactHeader, nextBatch } from '../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, crc32c, intactHeader, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
+import { UNCOVERED_BYTES } from '../../storage/segment/batch-header.ts';
 import { copiesInLog, segmentsOf } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
 import type { SimDisk } from '../sim/index.ts';
@@ -23,13 +24,26 @@ export function movesWithinGap(disk: SimDisk, partition: PartitionLedger, { batc
   return base >= (batches[at - 1]?.end ?? 0) && base + batch.end - batch.base <= limit;
 }
 
+/** Whether the bytes look like a batch at `base` whose offset or length has rotted, followed by a whole batch with the next offset. */
+function leadsOn(bytes: Buffer, base: number): boolean {
+  if (bytes.length < BATCH_HEADER_SIZE) return false;
+  const { crc, lastOffsetDelta } = readBatchHeader(bytes);
+  const nextOffset = Buffer.alloc(8);
+  nextOffset.writeBigInt64BE(BigInt(base + lastOffsetDelta + 1));
+  for (let at = bytes.indexOf(nextOffset, BATCH_HEADER_SIZE); at >= 0; at = bytes.indexOf(nextOffset, at + 1))
+    if (nextBatch(bytes, at).kind === 'batch' && crc32c(bytes.subarray(UNCOVERED_BYTES, at)) === crc) return true;
+  return false;
+}
+
 /** Whether `block`, written over `range`, leaves a whole batch where one of this log may begin, with an offset that may be right. */
 export function passesForOwn(disk: SimDisk, partition: PartitionLedger, range: ByteRange, block: Uint8Array): boolean {
   const file = Buffer.from(disk.cachedBytes(range.path) ?? []);
   file.set(block, range.from);
   const fits = (at: number, base: number): boolean => {
-    const next = at >= range.from && at < range.to ? nextBatch(file, at) : null;
-    if (next?.kind !== 'batch') return false;
+    if (at < range.from || at >= range.to) return false;
+    if (leadsOn(file.subarray(at, range.to), base)) return true;
+    const next = nextBatch(file, at);
+    if (next.kind !== 'batch') return false;
     // Two logs may have the same bytes after the block, so its last batch can be whole too.
     if (at + next.size > range.to && typeof intactHeader(file.subarray(at, at + next.size)) === 'string') return false;
     return partition.isCompacted || file.readBigInt64BE(at) === BigInt(base);

@@ -89,7 +89,7 @@ async function requireNoStray(
     for await (const position of headerLookalikes(window, from, to.position + BATCH_HEADER_BYTES - 1)) {
       const header = await window.batchAt(position, hole.to);
       if (typeof header === 'string' || misnamed(header, log.facts) !== null) continue;
-      if (remaining.some(({ base, end }) => base <= header.base && header.end <= end))
+      if (remaining.some(({ base, end }) => base < header.end && header.end <= end))
         throw new RepairAbandoned('the hole may contain the last copy of another batch');
     }
   });

@@ -140,7 +140,7 @@ export async function tracedByDonors(
   // A donor would take its twin of a batch that does not fit this log for a damaged copy.
   const fitting = linked.filter(({ header }) => header.end <= hole.end && misnamed(header, log.facts) === null);
   // The other log may have rotted before its block was misplaced.
-  if ((await compareChain(log, fitting, witnesses)) === null) return [];
+  if ((await compareChain(log, linked, witnesses)) === null) return [];
   const sought = [...new Set([...needed, ...fitting])].slice(0, TRACES_MAX);
   const { end } = endsOf(needed)[0].header;
   const range = firstTermOf(log.facts, { base: offset(end - 1), end: offset(end) });

@@ -25,10 +25,10 @@ async function retry(copy: Copy, donors: () => readonly Donor[]): Promise<void> 
 }
 
 describe.each([false, true])("another log's batches inside a hole (compact: %s)", (compact) => {
-  async function misplace(fill = 0) {
+  async function misplace(fill = 0, at = 250) {
     const copies = await Copy.many(3, BATCHES, { ...NO_INDEX, compact });
     const foreign = [10, 12].map((base) => makeBatch(base, 1, { records: 2, bytes: 150, fill: 255 }).bytes);
-    const block = Buffer.concat([Buffer.alloc(250, fill), ...foreign, Buffer.alloc(250, fill)]);
+    const block = Buffer.concat([Buffer.alloc(at, fill), ...foreign, Buffer.alloc(500 - at, fill)]);
     overwriteAtRest(copies[0].disk, pathOf(copies[0]), 800, block);
     return copies;
   }
@@ -93,7 +93,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
   });
 
   it('are not used because a peer has a rotted copy of them', async () => {
-    const [copy, donor, third] = await misplace();
+    const [copy, donor, third] = await misplace(0, 240);
     overwriteAtRest(copy.disk, pathOf(copy), 1300, Buffer.alloc(50));
     overwriteAtRest(
       donor.disk,
