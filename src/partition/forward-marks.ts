@@ -18,6 +18,10 @@ export class ForwardMarks {
   /** The marks that this replica does not know to be settled, in log order. */
   readonly #unsettled = new Set<ForwardMark>();
 
+  get size(): number {
+    return this.#marks.size;
+  }
+
   get unsettled(): ReadonlySet<ForwardMark> {
     return this.#unsettled;
   }
@@ -49,9 +53,10 @@ export class ForwardMarks {
     }
   }
 
-  /** Only between terms: within one, a settled mark stops a delayed repeat from a deposed source. */
-  forgetSettled(): void {
-    for (const [source, mark] of this.#marks) if (!this.#unsettled.has(mark)) this.#marks.delete(source);
+  /** Only between terms, or for deleted sources: otherwise a settled mark stops a delayed repeat from a deposed source. */
+  forgetSettled(applies: (id: ForwardId) => boolean = () => true): void {
+    for (const [source, mark] of this.#marks)
+      if (!this.#unsettled.has(mark) && applies(mark.id)) this.#marks.delete(source);
   }
 
   clear(): void {

@@ -187,18 +187,26 @@ describe('timers', () => {
   });
 });
 
-it('a target appends only in the term that the source named, and stands by a refusal', async () => {
+it('a target appends only in the term that the source named, stands by a refusal, and forgets a deleted source', async () => {
   await story(
     async (rig, stage) => {
       await rig.topic('out', { configs: { 'max.message.bytes': '200' } });
       await rig.read('out');
       const partition = present(stage.cluster.replica(1, 'out', 0), 'the target');
       const term = present(partition.leading, 'leadership').term;
-      const target = new ForwardTarget({ engine: rig.node().queueEngine, clock: rig.node().options.ports.clock });
+      await rig.topic('source');
+      const node = rig.node();
+      const topicId = present(node.image().topicsByName.get('source'), 'the source').id;
+      const target = new ForwardTarget({
+        engine: node.queueEngine,
+        clock: node.options.ports.clock,
+        image: () => node.image(),
+      });
       const append = async (sequence: number, bytes: number, targetTerm: number = term) => {
-        const id = { topicId: 'source', partition: 0, group: '', metadataOffset: 0, term: 1, sequence };
+        const id = { topicId, partition: 0, group: '', metadataOffset: 0, term: 1, sequence };
         const batch = buildForwardedBatch(id, [{ key: null, value: Buffer.alloc(bytes), timestamp: 1 }]);
-        return (await rig.ok(target.append(partition, { targetTerm, batch, hasKeylessRecord: true }))).kind;
+        const result = await stage.wait(target.append(partition, { targetTerm, batch, hasKeylessRecord: true }));
+        return result.kind === 'ok' ? result.value.kind : result.code;
       };
       const outcomes = [
         await append(1, 1, term - 1),
@@ -208,6 +216,9 @@ it('a target appends only in the term that the source named, and stands by a ref
         await append(2, 1),
       ];
       expect(outcomes).toEqual(['other-term', 'appended', 'appended', 'refused', 'refused']);
+      await stage.wait(stage.admin.deleteTopic('source'));
+      await stage.cluster.until(() => partition.producers.state.forwards.size === 0, 5000, 'the mark is forgotten');
+      expect(await append(1, 1)).toBe('unavailable');
       expect(partition.logEnd).toBe(1);
     },
     { nodes: 1 },

@@ -36,6 +36,7 @@ export class TopicTotals {
     if (queueMode(topic) === 'queue') {
       const number = queueNumber(topic.id);
       this.#queueNumbers.set(number, (this.#queueNumbers.get(number) ?? 0) + sign);
+      if (this.#queueNumbers.get(number) === 0) this.#queueNumbers.delete(number);
     } else if (sign > 0) this.names.set(collisionKey(topic.name), topic.name);
     else this.names.delete(collisionKey(topic.name));
   }

@@ -56,7 +56,8 @@ export class JobIds {
     if (queueMode(topic) !== 'queue' || topic.partitions.length > PARTITIONS_MAX) return;
     const number = queueNumber(topic.id);
     const others = this.#topics.get(number)?.filter((name) => name !== topic.name) ?? [];
-    this.#topics.set(number, exists ? [...others, topic.name] : others);
+    if (!exists && others.length === 0) this.#topics.delete(number);
+    else this.#topics.set(number, exists ? [...others, topic.name] : others);
     if (exists) this.#numbers.set(topic.name, number);
     else this.#numbers.delete(topic.name);
   }

@@ -72,6 +72,7 @@ export class PinRelease {
     this.#pinned.clear();
     for (const partition of partitions) {
       const { failed, state } = partition.producers;
+      state.forwards.forgetSettled((id) => wasDeleted(this.#context.image(), id.topicId, id.metadataOffset));
       if (failed || state.forwards.unsettled.size === 0) continue;
       this.onPinned(partition);
       for (const mark of state.forwards.unsettled) {

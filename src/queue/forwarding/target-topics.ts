@@ -31,6 +31,8 @@ export class TargetTopics {
     const topic = this.#context.image().topicsByName.get(name);
     if (topic !== undefined) return topic.internal ? { refusal: `topic ${name} is internal` } : topic;
     if (known !== undefined && known.until > this.#context.clock.now()) return known;
+    this.#forgetExpired();
+    this.#missing.delete(name);
     this.#missing.set(name, 'pending');
     void (create ? this.#create(name) : this.#waitFor(name)).then((refusal) => {
       if (refusal === null) this.#missing.delete(name);
@@ -38,6 +40,14 @@ export class TargetTopics {
       this.#onResolved();
     });
     return 'pending';
+  }
+
+  /** Oldest first. Senders choose the names, and most never recur. */
+  #forgetExpired(): void {
+    for (const [name, known] of this.#missing) {
+      if (known === 'pending' || known.until > this.#context.clock.now()) return;
+      this.#missing.delete(name);
+    }
   }
 
   async #waitFor(name: string): Promise<string | null> {

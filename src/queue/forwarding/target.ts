@@ -12,13 +12,14 @@ import type { Leading, Partition } from '../../partition/index.ts';
 import { bytesMaxOf } from '../engine/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
+import { wasDeleted } from './context.ts';
 import type { AppendRequest, AppendResponse, ForwardingContext } from './context.ts';
 
 const APPENDED = ok<AppendResponse>({ kind: 'appended' });
 const NOT_READY = queueError('unavailable', 'the target cannot append now');
 const FULL = queueError('full', 'the target queue is at its length limit');
 
-type TargetContext = Pick<ForwardingContext, 'clock' | 'engine'>;
+type TargetContext = Pick<ForwardingContext, 'clock' | 'engine' | 'image'>;
 
 type Refused = Extract<AppendResponse, { readonly kind: 'refused' }>;
 
@@ -57,6 +58,8 @@ export class ForwardTarget {
         return partition.whenCommitted(offset(mark.end), (result) =>
           resolve(result === 'reached' ? APPENDED : NOT_READY),
         );
+      // Its mark may be forgotten, so this could be a repeat.
+      if (this.#isFromDeleted(id)) return resolve(NOT_READY);
       const refused = this.#refusal(
         leading,
         id,
@@ -70,11 +73,17 @@ export class ForwardTarget {
     });
   }
 
+  #isFromDeleted({ topicId, metadataOffset }: ForwardId): boolean {
+    return wasDeleted(this.#context.image(), topicId, metadataOffset);
+  }
+
   #refusal(leading: Leading, id: ForwardId, response: Refused | null): Refused | null {
     const refusals = this.#refusals.get(leading) ?? new Map<string, Refusal>();
     this.#refusals.set(leading, refusals);
     const earlier = refusals.get(forwardSource(id));
     if (earlier !== undefined && !isAfter(id, earlier.id)) return earlier.response;
+    if (response !== null && earlier === undefined)
+      for (const [source, each] of refusals) if (this.#isFromDeleted(each.id)) refusals.delete(source);
     if (response !== null) refusals.set(forwardSource(id), { id, response });
     return response;
   }

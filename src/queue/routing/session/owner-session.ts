@@ -274,7 +274,11 @@ export class OwnerSession extends SessionPublishes implements api.Session {
       session: {
         onSettling: (settled) => this.#settling.set(topic, settled),
         onCancel: () => presence?.leave() ?? Promise.resolve(),
-        onClosed: () => consumer && this.#consumers.delete(consumer),
+        onClosed: () => {
+          if (consumer) this.#consumers.delete(consumer);
+          const last = this.#settling.get(topic);
+          void last?.then(() => this.#settling.get(topic) === last && this.#settling.delete(topic));
+        },
       },
     });
     if (started.kind === 'error') return explain(this.#parts, name, started);
