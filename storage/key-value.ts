@@ -38,6 +38,8 @@ export interface KeyRange {
 }
 
 export interface KeyValue {
+  /** On disk, a few seconds ago. */
+  readonly sizeBytes?: number;
   get(key: string): Promise<Uint8Array | null>;
   /** Ascending by key. */
   range(range: KeyRange): Promise<readonly (readonly [key: string, value: Uint8Array])[]>;
@@ -48,6 +50,8 @@ export interface KeyValue {
 export type KeyValueReader = Pick<KeyValue, 'get' | 'range'>;
 
 export interface OpenedKeyValue extends KeyValue {
+  /** Files have grown that only closing and opening the store shrinks. */
+  readonly needsReopen?: boolean;
   /** Blocks the event loop while it reads. Throws {@link KeyValueError}. */
   getSync(key: string): Uint8Array | null;
   /** Deletes a range of keys, neither atomically nor durably. */

@@ -6,13 +6,16 @@
  * and the node's answer to it is to stop.
  */
 import { Level } from 'level';
+import type { Clock } from './clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { KeyValueError } from './key-value.ts';
 import type { KeyRange, KeyValueChange, KeyValueErrorKind, KeyValueOpener, OpenedKeyValue } from './key-value.ts';
+import { LevelCompactor } from './level-compactor.ts';
+import type { LevelTables } from './level-compactor.ts';
 import { IS_WINDOWS } from './node-disk-windows.ts';
 import { NodeDisk } from './node-disk.ts';
 
-type Database = Level<string, Uint8Array>;
+type Database = Level<string, Uint8Array> & LevelTables;
 type Directory = Pick<DiskFile, 'datasync' | 'close'>;
 
 /** The store holds kilobytes: small buffers keep an idle node small. */
@@ -52,12 +55,22 @@ class LevelKeyValue implements OpenedKeyValue {
   readonly #path: string;
   readonly #database: Database;
   readonly #directory: Directory;
+  readonly #compactor: LevelCompactor | null;
   #closed: Promise<unknown> | null = null;
 
-  constructor(path: string, database: Database, directory: Directory) {
+  constructor(path: string, database: Database, directory: Directory, compactor: LevelCompactor | null) {
+    this.#compactor = compactor;
     this.#directory = directory;
     this.#path = path;
     this.#database = database;
+  }
+
+  get sizeBytes(): number {
+    return this.#compactor?.sizeBytes ?? 0;
+  }
+
+  get needsReopen(): boolean {
+    return this.#compactor?.needsReopen ?? false;
   }
 
   async get(key: string): Promise<Uint8Array | null> {
@@ -72,8 +85,9 @@ class LevelKeyValue implements OpenedKeyValue {
     }
   }
 
-  clear({ from, to }: { readonly from: string; readonly to: string }): Promise<void> {
-    return refined(this.#path, this.#database.clear({ gte: from, lt: to }));
+  async clear({ from, to }: { readonly from: string; readonly to: string }): Promise<void> {
+    await refined(this.#path, this.#database.clear({ gte: from, lt: to }));
+    this.#compactor?.onCleared(await refined(this.#path, this.#database.approximateSize(from, to)));
   }
 
   range(range: KeyRange): Promise<readonly (readonly [key: string, value: Uint8Array])[]> {
@@ -100,9 +114,11 @@ class LevelKeyValue implements OpenedKeyValue {
       else batch.del(change.key);
     }
     await batch.write({ sync });
+    this.#compactor?.onApplied(changes);
   }
 
   async close(): Promise<void> {
+    await this.#compactor?.close();
     this.#closed ??= refined(this.#path, Promise.all([this.#database.close(), this.#directory.close()]));
     await this.#closed;
   }
@@ -111,24 +127,29 @@ class LevelKeyValue implements OpenedKeyValue {
 /** Opens LevelDB stores. Rejects with {@link KeyValueError}: `locked` while another process holds the directory. */
 export class LevelKeyValueOpener implements KeyValueOpener {
   readonly #disk: Disk;
+  readonly #clock: Clock | null;
 
-  constructor(disk: Disk = new NodeDisk()) {
+  /** Without a clock, the stores are neither compacted in the background nor measured. */
+  constructor(disk: Disk = new NodeDisk(), clock: Clock | null = null) {
+    this.#clock = clock;
     this.#disk = disk;
   }
 
   async openKeyValue(path: string, options?: { readonly large: boolean }): Promise<OpenedKeyValue> {
     if (await refined(path, this.#lacksCurrent(path)))
       throw new KeyValueError('damaged', path, 'the file CURRENT is missing');
-    const database: Database = new Level<string, Uint8Array>(path, {
+    const database = new Level<string, Uint8Array>(path, {
       keyEncoding: 'utf8',
       valueEncoding: 'view',
       cacheSize: CACHE_BYTES,
       writeBufferSize: WRITE_BUFFER_BYTES,
       ...(options?.large === true ? LARGE_STORE : {}),
-    });
+    }) as Database;
     await refined(path, database.open());
     try {
-      return new LevelKeyValue(path, database, await this.#openDirectory(path));
+      const directory = await this.#openDirectory(path);
+      const compactor = this.#clock && new LevelCompactor(database, path, this.#disk, this.#clock);
+      return new LevelKeyValue(path, database, directory, compactor);
     } catch (error) {
       await database.close();
       throw keyValueError(error, path);

@@ -82,6 +82,8 @@ export interface StoreStatus {
   /** Some write was refused for lack of space, or would be. */
   readonly isFull: boolean;
   readonly openFiles: number;
+  /** The size of the key-value store. */
+  readonly metaBytes: number;
   readonly quarantine: readonly QuarantineEntry[];
 }
 

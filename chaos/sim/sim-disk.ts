@@ -84,6 +84,8 @@ export class SimDisk {
   /** For checkers: called right before a process deletes, renames, replaces, truncates or overwrites a file or directory. */
   beforeDestroy: ((operation: DiskOperation, path: string) => void) | null = null;
   readonly faults = new DiskFaults();
+  /** After so many batches, a key-value store asks to be reopened. */
+  reopenAfterBatches = Number.POSITIVE_INFINITY;
   readonly chance: Random;
   #root = new SimDirectory();
   #nextFile = 0;

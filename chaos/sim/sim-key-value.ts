@@ -65,6 +65,12 @@ class Store implements DirectoryStore {
   #unsynced: (readonly KeyValueChange[])[] = [];
   #sorted: string[] | null = null;
 
+  get sizeBytes(): number {
+    let bytes = 0;
+    for (const [key, value] of this.#live) bytes += key.length + value.length;
+    return bytes;
+  }
+
   get(key: string): Uint8Array | null {
     const value = this.#live.get(key);
     return value === undefined ? null : new Uint8Array(value);
@@ -240,6 +246,7 @@ class SimKeyValue implements OpenedKeyValue {
   readonly #path: string;
   readonly #batches: Queued[] = [];
   #closed = false;
+  #applied = 0;
   /** A failed write: LevelDB refuses all later ones until it is opened again. */
   #broken: KeyValueError | null = null;
 
@@ -249,6 +256,14 @@ class SimKeyValue implements OpenedKeyValue {
     this.#store = store;
     this.#path = path;
     life.onEnd(() => this.#settleAtDeath());
+  }
+
+  get sizeBytes(): number {
+    return this.#store.sizeBytes;
+  }
+
+  get needsReopen(): boolean {
+    return this.#applied >= this.#disk.reopenAfterBatches;
   }
 
   get(key: string): Promise<Uint8Array | null> {
@@ -323,6 +338,7 @@ class SimKeyValue implements OpenedKeyValue {
     } else if (this.#disk.isFull) this.#broken = new KeyValueError('full', this.#path, `no space for ${this.#path}`);
     if (this.#broken !== null) return reject(this.#broken);
     this.#store.apply(changes, sync);
+    this.#applied += 1;
     this.#disk.watch?.(operation, 'done', this.#path);
     if (this.#life.alive) resolve();
   }

@@ -53,7 +53,7 @@ export function realClientPorts(): ClientPorts {
 const KEY_VALUES: LogPorts['keyValues'] = {
   async openKeyValue(...args) {
     const { LevelKeyValueOpener } = await import('../../storage/level-key-value.ts');
-    return await new LevelKeyValueOpener().openKeyValue(...args);
+    return await new LevelKeyValueOpener(new NodeDisk(), realPorts().clock).openKeyValue(...args);
   },
 };
 

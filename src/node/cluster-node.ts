@@ -742,6 +742,8 @@ export class ClusterNode implements NodeServices {
     this.serving.onLifecycle();
     if (state === 'serving') this.#discovery.stop();
     if (state === 'serving') this.scrub.start();
+    if (state === 'serving')
+      void Promise.all([this.queueEngine.openIfPresent(), this.operations.traces.openIfPresent()]);
     if (state === 'superseded') this.options.onEnd({ kind: 'superseded' });
   }
 

@@ -45,7 +45,7 @@ export function realPorts(
       clock,
       random: nodeRandom(),
       disk: zeroCopy && HAS_SENDFILE ? new SendfileDisk(clock, sink) : new NodeDisk(clock),
-      keyValues: new LevelKeyValueOpener(),
+      keyValues: new LevelKeyValueOpener(new NodeDisk(), clock),
       network,
       tlsClient: async (pems) => network.secured((await loadTls()).clientSecurity(pems)),
       worker: (bundle, timeoutMs) => new NodeWorker(bundle, timeoutMs),

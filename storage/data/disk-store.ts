@@ -344,6 +344,7 @@ export class DiskStore implements Store {
       freeBytes: host.freeBytes,
       isFull: host.isFull,
       openFiles: files.openFiles,
+      metaBytes: this.#parts.meta.sizeBytes,
       quarantine: this.#parts.quarantine.entries,
     };
   }

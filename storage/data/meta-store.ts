@@ -47,6 +47,10 @@ export class MetaStore implements KeyValue {
     return this.#gaveUp;
   }
 
+  get sizeBytes(): number {
+    return this.#keyValue?.sizeBytes ?? 0;
+  }
+
   /** From now on batches wait for space. */
   beginToWait(): void {
     this.#waits = true;

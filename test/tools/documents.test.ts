@@ -129,7 +129,7 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
     'docs/operate/monitoring.md',
     '| metric | type | meaning |',
     [
-      ...['node-metrics', 'integrity-view']
+      ...['node-metrics', 'node-sizes', 'integrity-view']
         .map((name) => read(`src/protocols/http/${name}.ts`))
         .join('')
         .matchAll(/\b(gauge|counter|histogram)\(\s*'(?<name>\w+)',\s*'(?<help>[^']+)'/g),

@@ -14,6 +14,7 @@ export type {
 } from './admin-view.ts';
 export { adminRoutes, currentMetrics } from './admin-routes.ts';
 export { serveRoutes } from './admin-server.ts';
+export { nodeSizes } from './node-sizes.ts';
 export { NodeView } from './node-view.ts';
 export { Inspection } from './inspection/inspection.ts';
 export type { PartitionHistoryView, RebalanceHistoryView } from './inspection/inspection.ts';

@@ -45,6 +45,7 @@ import {
   scheduleMetrics,
   workloadMetrics,
 } from './node-metrics.ts';
+import { sizeMetrics } from './node-sizes.ts';
 import type { ObservedNode } from './observed-node.ts';
 import { refusedSends } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
@@ -116,6 +117,7 @@ export class NodeView implements AdminView {
       ...scheduleMetrics(this.#node),
       ...temporaryQueueMetrics(this.#node),
       ...protocolMetrics(this.#node),
+      ...sizeMetrics(this.#node),
       ...this.#node.mirrors.metrics(),
     ];
   }

@@ -38,6 +38,10 @@ export class NodeOperations {
     return this.#instanceOf(NodeSchedules);
   }
 
+  get traces(): Lookup['traces'] {
+    return this.#instanceOf(Lookup).traces;
+  }
+
   /** Changes and denials are audited under `request`. Cheap: make one per connection or request. */
   as(caller: Caller, request: string, { evenIfFenced = false } = {}): Operations {
     const { security, serving } = this.#options;

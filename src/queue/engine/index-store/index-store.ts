@@ -28,6 +28,9 @@ export interface IndexFile {
   readonly generation: number;
 }
 
+/** A read while the store is being reopened. The state in memory may be half changed, but the last checkpoint is intact. */
+export class IndexUnavailable extends IndexDamaged {}
+
 const PAGES_PER_STEP = 16;
 
 const sortable = (value: number): string => value.toString(36).padStart(9, '0');
@@ -40,6 +43,7 @@ export class IndexStore {
   readonly #generations = new Map<string, number>();
   #store: OpenedKeyValue | null = null;
   #failed = false;
+  #isReopening = false;
   #work: Promise<unknown> = Promise.resolve();
 
   constructor(options: IndexStoreOptions) {
@@ -49,6 +53,10 @@ export class IndexStore {
   /** The partitions that have an index. */
   get partitions(): readonly string[] {
     return [...this.#generations.keys()];
+  }
+
+  get sizeBytes(): number {
+    return this.#store?.sizeBytes ?? 0;
   }
 
   /** Never rejects: a store that cannot be opened is empty and has failed. `wipe` deletes it first. */
@@ -120,10 +128,24 @@ export class IndexStore {
         if (changes.length % PAGES_PER_STEP === 0 && budget.exhausted()) await budget.nextSlice();
       }
       await this.#store?.apply(changes, { sync: false });
+      if (this.#store?.needsReopen === true) await this.#reopen(this.#store);
     });
   }
 
+  async #reopen(store: OpenedKeyValue): Promise<void> {
+    const { keyValues, path } = this.#options;
+    this.#store = null;
+    this.#isReopening = true;
+    try {
+      await store.close();
+      this.#store = await keyValues.openKeyValue(path, { large: true });
+    } finally {
+      this.#isReopening = false;
+    }
+  }
+
   #get(key: string): Uint8Array | null {
+    if (this.#isReopening) throw new IndexUnavailable('the index store is being reopened');
     try {
       return this.#store?.getSync(key) ?? null;
     } catch (error) {

@@ -4,5 +4,5 @@ export { IndexDamaged, Pager, unlessDamaged } from './pager.ts';
 export type { PagerPosition, PageWrites } from './pager.ts';
 export { Table } from './table.ts';
 export type { Row, TableRoot } from './table.ts';
-export { IndexStore } from './index-store.ts';
+export { IndexStore, IndexUnavailable } from './index-store.ts';
 export type { IndexFile } from './index-store.ts';

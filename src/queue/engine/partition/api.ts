@@ -268,6 +268,8 @@ export interface QueueEngine {
   readonly registry: SubscriptionRegistry;
   readonly forwardCheck: ForwardCheck;
   readonly transient: Pick<TransientQueues, 'has' | 'keep'>;
+  /** The size of the index store on disk. */
+  readonly indexBytes: number;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
   /** Like `leader`, but waits while the state is loading, unless that stops at a hole. */

@@ -1,7 +1,7 @@
 /** The queue engine of a node: its queue partitions and the index store that they share. Idle until the first queue appears. */
 import { millis } from '../../../../raft/index.ts';
 import type { DiskError, KeyValueError, Timer } from '../../../../storage/index.ts';
-import { QUEUE_INDEX_DIRECTORY, WorkBudget } from '../../../../storage/index.ts';
+import { orDiskError, QUEUE_INDEX_DIRECTORY, WorkBudget } from '../../../../storage/index.ts';
 import { topicChanges } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../../config/index.ts';
@@ -80,6 +80,10 @@ export class NodeQueueEngine implements QueueEngine {
       sink,
       leaderOf: (partition) => this.leader(partition),
     });
+  }
+
+  get indexBytes(): number {
+    return this.#store?.sizeBytes ?? 0;
   }
 
   leader(partition: Partition): QueueLeader | null {
@@ -166,6 +170,13 @@ export class NodeQueueEngine implements QueueEngine {
     else this.#opening ??= this.#open(false);
   }
 
+  /** Opens a store whose queues are all gone, so that its space comes back. Call this once the image is current. */
+  async openIfPresent(): Promise<void> {
+    if (this.#opening !== null) return;
+    const exists = await orDiskError(this.#options.ports.disk.exists(this.#path));
+    if (exists === true && !this.#closed) this.#opening ??= this.#open(false);
+  }
+
   /** Call this after the hosted partitions have followed the image. */
   onImage(image: MetadataImage): void {
     const before = this.#image;
@@ -202,6 +213,10 @@ export class NodeQueueEngine implements QueueEngine {
     await this.#store?.close();
   }
 
+  get #path(): string {
+    return `${this.#options.config.dataDirectory}/${QUEUE_INDEX_DIRECTORY}`;
+  }
+
   #configure(hosted: QueuePartition): void {
     this.#reconcile(hosted);
     hosted.configure();
@@ -222,13 +237,13 @@ export class NodeQueueEngine implements QueueEngine {
   }
 
   async #open(wipe: boolean): Promise<void> {
-    const { config, ports, image } = this.#options;
+    const { ports, image } = this.#options;
     const failed = this.#store;
     this.#store = null;
     for (const hosted of this.#partitions.values()) hosted.useStore(null);
     await failed?.close();
     const store = new IndexStore({
-      path: `${config.dataDirectory}/${QUEUE_INDEX_DIRECTORY}`,
+      path: this.#path,
       disk: ports.disk,
       keyValues: ports.keyValues,
       budget: WorkBudget.of(ports.clock),

@@ -15,7 +15,7 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
 import { duplicateChanges } from '../dedupe/index.ts';
-import { unlessDamaged } from '../index-store/index.ts';
+import { IndexUnavailable, unlessDamaged } from '../index-store/index.ts';
 import type { IndexFile, IndexStore } from '../index-store/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
@@ -337,7 +337,11 @@ export class QueuePartition implements QueueHooks {
   }
 
   #guard(action: () => void): void {
-    unlessDamaged(action, (error) => this.#reload(error.message));
+    unlessDamaged(action, (error) => this.#onDamage(error));
+  }
+
+  #onDamage(error: Error): void {
+    this.#reload(error instanceof IndexUnavailable ? null : error.message);
   }
 
   #resolveWaiting(): void {
@@ -473,7 +477,7 @@ export class QueuePartition implements QueueHooks {
       policyOf,
       onSubscription,
       schedule: () => this.#schedule(),
-      onDamage: (error) => (leader.closed ? undefined : this.#reload(error.message)),
+      onDamage: (error) => (leader.closed ? undefined : this.#onDamage(error)),
     });
     this.#leader = leader;
     this.#tail = null;

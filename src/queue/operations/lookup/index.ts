@@ -75,6 +75,10 @@ export class Lookup {
     );
   }
 
+  get traces(): Pick<TraceStore, 'openIfPresent' | 'sizeBytes'> {
+    return this.#store;
+  }
+
   close(): Promise<void> {
     return this.#store.close();
   }

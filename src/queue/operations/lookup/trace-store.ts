@@ -5,7 +5,7 @@
  * for diagnosis, and must never slow down or stop the queue that it describes.
  */
 import { millis } from '../../../../raft/index.ts';
-import { KeyValueError } from '../../../../storage/index.ts';
+import { KeyValueError, orDiskError } from '../../../../storage/index.ts';
 import type { KeyValueChange, OpenedKeyValue } from '../../../../storage/index.ts';
 import type { Clock, Disk, KeyValueOpener, LogSink, Timer } from '../../../platform/ports/index.ts';
 
@@ -55,6 +55,16 @@ export class TraceStore {
     this.#options = options;
   }
 
+  get sizeBytes(): number {
+    return this.#open?.store.sizeBytes ?? 0;
+  }
+
+  /** Only an open store gives back the space of deleted generations. */
+  async openIfPresent(): Promise<void> {
+    const { disk, path } = this.#options;
+    if ((await orDiskError(disk.exists(path))) === true) await this.#use((open) => this.#flush(open));
+  }
+
   /** Keys are ASCII. */
   add(key: string, value: string): void {
     if (this.#pendingBytes > PENDING_BYTES_MAX) {
@@ -96,9 +106,12 @@ export class TraceStore {
   #use<Result>(work: (open: OpenStore) => Promise<Result>): Promise<Result | null> {
     const { clock, log } = this.#options;
     const result = this.#last
-      .then(async () =>
-        this.#open === null && clock.now() < this.#opensAt ? null : work(this.#open ?? (await this.#openStore())),
-      )
+      .then(async () => {
+        if (this.#open?.store.needsReopen === true) await this.#release();
+        return this.#open === null && clock.now() < this.#opensAt
+          ? null
+          : work(this.#open ?? (await this.#openStore()));
+      })
       .catch(async (error: unknown) => {
         log.log('warn', 'the message trace store failed; traces will have gaps', { reason: String(error) });
         this.#damaged ||= error instanceof SyntaxError || (error instanceof KeyValueError && error.kind === 'damaged');

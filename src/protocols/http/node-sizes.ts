@@ -1,0 +1,78 @@
+/** The sizes of a node's structures that grow with use, for /metrics and the `year` chaos profile. See docs/internals/growth.md. */
+import type { Partition } from '../../partition/index.ts';
+import { gauge } from '../../platform/metrics/index.ts';
+import type { MetricSample } from '../../platform/metrics/index.ts';
+import type { NodeServices } from '../index.ts';
+
+/** By structure. */
+type Sizes = Readonly<Record<string, number>>;
+
+export interface NodeSizes {
+  readonly entries: Sizes;
+  readonly bytes: Sizes;
+}
+
+function sum<Item>(items: readonly Item[], sizeOf: (item: Item) => number): number {
+  return items.reduce((total, item) => total + sizeOf(item), 0);
+}
+
+function entries(node: NodeServices): Sizes {
+  const { topicsById, groupConfigs, routing } = node.image();
+  const { groups, transactions } = node.coordinators;
+  const partitions = node.hosting.all();
+  return {
+    topics: topicsById.size,
+    group_configs: groupConfigs.size,
+    exchanges: routing.exchanges.size,
+    bindings: routing.bindings.size,
+    declared_queues: routing.queues.size,
+    temporary_queues: node.routing.usage.temporaryQueues,
+    producers: sum(partitions, ({ producers }) => producers.state.size),
+    aborted_transactions: sum(partitions, ({ producers }) => producers.state.aborted.entries.length),
+    forward_marks: sum(partitions, ({ producers }) => producers.state.forwards.size),
+    groups: sum(groups.partitions(), (each) => [...each.groups()].length + each.consumers.size + each.shares.size),
+    transactional_ids: sum(transactions.partitions(), ({ image }) => image.size),
+    subscriptions: node.queueEngine.subscriptions().length,
+    dedupe_ids: sum(partitions, (each) => node.queueEngine.leader(each)?.dedupe?.idCount ?? 0),
+    connections: node.clients.connections.list().length,
+  };
+}
+
+function bytes(node: NodeServices): Sizes {
+  const { groups, transactions } = node.coordinators;
+  const logs = { topic_logs: 0, compacted_logs: 0, queue_logs: 0, internal_logs: 0 };
+  const kindOf = ({ id, settings, replica }: Partition): keyof typeof logs => {
+    if (node.image().topicsById.get(id.topicId)?.internal === true) return 'internal_logs';
+    if (settings.queue !== undefined) return 'queue_logs';
+    return replica.log.settings.compact ? 'compacted_logs' : 'topic_logs';
+  };
+  for (const partition of node.hosting.all()) logs[kindOf(partition)] += partition.replica.log.sizeBytes;
+  return {
+    ...logs,
+    metadata_log: node.metadata?.replica.log.sizeBytes ?? 0,
+    meta_store: node.options.store.status().metaBytes,
+    queue_index: node.queueEngine.indexBytes,
+    queue_trace: node.operations.traces.sizeBytes,
+    group_state: sum(groups.partitions(), ({ image }) => image.liveBytes),
+    transaction_state: sum(transactions.partitions(), ({ image }) => image.liveBytes),
+    sessions: node.clients.sessions.bytes,
+  };
+}
+
+export function nodeSizes(node: NodeServices): NodeSizes {
+  return { entries: entries(node), bytes: bytes(node) };
+}
+
+export function sizeMetrics(node: NodeServices): readonly MetricSample[] {
+  const sizes = nodeSizes(node);
+  return [
+    ...Object.entries(sizes.entries).map(([structure, size]) =>
+      gauge('state_entries', 'Entries in the tables that grow with use, by structure.', size, { structure }),
+    ),
+    ...Object.entries(sizes.bytes).map(([structure, size]) =>
+      gauge('state_bytes', 'Size of the logs, stores and tables that grow with use, by structure.', size, {
+        structure,
+      }),
+    ),
+  ];
+}

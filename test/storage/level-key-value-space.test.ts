@@ -1,0 +1,75 @@
+/** A real LevelDB store gives back the space of what is deleted or overwritten. */
+import { readdirSync, statSync, truncateSync } from 'node:fs';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { millis, seededRandom } from '../../raft/index.ts';
+import { NodeClock } from '../../src/platform/runtime/index.ts';
+import type { OpenedKeyValue } from '../../storage/index.ts';
+import { LevelKeyValueOpener } from '../../storage/level-key-value.ts';
+import { NodeDisk } from '../../storage/node-disk.ts';
+import { temporaryRig } from './temporary-rig.ts';
+
+const MIB = 1 << 20;
+const PAGE = seededRandom('page').bytes(4096);
+const KEYS = Array.from({ length: 12_000 }, (_, id) => `p/${String(id).padStart(9, '0')}`);
+const PATIENT = { timeout: 60_000 };
+
+async function write(store: OpenedKeyValue, value: Uint8Array | null): Promise<void> {
+  for (let at = 0; at < KEYS.length; at += 500) {
+    const changes = KEYS.slice(at, at + 500).map((key) =>
+      value === null ? { kind: 'delete' as const, key } : { kind: 'put' as const, key, value },
+    );
+    await store.apply(changes, { sync: false });
+  }
+}
+
+/** `prepare` gets a store without a compactor, as older releases had. */
+async function reopened(prepare: (store: OpenedKeyValue) => Promise<void>, disk = new NodeDisk()) {
+  const rig = await temporaryRig(new LevelKeyValueOpener());
+  const old = await rig.port.openKeyValue(rig.directory, { large: true });
+  await old.apply([{ kind: 'put', key: 'h/kept', value: PAGE }], { sync: false });
+  await prepare(old);
+  await old.close();
+  const [real, clock] = [new NodeClock(), new NodeClock()];
+  clock.now = () => millis(0);
+  clock.setTimer = (_delay, callback) => real.setTimer(millis(10), callback);
+  const store = await new LevelKeyValueOpener(disk, clock).openKeyValue(rig.directory, { large: true });
+  onTestFinished(() => store.close().then(() => rig.close()));
+  await expect.poll(() => store.sizeBytes, PATIENT).toBeGreaterThan(0);
+  const sizeOf = (name: string): number => statSync(`${rig.directory}/${name}`, { throwIfNoEntry: false })?.size ?? 0;
+  const bytes = (): number => readdirSync(rig.directory).reduce((sum, name) => sum + sizeOf(name), 0);
+  return { store, bytes, directory: rig.directory };
+}
+
+test.each([
+  ['deleted keys', (store: OpenedKeyValue) => write(store, null), 8],
+  ['a cleared range', (store: OpenedKeyValue) => store.clear({ from: 'p/', to: 'p0' }), 1],
+  [
+    'values that shrank',
+    (store: OpenedKeyValue) => write(store, PAGE.subarray(0, 9)).then(() => write(store, PAGE.subarray(0, 8))),
+    2,
+  ],
+])('the space of %s comes back', async (_what, free, leftMiB) => {
+  const { store, bytes } = await reopened((old) => write(old, PAGE));
+  expect(store.sizeBytes).toBeGreaterThan(45 * MIB);
+  await free(store);
+  await expect.poll(() => Math.max(bytes(), store.sizeBytes ?? 0), PATIENT).toBeLessThan(leftMiB * MIB);
+  expect(store.getSync('h/kept')).toHaveLength(PAGE.length);
+});
+
+test('a store that has already grown shrinks without a write, once the disk has room for that', async () => {
+  const disk = new NodeDisk();
+  const free = vi.spyOn(disk, 'freeBytes').mockResolvedValue(MIB);
+  const { bytes } = await reopened((old) => write(old, PAGE).then(() => write(old, null)), disk);
+  expect(bytes()).toBeGreaterThan(16 * MIB);
+  free.mockRestore();
+  await expect.poll(bytes, PATIENT).toBeLessThan(MIB);
+});
+
+test('a long LOG asks for a reopen, and a long LOG.old is deleted', async () => {
+  const { store, directory } = await reopened(() => Promise.resolve());
+  expect(store.needsReopen).toBe(false);
+  for (const name of ['LOG', 'LOG.old']) truncateSync(`${directory}/${name}`, 17 * MIB);
+  await store.apply([{ kind: 'delete', key: 'a' }], { sync: false });
+  await expect.poll(() => readdirSync(directory), PATIENT).not.toContain('LOG.old');
+  expect(store.needsReopen).toBe(true);
+});
