@@ -88,6 +88,7 @@ const campaigns = [
   'test/simulation/{impaired-node,compaction,forwarding-backlogs,repair,repair-full-disk,group-migration}.test.ts',
   'test/chaos/machine/check-machine.test.ts',
   'test/chaos/{explore,report/page,nemesis/constant-graph}.test.ts',
+  'test/chaos/year.test.ts',
   'test/fuzz/fuzz.test.ts',
   'test/package/canaries.test.ts',
   'test/chaos/workload/**/*.test.ts',

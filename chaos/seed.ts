@@ -19,9 +19,10 @@ import {
 import { campaign, FAULT_NAMES, shrinkRun, smallerShapes } from './nemesis/index.ts';
 import type { CampaignShape, FixedShape, RunResult, ShapeOptions, Shrinkable, ShrinkOptions } from './nemesis/index.ts';
 import { Recorder } from './report/index.ts';
-import type { NodeRecorder } from './report/index.ts';
+import type { NodeRecorder, SizeSeries } from './report/index.ts';
 import { drawRotShape, ROT_FAULT_NAMES, ROT_MARKERS, rotCampaign, smallerRotShapes } from './rot/index.ts';
 import type { Decision } from './schedule/index.ts';
+import { drawYearShape, smallerYearShapes, YEAR_FAULT_NAMES, YEAR_MARKERS, yearCampaign } from './year/index.ts';
 
 /** A profile with its own shape and run. `--faults`, `--nodes` and `--ms` fix the shape's `faults`, `nodes` and `milliseconds`. */
 export interface OwnProfile<Shape> {
@@ -74,11 +75,18 @@ export const OWN_PROFILES = {
     faults: ROT_FAULT_NAMES,
     markers: ROT_MARKERS,
   },
+  year: {
+    run: yearCampaign,
+    draw: drawYearShape,
+    smallerShapes: smallerYearShapes,
+    faults: YEAR_FAULT_NAMES,
+    markers: YEAR_MARKERS,
+  },
 };
 
 export type OwnShape = ReturnType<(typeof OWN_PROFILES)[keyof typeof OWN_PROFILES]['draw']>;
 export type AnyShape = CampaignShape | OwnShape;
-export type SeedResult = RunResult<AnyShape>;
+export type SeedResult = RunResult<AnyShape> & { readonly sizes?: readonly SizeSeries[] };
 
 /** The parts of a shape that are not to be drawn. A replay's shape names its own profile. */
 export interface SeedShape {

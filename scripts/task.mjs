@@ -57,6 +57,11 @@ const TASKS = {
   'replace-nodes': ['bin', 'test/e2e/operations/replace-nodes.ts', 'replace three real nodes under load'],
   saturation: ['bin', 'bench/saturation.ts', 'write beside busy processes and expect no leader change'],
   'scrub:speed': ['bin', 'bench/scrub.ts', 'time partition verify, and a producer beside the scrub'],
+  soak: [
+    'bin',
+    'bench/soak/main.ts',
+    'live through a year on real nodes, and expect steady disk, heap and descriptors',
+  ],
   'testing:runners': ['all', 'test/e2e/testing/test-runners.ts', 'use flotilla/testing under other test runners'],
   'testing:start-stop': ['bin', 'test/e2e/testing/start-stop.ts', 'start and stop many test clusters'],
   'tls:migrate': ['bin', 'test/e2e/operations/migrate-to-tls.ts', 'move a running cluster to TLS'],

@@ -7,6 +7,8 @@ import { ConnectionClosed, HTTP_PORT } from '../wire/index.ts';
 import type { WireClient } from '../wire/index.ts';
 import type { Stage } from '../workload/index.ts';
 
+type Home = Pick<Stage, 'cluster' | 'lifeOf' | 'nodes' | 'random'>;
+
 const CONNECT_MS = 1000;
 const KEEPALIVE_MS = 1000;
 
@@ -16,11 +18,11 @@ export class User {
   readonly ports: Ports;
   /** Names its last request, for the report if it never finishes. */
   lastRequest: () => string = () => 'a request';
-  readonly #stage: Stage;
+  readonly #stage: Home;
   readonly #protocols: readonly ProtocolConfig[];
   readonly #hasKeepAlive: boolean;
 
-  constructor(stage: Stage, name: string, { hasKeepAlive = true } = {}) {
+  constructor(stage: Home, name: string, { hasKeepAlive = true } = {}) {
     this.#hasKeepAlive = hasKeepAlive;
     this.#stage = stage;
     this.#protocols = stage.cluster.config(1).protocols;

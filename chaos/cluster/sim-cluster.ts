@@ -63,7 +63,7 @@ const CLIENT = { requestTimeoutMs: 3000, connectTimeoutMs: 1000, callTimeoutMs: 
 export class SimCluster extends SimNodes {
   readonly #options: SimClusterOptions;
   readonly #running = new Map<number, RunningNode>();
-  readonly #ready = new Set<RunningNode>();
+  readonly #ready = new WeakSet<RunningNode>();
   /** Told to stop, and still at it, or dead before they were done. */
   readonly stopping = new Set<RunningNode>();
   readonly #clients: KafkaClient[] = [];

@@ -25,6 +25,10 @@ const SEEDS = 24;
 /** Of each other profile. Those of the embedded log are short. */
 const PROFILE_SEEDS = 2;
 const LOG_SEEDS = 8;
+/** A seed of `year` takes as long as dozens of others. */
+const OTHER_PROFILES = [...PROFILE_NAMES, ...Object.keys(OWN_PROFILES)].filter(
+  (name) => name !== 'default' && name !== 'year',
+);
 
 export async function check(args: readonly string[], cores: number, parts: RunParts): Promise<number> {
   const started = performance.now();
@@ -53,7 +57,7 @@ export async function check(args: readonly string[], cores: number, parts: RunPa
     process.stdout.write(`canaries caught after ${spent.toFixed(0)} s; running ${seeds} seeds starting at ${from}\n`);
     const brokers = await runSeeds('--seeds', seeds);
     if (brokers !== EXIT.nothing) return brokers;
-    for (const profile of [...PROFILE_NAMES.filter((name) => name !== 'default'), ...Object.keys(OWN_PROFILES)]) {
+    for (const profile of OTHER_PROFILES) {
       const count = String(Math.min(profile === 'log' ? LOG_SEEDS : PROFILE_SEEDS, Number(seeds)));
       process.stdout.write(`running ${count} seeds of the ${profile} profile\n`);
       const result = await runSeeds('--profile', profile, '--seeds', count);

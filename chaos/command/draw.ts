@@ -1,7 +1,7 @@
 /** `--html` of `chaos run` and `chaos replay`: runs one campaign with a recorder and writes its timeline. */
 import { appendFileSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { inWords } from '../checkers/index.ts';
-import { pageOf } from '../report/index.ts';
+import { pageOf, sizesPage } from '../report/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import { playSeed } from '../seed.ts';
 import type { SeedOptions, SeedResult } from '../seed.ts';
@@ -31,6 +31,13 @@ export async function drawCampaign(path: string, options: SeedOptions): Promise<
   for (const recorder of recorders) {
     writeFileSync(path, pageOf(recorder.picture(result, `Flotilla, seed ${options.seed}`, notes)));
     process.stderr.write(`wrote the timeline to ${path}; open it in a browser\n`);
+  }
+  if (result.sizes !== undefined) {
+    writeFileSync(
+      path,
+      sizesPage(`Flotilla, seed ${options.seed}`, [...notes, result.failure?.text ?? ''], result.sizes),
+    );
+    process.stderr.write(`wrote the sizes to ${path}; open it in a browser\n`);
   }
   return result;
 }

@@ -13,6 +13,8 @@ import { drawShape, FAULT_NAMES, LEFT_OUT, PROFILE_NAMES } from '../nemesis/inde
 import type { FixedShape } from '../nemesis/index.ts';
 import { OWN_PROFILES, ownProfile } from '../seed.ts';
 import type { AnyShape, OwnProfile, OwnShape, SeedShape } from '../seed.ts';
+import { invalidYearShape } from '../year/index.ts';
+import type { YearShape } from '../year/index.ts';
 
 /** Bad usage; the message is the user's. Exit code 64. */
 export class UsageError extends Error {
@@ -200,6 +202,8 @@ function readOwnShape(text: string, profile: OwnProfile<AnyShape>): Partial<OwnS
   checkNames('shape parameter', Object.keys(shape), Object.keys(known));
   checkNames('fault', shape.faults ?? [], profile.faults);
   if (known.profile === 'log') checkLogShape(shape as Partial<LogShape>);
+  const invalid = known.profile === 'year' ? invalidYearShape(shape as Partial<YearShape>) : null;
+  if (invalid !== null) throw new UsageError(`invalid --shape: ${invalid}`);
   return shape;
 }
 

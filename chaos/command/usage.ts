@@ -15,7 +15,8 @@ const PARTS: Readonly<Record<string, string>> = {
   --seed HEX                     run one seed and print its trace hash
   --html [FILE]                  with --seed: write its timeline (default run-SEED.html in --out)
   --profile P                    default, network, disk, clock, membership, transactions, queues, adapters, jobs, powerloss, upgrade,
-                                 machines, lasting, rot, beyond, mirror and backup (two clusters), or log (flotilla/log instead of brokers)
+                                 machines, lasting, rot, beyond, year, mirror and backup (two clusters),
+                                 or log (flotilla/log instead of brokers)
   --faults a,b                   inject only these faults
   --nodes N                      cluster size, 1 to 7
   --ms N                         duration of the fault phase in virtual milliseconds

@@ -1,0 +1,67 @@
+/** What the soak measures. The judged figures come from outside the nodes, so that it can judge older releases too. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Level } from 'level';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
+import { present } from '../../raft/index.ts';
+import { residentBytes } from '../node-processes.ts';
+import { diskMiB } from '../resource-samples.ts';
+
+const MIB = 2 ** 20;
+const PROBE = `
+if (require('node:worker_threads').isMainThread) {
+  const fs = require('node:fs');
+  require('node:v8').setFlagsFromString('--expose-gc');
+  const collect = require('node:vm').runInNewContext('gc');
+  const path = __dirname + '/' + process.pid;
+  const write = () => {
+    collect();
+    fs.writeFileSync(path + '.tmp', JSON.stringify(process.memoryUsage()));
+    fs.renameSync(path + '.tmp', path);
+  };
+  write();
+  setInterval(write, 5300).unref();
+}`;
+
+/** Returns a wrapper of `program` whose child processes write their memory use after a full collection into `directory`. */
+export function withHeapProbe(program: string, directory: string): string {
+  const [probe, wrapper] = [join(directory, 'probe.cjs'), join(directory, 'flotilla.cjs')];
+  writeFileSync(probe, PROBE);
+  const options = JSON.stringify(`--require ${JSON.stringify(probe)}`);
+  writeFileSync(
+    wrapper,
+    `process.env.NODE_OPTIONS = ${options}; import(process.argv[1] = ${JSON.stringify(program)});`,
+  );
+  return wrapper;
+}
+
+/** Summed over the nodes. */
+export async function sample(cluster: RealCluster, probes: string): Promise<ReadonlyMap<string, number>> {
+  const sizes = new Map<string, number>();
+  const add = (name: string, size: number): void => void sizes.set(name, (sizes.get(name) ?? 0) + size);
+  for (const { id, admin, dataDir } of cluster.nodes) {
+    const pid = present(cluster.pid(id), `the process of node ${id}`);
+    const memory = JSON.parse(readFileSync(join(probes, String(pid)), 'utf8')) as NodeJS.MemoryUsage;
+    add('disk MiB', diskMiB(dataDir));
+    add('heap MiB', memory.heapUsed / MIB);
+    add('descriptors', readdirSync(`/proc/${pid}/fd`).length);
+    add('buffers MiB', memory.arrayBuffers / MIB);
+    add('resident MiB', residentBytes(pid) / MIB);
+    for (const part of ['logs', 'journal', 'meta', 'queue-index']) add(`${part} MiB`, diskMiB(join(dataDir, part)));
+    const metrics = await (await fetch(`${admin}/metrics`)).text();
+    for (const [, unit, name, size] of metrics.matchAll(/^flotilla_state_(\w+)\{structure="(\w+)"\} (\S+)/gm))
+      add(`${name} ${unit}`, Number(size));
+  }
+  return sizes;
+}
+
+/** In MiB, for a node that is stopped. */
+export async function measureIndex(dataDir: string): Promise<{ readonly onDisk: number; readonly live: number }> {
+  const path = join(dataDir, 'queue-index');
+  const onDisk = diskMiB(path);
+  const store = new Level<string, Uint8Array>(path, { valueEncoding: 'view' });
+  let bytes = 0;
+  for await (const [key, value] of store.iterator()) bytes += key.length + value.length;
+  await store.close();
+  return { onDisk, live: bytes / MIB };
+}

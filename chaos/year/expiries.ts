@@ -1,0 +1,53 @@
+/** Y1: what should expire does, within a stated delay, and nothing expires early. */
+import { violated } from '../workload/index.ts';
+
+export interface Lifetime {
+  /** It exists for at least so many days. */
+  readonly kept: number;
+  /** It is gone after so many. */
+  readonly gone: number;
+}
+
+/** With the shipped settings. A record waits a week for its segment to be closed. Each step may take one daily check. */
+export const LIFETIMES = {
+  record: { kept: 7, gone: 17 },
+  overwrittenValue: { kept: 0, gone: 17 },
+  finishedJob: { kept: 0, gone: 17 },
+  group: { kept: 7, gone: 11 },
+  transactionalId: { kept: 7, gone: 11 },
+  producer: { kept: 1, gone: 4 },
+  expiringQueue: { kept: 6, gone: 10 },
+  replyTube: { kept: 0, gone: 4 },
+  connectionState: { kept: 0, gone: 4 },
+  durable: { kept: Infinity, gone: Infinity },
+} satisfies Record<string, Lifetime>;
+
+interface Expected extends Lifetime {
+  readonly what: string;
+  readonly exists: () => boolean;
+  days: number;
+  outageDays: number;
+}
+
+export class Expiries {
+  readonly #expected = new Set<Expected>();
+
+  expect(what: string, lifetime: Lifetime, exists: () => boolean): void {
+    this.#expected.add({ ...lifetime, what, exists, days: 0, outageDays: 0 });
+  }
+
+  /** Days without a running node may count towards an expiry, but need not. */
+  pass(days: number, kind: 'days' | 'outageDays'): void {
+    for (const each of this.#expected) each[kind] += days;
+  }
+
+  check(): void {
+    for (const each of this.#expected) {
+      const { what, days, outageDays, kept, gone } = each;
+      if (each.exists()) {
+        if (days >= gone) violated('Y1', `${what} still exists after ${days} days`);
+      } else if (days + outageDays < kept) violated('Y1', `${what} is gone after only ${days + outageDays} days`);
+      else this.#expected.delete(each);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Y2: steady use takes steady space. The workload repeats, so the live contents of every month are those of the second. A size
+ * whose smallest value in a later month is well above its largest in the second one holds something that is dead.
+ */
+import { nodeSizes } from '../../src/protocols/http/index.ts';
+import type { SimCluster } from '../cluster/index.ts';
+import type { SizeSeries } from '../report/index.ts';
+import type { SimNode } from '../sim/disk-tree.ts';
+import { violated } from '../workload/index.ts';
+
+const MONTH = 30;
+const FACTOR = 1.25;
+/** It keeps the few files that its largest burst needed. */
+const JOURNAL_FACTOR = 2;
+/** For each node. Offsets and ids get longer. */
+const SLACK = { entries: 1, files: 1, bytes: 512 };
+
+type Unit = keyof typeof SLACK;
+
+export class Growth {
+  readonly #cluster: SimCluster;
+  readonly #series = new Map<string, { readonly name: string; readonly unit: Unit; readonly values: number[] }>();
+  #days = 0;
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster;
+  }
+
+  get series(): readonly SizeSeries[] {
+    const nodes = this.#cluster.numbers().length;
+    return [...this.#series.values()].map(({ name, unit, values }) => {
+      const steady =
+        (name === 'journal/' ? JOURNAL_FACTOR : FACTOR) * Math.max(...values.slice(0, 2 * MONTH)) + nodes * SLACK[unit];
+      return { name, unit, values, limit: Math.ceil(steady) };
+    });
+  }
+
+  /** Once a day. Sizes are summed over the nodes, because some move with leaderships. */
+  sample(): void {
+    this.#days += 1;
+    for (const { values } of this.#series.values()) values.push(0);
+    for (const { node } of this.#cluster.nodes()) {
+      const sizes = nodeSizes(node);
+      for (const unit of ['entries', 'bytes'] as const)
+        for (const [name, size] of Object.entries(sizes[unit])) this.#add(name, unit, size);
+      this.#addFiles([], this.#cluster.machine(node.options.config.node).disk.find('/data'));
+    }
+  }
+
+  check(): void {
+    if (this.#days < 3 * MONTH) return;
+    const grown = this.series.flatMap(({ name, unit, values, limit }) => {
+      const least = Math.min(...values.slice(-MONTH));
+      return least > limit ? [`${name} has had at least ${least} ${unit} for a month, over its limit of ${limit}`] : [];
+    });
+    if (grown.length > 0) violated('Y2', grown.join('; '));
+  }
+
+  /** The disk also shows what a node has lost track of. Directories that differ only in numbers and ids count as one. */
+  #addFiles(path: readonly string[], entry: SimNode | null): void {
+    const name = path[0] === 'logs' ? `logs/${path[1]?.replace(/[-.\d].*/, '')}` : `${path[0]}/`;
+    if (path.length > 0) this.#add('data directory', 'files', 1);
+    if (entry?.kind === 'file') this.#add(name, 'bytes', entry.cache.size);
+    else for (const [part, child] of entry?.entries ?? []) this.#addFiles([...path, part], child);
+  }
+
+  #add(name: string, unit: Unit, size: number): void {
+    const key = `${name} ${unit}`;
+    const series = this.#series.get(key) ?? { name, unit, values: Array.from({ length: this.#days }, () => 0) };
+    this.#series.set(key, series);
+    series.values.push((series.values.pop() ?? 0) + size);
+  }
+}
