@@ -6,13 +6,24 @@
  * Admin addresses: the file of the local cluster, or what any node tells through the Kafka port as the read-only
  * broker config `flotilla.admin.address`.
  */
-import { AdminClient, ClientError, GroupAdmin, KafkaClient, parseAddress } from '../client/index.ts';
-import type { Address, ClientPorts, SaslLogin } from '../client/index.ts';
+import {
+  AdminClient,
+  ClientError,
+  DESCRIBE_NODE,
+  formatAddress,
+  GroupAdmin,
+  KafkaClient,
+  parseAddress,
+} from '../client/index.ts';
+import type { Address, ClientPorts, NodeDescription, SaslLogin } from '../client/index.ts';
+import { API_TABLE } from '../kafka-wire/index.ts';
 import type { ClusterStatusView, QuorumView } from '../protocols/http/index.ts';
 import { nearest } from '../config/index.ts';
 import { AdminServers } from './admin-servers.ts';
 import type { AdminRequest, AskAdmin } from './admin-servers.ts';
 import { CliError, cliErrorOf, EXIT } from './exit-code.ts';
+import { MajorityWatch } from './majority.ts';
+import { adminReport, kafkaReport } from './node-report.ts';
 import { invalidTopicName, isServing } from '../cluster/metadata/index.ts';
 
 /** The broker config that tells a node's admin address. */
@@ -70,15 +81,19 @@ export class ClusterAccess {
   readonly kafka: KafkaClient;
   readonly admin: AdminClient;
   readonly groups: GroupAdmin;
+  readonly majority: MajorityWatch;
   /** For one answer of a partition's leader, in milliseconds. */
   readonly leaderTimeoutMs: number;
   readonly #servers: AdminServers;
   readonly #options: AccessOptions;
   readonly #clients: KafkaClient[] = [];
+  /** By address. */
+  readonly #probes = new Map<string, KafkaClient>();
   #apiAddress: string | null = null;
 
   constructor(options: AccessOptions) {
     this.#options = options;
+    this.majority = new MajorityWatch(options.ports.clock);
     this.leaderTimeoutMs = Math.min(LEADER_SILENCE_MS, options.timeoutMs / 4);
     this.kafka = this.connect('flotilla-cli');
     this.admin = new AdminClient(this.kafka);
@@ -94,6 +109,7 @@ export class ClusterAccess {
       clientId,
       sasl,
       checksFirstNode: true,
+      onFirstNode: (address, found) => this.majority.observe(kafkaReport(address, found, this.#describeNode)),
       requestTimeoutMs: timeoutMs,
       callTimeoutMs: timeoutMs,
       connectTimeoutMs: Math.min(timeoutMs, 3000),
@@ -103,7 +119,8 @@ export class ClusterAccess {
   }
 
   close(): void {
-    for (const client of this.#clients) client.close();
+    this.majority.stop();
+    for (const client of [...this.#clients, ...this.#probes.values()]) client.close();
     this.#options.ask.close?.();
   }
 
@@ -176,6 +193,15 @@ export class ClusterAccess {
     if (!names.includes(name)) throw unknownName('topic', name, names);
   }
 
+  /** On a connection of its own, because a response would wait behind the command's pending request. */
+  readonly #describeNode = (address: Address): Promise<NodeDescription> => {
+    const [{ ports, sasl }, name] = [this.#options, formatAddress(address)];
+    const probe =
+      this.#probes.get(name) ?? new KafkaClient(ports, { bootstrap: [address], clientId: 'flotilla-cli', sasl });
+    this.#probes.set(name, probe);
+    return probe.any(API_TABLE.describeCluster.schema, DESCRIBE_NODE);
+  };
+
   async #anyStatus(): Promise<ClusterStatusView> {
     const { status } = await this.#servingNode(await this.#adminAddresses());
     const controller = status.brokers.find(({ node }) => node === status.controller);
@@ -190,6 +216,7 @@ export class ClusterAccess {
     const own = { address: first.address, status: first.answer as ClusterStatusView };
     const { brokers, node: self, clusterId } = own.status;
     this.#servers.setBrokers(brokers);
+    this.majority.observe(adminReport(own.address, own.status, this.#options.ask));
     if (hasCurrentView(own.status)) return own;
     const peers = brokers
       .filter(({ node }) => node !== self)

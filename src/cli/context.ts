@@ -5,6 +5,11 @@ import type { ClusterAccess } from './cluster-access.ts';
 import type { Format, Shown } from './output.ts';
 import { render } from './output.ts';
 
+export interface Screen {
+  readonly columns: number;
+  readonly rows: number;
+}
+
 export interface CliContext {
   readonly access: ClusterAccess;
   readonly format: Format;
@@ -18,6 +23,8 @@ export interface CliContext {
   note(text: string): void;
   /** Replaces the current line of standard error. Absent unless that is a terminal. */
   readonly progress?: (line: string) => void;
+  /** The current size of standard output. Absent unless that is a terminal that can be redrawn. */
+  readonly screen?: () => Screen;
   /** Calls back at the first Ctrl-C instead of ending. */
   onInterrupt(callback: () => void): void;
   /** Milliseconds since 1970. */

@@ -10,7 +10,7 @@ const TASKS: Readonly<Record<string, readonly string[]>> = {
   'AMQP and STOMP routing:': ['exchange', 'binding', 'vhost', 'policy'],
   'Configure and secure:': ['config', 'user', 'acl', 'quota', 'cert'],
   'Back up and migrate:': ['backup', 'mirror', 'definitions'],
-  'Diagnose:': ['doctor', 'explain', 'connection', 'log', 'wire'],
+  'Diagnose:': ['doctor', 'top', 'explain', 'connection', 'log', 'wire'],
 };
 
 function groupItems<Item extends Command | Option>(_all: Item[], visible: Item[]): Map<string, Item[]> {

@@ -3,7 +3,7 @@ import { seededRandom } from '../../raft/index.ts';
 import { NodeClock, NodeNetwork } from '../platform/runtime/index.ts';
 import { adminClient } from './admin-get.ts';
 import { ClusterAccess, parseBootstrap } from './cluster-access.ts';
-import type { CliContext } from './context.ts';
+import type { CliContext, Screen } from './context.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { adminAddress, findStarted, kafkaAddress } from './local-cluster.ts';
 import type { Format } from './output.ts';
@@ -93,6 +93,7 @@ export function openTerminal(format: Format): Terminal {
       }),
     note: (text) => void process.stderr.write(`${text}\n`),
     ...(process.stderr.isTTY ? { progress: replaceLine } : {}),
+    ...(process.stdout.isTTY && process.env['TERM'] !== 'dumb' ? { screen } : {}),
     onInterrupt: (callback) => {
       let interrupted = false;
       process.on('SIGINT', () => {
@@ -103,6 +104,10 @@ export function openTerminal(format: Format): Terminal {
     },
     now: () => Date.now(),
   };
+}
+
+function screen(): Screen {
+  return { columns: process.stdout.columns || 80, rows: process.stdout.rows || 24 };
 }
 
 function replaceLine(line: string): void {

@@ -182,7 +182,9 @@ function clusterCommands(on: (command: Command, work: Work) => void): readonly C
     return (await load()).clusterStatus(context, watch === undefined ? {} : { watch: watch === true ? 1 : watch });
   });
   const quorum = common(
-    cluster.command('quorum').description('show the role, term, offsets and lag of each node in the metadata quorum'),
+    cluster
+      .command('quorum')
+      .description('show the role, term, vote, offsets and lag of each node in the metadata quorum'),
   );
   on(quorum, async (context) => (await load()).clusterQuorum(context));
   const upgrade = common(
@@ -199,7 +201,7 @@ function clusterCommands(on: (command: Command, work: Work) => void): readonly C
   const describe = common(
     partition
       .command('describe')
-      .description('show the replication progress and ISR membership of each replica')
+      .description('show the role, term, vote, offsets and ISR membership of each replica')
       .argument('<topic>')
       .argument('<index>', 'partition number', wholeNumber('<index>', 0, PARTITIONS_MAX)),
   );
@@ -269,10 +271,9 @@ function groupCommands(on: (command: Command, work: Work) => void): readonly Com
     (await load()).listGroups(context),
   );
   on(
-    common(group.command('describe').description('show members, committed offsets and lag').argument('<group>')).option(
-      '--all-times',
-      'measure lag in seconds for all partitions, not only the 256 furthest behind',
-    ),
+    common(
+      group.command('describe').description('show the leader, members, committed offsets and lag').argument('<group>'),
+    ).option('--all-times', 'measure lag in seconds for all partitions, not only the 256 furthest behind'),
     async (context, [name = ''], options) => (await load()).describeGroup(context, name, options),
   );
   on(
@@ -377,7 +378,10 @@ export function buildProgram(setExitCode: SetExitCode): Command {
       });
       try {
         const args = all.slice(0, -2).flatMap((arg) => (typeof arg === 'number' ? String(arg) : arg));
-        const code = await work(context, args as readonly string[], options as Options);
+        const code = await context.access.majority.during(
+          () => work(context, args as readonly string[], options as Options),
+          (text) => context.note(text),
+        );
         if (typeof code === 'number') setExitCode(code);
       } finally {
         context.access.close();

@@ -1,5 +1,6 @@
 /** What a client needs from outside, and how patient it is. */
 import type { Clock, Network, Random, StartThread } from '../platform/ports/index.ts';
+import type { API_TABLE, Decoded } from '../kafka-wire/index.ts';
 import type { Address } from './address.ts';
 import type { SaslLogin } from './sasl.ts';
 
@@ -33,6 +34,8 @@ export interface ClientOptions {
   readonly metadataMaxAgeMs?: number;
   /** Spends one request on asking the first node whether it is cut off or demoted. If it is, its peers are asked before it. */
   readonly checksFirstNode?: boolean;
+  /** Receives the response to that check. */
+  readonly onFirstNode?: OnFirstNode;
   /** By API name, where this client is to speak as an older one would. */
   readonly versionEnds?: ReadonlyMap<string, number>;
 }
@@ -43,3 +46,6 @@ export const BACKOFF_MAX_MS = 100;
 
 /** Greatest answer that a client takes. */
 export const ANSWER_BYTES_MAX = 256 << 20;
+
+export type NodeDescription = Decoded<typeof API_TABLE.describeCluster.schema.response>;
+export type OnFirstNode = (address: Address, description: NodeDescription) => void;

@@ -2,6 +2,13 @@
 import { API_TABLE } from '../kafka-wire/index.ts';
 import type { Address } from './address.ts';
 import type { BrokerLink } from './broker-link.ts';
+import type { OnFirstNode } from './client-options.ts';
+
+export const DESCRIBE_NODE = {
+  includeClusterAuthorizedOperations: false,
+  includeFencedBrokers: true,
+  includeMachines: true,
+};
 
 /** Empty if the node is sound, or cannot say. */
 export interface FirstNode {
@@ -10,12 +17,18 @@ export interface FirstNode {
   readonly peers?: readonly Address[];
 }
 
-export async function checkNode(link: BrokerLink, address: Address, timeoutMs: number): Promise<FirstNode> {
+export async function checkNode(
+  link: BrokerLink,
+  address: Address,
+  timeoutMs: number,
+  observe?: OnFirstNode,
+): Promise<FirstNode> {
   const api = API_TABLE.describeCluster.schema;
   if (link.version(api) === null) return {};
-  const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false, includeMachines: true };
-  const { impairedNodeId, brokers } = await link.request(api, request, timeoutMs);
+  const description = await link.request(api, DESCRIBE_NODE, timeoutMs);
+  observe?.(address, description);
+  const { impairedNodeId, brokers } = description;
   if (impairedNodeId < 0) return {};
   const own = brokers.filter(({ brokerId }) => brokerId === impairedNodeId);
-  return { impaired: [...own, address], peers: brokers };
+  return { impaired: [...own, address], peers: brokers.filter(({ isFenced }) => !isFenced) };
 }

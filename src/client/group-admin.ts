@@ -29,6 +29,8 @@ export interface GroupDescription {
   readonly protocolType: string;
   readonly assignor: string;
   readonly coordinator: number;
+  /** The member that computes the assignment of a classic group. Absent if there is none, or the broker does not report it. */
+  readonly leader?: string;
   readonly members: readonly GroupMember[];
 }
 
@@ -83,6 +85,7 @@ export class GroupAdmin {
       const answer = await this.#client.on(node, API_TABLE.describeGroups.schema, {
         groups: [group],
         includeAuthorizedOperations: false,
+        includeLeader: true,
       });
       const [found] = answer.groups;
       if (found === undefined) throw new ClientError('protocol', 'empty DescribeGroups response');
@@ -102,6 +105,7 @@ export class GroupAdmin {
         protocolType: found.protocolType,
         assignor: found.protocolData,
         coordinator: node,
+        ...(found.leaderId !== null && { leader: found.leaderId }),
         members,
       };
     });

@@ -98,3 +98,5 @@ export type {
 } from './mirror-admin.ts';
 export { ImportAdmin, importingTopics } from './import-admin.ts';
 export type { ImportedPartition, ImportedRun, ImportingTopic, NewImportedTopic } from './import-admin.ts';
+export { DESCRIBE_NODE } from './first-node.ts';
+export type { NodeDescription } from './client-options.ts';

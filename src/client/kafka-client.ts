@@ -323,7 +323,7 @@ export class KafkaClient {
 
   async #checkFirstNode(timeoutMs: number): Promise<void> {
     const ask = async (address: Address): Promise<FirstNode> =>
-      checkNode(await this.#linkTo(address), address, timeoutMs);
+      checkNode(await this.#linkTo(address), address, timeoutMs, this.#options.onFirstNode);
     this.#firstNode = await this.#first(this.#candidates(null), formatAddress, ask);
   }
 

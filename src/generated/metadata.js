@@ -8443,6 +8443,150 @@ export const flotilla = $root.flotilla = (() => {
             return BrokerDemoted;
         })();
 
+        metadata.ClusterEvent = (function() {
+            const ClusterEvent = function (properties) {
+                this.peers = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            ClusterEvent.prototype.time = 0;
+            ClusterEvent.prototype.kind = "";
+            ClusterEvent.prototype.node = 0;
+            ClusterEvent.prototype.term = 0;
+            ClusterEvent.prototype.cause = "";
+            ClusterEvent.prototype.peers = $util.emptyArray;
+            ClusterEvent.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.time != null && $Object.hasOwnProperty.call(message, "time") && (typeof message.time === "object" ? message.time.low || message.time.high : message.time !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.time);
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind") && message.kind !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.kind);
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.node);
+                if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
+                    writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.term);
+                if (message.cause != null && $Object.hasOwnProperty.call(message, "cause") && message.cause !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.cause);
+                if (message.peers != null && message.peers.length)
+                    writer.uint32(/* id 6, wireType 2 =*/50).uint32s(message.peers);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            ClusterEvent.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.ClusterEvent();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.time = value;
+                            else
+                                delete message.time;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.kind = value;
+                            else
+                                delete message.kind;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.term = value;
+                            else
+                                delete message.term;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.cause = value;
+                            else
+                                delete message.cause;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType === 2) {
+                                if (!(message.peers && message.peers.length))
+                                    message.peers = [];
+                                reader.uint32s(message.peers);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.peers && message.peers.length))
+                                message.peers = [];
+                            message.peers.push(reader.uint32());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ClusterEvent;
+        })();
+
         metadata.MetadataRecord = (function() {
             const MetadataRecord = function (properties) {
                 if (properties)
@@ -8476,13 +8620,14 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.importFinished = null;
             MetadataRecord.prototype.overridesSet = null;
             MetadataRecord.prototype.gapsSet = null;
+            MetadataRecord.prototype.clusterEvent = null;
             MetadataRecord.prototype.backupsSet = null;
             MetadataRecord.prototype.schemaChanged = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "clusterEvent", "backupsSet", "schemaChanged"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -8542,6 +8687,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.OverridesSet.encode(message.overridesSet, writer.uint32(/* id 52, wireType 2 =*/418).fork(), _depth + 1).ldelim();
                 if (message.gapsSet != null && $Object.hasOwnProperty.call(message, "gapsSet"))
                     $root.flotilla.metadata.GapsSet.encode(message.gapsSet, writer.uint32(/* id 53, wireType 2 =*/426).fork(), _depth + 1).ldelim();
+                if (message.clusterEvent != null && $Object.hasOwnProperty.call(message, "clusterEvent"))
+                    $root.flotilla.metadata.ClusterEvent.encode(message.clusterEvent, writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
                 if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
                     $root.flotilla.metadata.Backups.encode(message.backupsSet, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.mirror != null && $Object.hasOwnProperty.call(message, "mirror"))
@@ -8734,6 +8881,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.gapsSet = $root.flotilla.metadata.GapsSet.decode(reader, reader.size(), $undefined, _depth + 1, message.gapsSet);
+                            continue;
+                        }
+                    case 61: {
+                            if (wireType !== 2)
+                                break;
+                            message.clusterEvent = $root.flotilla.metadata.ClusterEvent.decode(reader, reader.size(), $undefined, _depth + 1, message.clusterEvent);
                             continue;
                         }
                     case 70: {
@@ -9587,6 +9740,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.voters = [];
                 this.assignedVoters = [];
                 this.mirrors = [];
+                this.events = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -9612,6 +9766,7 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.mirrors = $util.emptyArray;
             Image.prototype.backups = null;
             Image.prototype.schemas = null;
+            Image.prototype.events = $util.emptyArray;
             Image.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -9659,6 +9814,9 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.SecurityState.encode(message.security, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 if (message.routing != null && $Object.hasOwnProperty.call(message, "routing"))
                     $root.flotilla.metadata.RoutingState.encode(message.routing, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
+                if (message.events != null && message.events.length)
+                    for (let i = 0; i < message.events.length; ++i)
+                        $root.flotilla.metadata.ClusterEvent.encode(message.events[i], writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
                 if (message.backups != null && $Object.hasOwnProperty.call(message, "backups"))
                     $root.flotilla.metadata.Backups.encode(message.backups, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.mirrors != null && message.mirrors.length)
@@ -9862,6 +10020,14 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.schemas = $root.flotilla.metadata.SchemaState.decode(reader, reader.size(), $undefined, _depth + 1, message.schemas);
+                            continue;
+                        }
+                    case 61: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.events && message.events.length))
+                                message.events = [];
+                            message.events.push($root.flotilla.metadata.ClusterEvent.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

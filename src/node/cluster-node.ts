@@ -565,7 +565,7 @@ export class ClusterNode implements NodeServices {
       fatal: (reason) => ports.host.exit(70, reason),
       events: {
         onImage: (image) => this.#onImage(image),
-        onLeadership: (term, termStart) => this.controller.onLeadership(term, termStart),
+        onLeadership: (term, termStart, cause) => this.controller.onLeadership(term, termStart, cause),
         onLeadershipLost: () => this.controller.onLeadershipLost(),
         onLeader: (leader, term) => {
           this.#metadataLeader = { leader, term };

@@ -26,6 +26,19 @@ export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   unknown: 'The controller ran a release that records no reasons.',
 };
 
+export const CLUSTER_REASONS: Readonly<Record<string, string>> = {
+  ...PARTITION_REASONS,
+  startup: 'The node started and found no controller.',
+  'election-timeout': 'The previous controller was silent. Check its network, CPU and disk.',
+  'leadership-transfer': 'The previous controller handed over: it was stopping, impaired or losing its vote.',
+  'majority-lost': 'The controller lost its majority, and was elected again when that returned.',
+  'higher-term': 'The controller stepped down for a higher term, and was elected again.',
+  resigned: 'The controller resigned, and was elected again. Check its disk space.',
+  'caught-up': 'The node has applied the current metadata and serves.',
+  'fault-cleared': 'The fault is no longer reported for this node.',
+  unknown: 'The cause is not recorded at this feature level.',
+};
+
 export const GROUP_REASONS: Readonly<Record<Rebalance['causes'][number]['reason'], string>> = {
   'member-joined': 'A new consumer joined.',
   'member-left': 'A consumer closed, was removed by an operator, or exceeded max.poll.interval.ms.',

@@ -4,3 +4,5 @@ export type { AmqpMessages } from './amqp-messages.ts';
 export { reportIgnoredConfigs } from './ignored-configs.ts';
 export { IgnoredOptions } from './ignored-options.ts';
 export type { IgnoredOption } from './ignored-options.ts';
+export { voterContact } from './voter-contact.ts';
+export type { VoterContact } from './voter-contact.ts';

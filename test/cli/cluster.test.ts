@@ -150,6 +150,19 @@ describe('cluster status', () => {
     expect(notes).toHaveLength(3);
   });
 
+  it.each([
+    [{}, [expect.stringContaining('nodes 2, 3 are missing')]],
+    [{ '127.0.0.1:9645': cannedView({ status: () => ({ ...cannedStatus, node: 2, controller: null }) }) }, []],
+  ])('with an older release, a missing majority is inferred from who responds (%#)', async (others, expected) => {
+    const first = cannedView({ status: () => ({ ...cannedStatus, controller: null }) });
+    const { context, notes } = cannedContext({ format: 'json', views: { '127.0.0.1:9644': first, ...others } });
+    await context.access.majority.during(
+      () => clusterStatus(context, {}),
+      (text) => notes.push(text),
+    );
+    expect(notes).toEqual(expected);
+  });
+
   it('nobody there exits 69', async () => {
     const { context } = cannedContext({ format: 'table', views: {}, adminAddresses: ['127.0.0.1:1'] });
     await expect(clusterStatus(context, {})).rejects.toMatchObject({ exitCode: 69 });
@@ -185,7 +198,7 @@ describe('cluster status', () => {
 describe('cluster quorum', () => {
   it('joins the leader’s view with what each node says of itself', async () => {
     const follower = cannedView({
-      quorum: () => ({ ...cannedQuorum, node: 2, role: 'follower', highWatermark: 119, endOffset: 120 }),
+      quorum: () => ({ ...cannedQuorum, node: 2, role: 'follower', votedFor: 1, highWatermark: 119, endOffset: 120 }),
     });
     const { context, output } = cannedContext({ format: 'json', views: { ...controller, '127.0.0.1:9645': follower } });
     await clusterQuorum(context);
@@ -199,6 +212,7 @@ describe('cluster quorum', () => {
           node: 1,
           kind: 'voter',
           role: 'leader',
+          votedFor: null,
           term: 3,
           highWatermark: 120,
           endOffset: 121,
@@ -210,6 +224,7 @@ describe('cluster quorum', () => {
           node: 2,
           kind: 'voter',
           role: 'follower',
+          votedFor: 1,
           term: 3,
           highWatermark: 119,
           endOffset: 120,
@@ -221,6 +236,7 @@ describe('cluster quorum', () => {
           node: 3,
           kind: 'voter',
           role: null,
+          votedFor: null,
           term: null,
           highWatermark: null,
           endOffset: null,

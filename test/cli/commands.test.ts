@@ -188,7 +188,13 @@ describe('names', () => {
     const cluster = await fakeCluster({ seed: 'cli partition', ...two });
     const json = on(cluster, 'json');
     await cluster.world.complete(describePartition(json.context, 'orders', 0));
-    expect(JSON.parse(json.output())).toEqual({ ...cannedPartition, damaged: [], mismatches: [] });
+    expect(JSON.parse(json.output())).toEqual({
+      ...cannedPartition,
+      lastStableOffset: null,
+      nodes: cannedPartition.replicas.map((node) => expect.objectContaining({ node })),
+      damaged: [],
+      mismatches: [],
+    });
     const table = on(cluster, 'table');
     await cluster.world.complete(describePartition(table.context, 'orders', 0));
     expect(table.output()).toContain('not in ISR  the leader has no connection to it');

@@ -40,7 +40,14 @@ const EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
   'response DescribeCluster': [
     '/brokers/machineId int32 false 10000 -1 false',
     '/impairedNodeId int32 false 10000 -1 false',
+    '/voterContact struct false 10001 struct false',
+    '/voterContact/nodeId int32 false  -1 false',
+    '/voterContact/leaderId int32 false  -1 false',
+    '/voterContact/voters []int32 false   false',
+    '/voterContact/missing []int32 false   false',
   ],
+  'request DescribeGroups': ['/includeLeader bool false 10000 false false'],
+  'response DescribeGroups': ['/groups/leaderId string true 10000 null false'],
 };
 
 function expectedFallback([, type, , , , , fallback]: Row): string {
@@ -106,7 +113,7 @@ test('every definition has a schema with the same fields, types, nulls, tags and
     for (let version = definition.versions[0]; version <= definition.versions[1]; version += 1) {
       const flexible = definition.flexible !== null && version >= definition.flexible;
       const planned = plannedFields(planStruct(schema.fields, version, flexible, 'exact'), '');
-      const expected = [...expectedFields(definition, version), ...(EXTENSIONS[name] ?? [])];
+      const expected = [...expectedFields(definition, version), ...(flexible ? (EXTENSIONS[name] ?? []) : [])];
       expect(planned.toSorted(), `${name} v${version}`).toEqual(expected.toSorted());
     }
   }

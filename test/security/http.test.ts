@@ -26,6 +26,8 @@ const REQUIRED = {
   '/v1/verifications/:id': 'alter cluster',
   '/v1/verifications/:id/cancel': 'alter cluster',
   '/v1/clock': 'describe cluster',
+  '/v1/activity': 'describe cluster',
+  '/v1/history/cluster': 'describe cluster',
   '/v1/doctor': 'describe cluster',
   '/v1/history/status': 'describe cluster',
   '/v1/config': 'describe-configs cluster',

@@ -7,17 +7,19 @@ import type {
   PartitionView,
   QuorumView,
 } from '../../protocols/http/index.ts';
-import { ClientError } from '../../client/index.ts';
 import { describeSkew } from '../../platform/clock-skew/index.ts';
 import type { ClusterAccess } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
-import { CliError, cliErrorOf, EXIT } from '../exit-code.ts';
-import { bytesText, counted, facts, table } from '../output.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+import { bytesText, counted, facts, render, table } from '../output.ts';
 import type { Shown } from '../output.ts';
+import { CLEAR_SCREEN, refreshUntilInterrupted } from '../refresh.ts';
 import { damageFacts, scrubFacts } from './integrity-facts.ts';
 import { hasWorkers, toleranceFacts } from './membership.ts';
 import { requirePartition } from './partition.ts';
+import { leaderView, REPLICA_HEADERS, replicaRow, replicaStates } from './replica-states.ts';
+import type { ReplicaState } from './replica-states.ts';
 import { featureLevelText, versionText } from './cluster-upgrade.ts';
 
 const SHOWN_PARTITIONS = 10;
@@ -33,7 +35,7 @@ interface SeenStatus extends ClusterStatusView {
   readonly brokers: readonly SeenBroker[];
 }
 
-function brokerState({ fenced, leaving, reachable, demotion }: SeenBroker): string {
+export function brokerState({ fenced, leaving, reachable, demotion }: SeenBroker): string {
   if (demotion !== undefined && reachable !== false) return `demoted (${demotion.reason})`;
   if (fenced) return reachable ? 'fenced' : 'fenced, unreachable';
   if (!reachable) return 'unreachable';
@@ -143,8 +145,6 @@ function statusShown(status: SeenStatus): Shown {
   return { value: status, items: status.brokers, table: () => statusTable(status) };
 }
 
-const CLEAR = '\u001b[H\u001b[2J';
-
 /** Exits 10 unless healthy. `watch`: again every so many seconds, until Ctrl-C. */
 export async function clusterStatus(context: CliContext, options: { readonly watch?: number }): Promise<number> {
   const { access } = context;
@@ -153,38 +153,17 @@ export async function clusterStatus(context: CliContext, options: { readonly wat
     await show(context, statusShown(status));
     return status.verdict === 'healthy' ? EXIT.ok : EXIT.unhealthy;
   }
-  let ended = false;
-  context.onInterrupt(() => {
-    ended = true;
-    access.close();
+  await refreshUntilInterrupted(context, options.watch * 1000, async () => {
+    const shown = statusShown(await seenStatus(access));
+    const text = await render({ ...shown, items: [shown.value] }, context.format);
+    return context.format === 'table' ? `${CLEAR_SCREEN}${await access.majority.heading()}${text}` : text;
   });
-  while (!ended) {
-    try {
-      const shown = statusShown(await seenStatus(access));
-      if (context.format === 'table') context.write(CLEAR);
-      await show(context, context.format === 'jsonl' ? { ...shown, items: [shown.value] } : shown);
-    } catch (error) {
-      const failure = error instanceof ClientError ? cliErrorOf(error) : error;
-      if (!(failure instanceof CliError)) throw failure;
-      if (!ended) context.note(`flotilla: ${failure.message}`);
-    }
-    await access.kafka.sleep(options.watch * 1000);
-  }
   return EXIT.ok;
 }
 
 /** One node of the metadata group, from its own view and from the leader's. */
-interface QuorumNode {
-  readonly node: number;
+interface QuorumNode extends ReplicaState {
   readonly kind: 'voter' | 'observer';
-  readonly role: string | null;
-  readonly term: number | null;
-  readonly highWatermark: number | null;
-  readonly endOffset: number | null;
-  readonly lag: number | null;
-  readonly lastContactMs: number | null;
-  /** Its admin server answered. */
-  readonly reachable: boolean;
 }
 
 export async function clusterQuorum(context: CliContext): Promise<void> {
@@ -207,6 +186,7 @@ export async function clusterQuorum(context: CliContext): Promise<void> {
       kind: member.kind,
       role: own?.role ?? member.role,
       term: own?.term ?? null,
+      votedFor: own?.votedFor ?? null,
       highWatermark: own?.highWatermark ?? null,
       endOffset: own?.endOffset ?? member.endOffset,
       lag: member.lag,
@@ -221,18 +201,8 @@ export async function clusterQuorum(context: CliContext): Promise<void> {
     endOffset: leader.endOffset,
     nodes,
   };
-  const headers = ['node', 'role', 'term', 'high watermark', 'end offset', 'lag', 'last contact', 'kind'];
-  const rows = nodes.map((each) => [
-    each.node,
-    each.reachable ? each.role : 'unreachable',
-    each.term,
-    each.highWatermark,
-    each.endOffset,
-    each.lag,
-    each.lastContactMs === null ? '-' : `${Math.round(each.lastContactMs)} ms`,
-    each.kind,
-  ]);
-  await show(context, { value, items: nodes, table: () => table(headers, rows) });
+  const rows = nodes.map((each) => [...replicaRow(each), each.kind]);
+  await show(context, { value, items: nodes, table: () => table([...REPLICA_HEADERS, 'kind'], rows) });
 }
 
 /** Words for why a replica is not in the ISR. */
@@ -251,8 +221,8 @@ const WHY_NOT: Readonly<Record<string, string>> = {
 };
 
 function replicaState(inIsr: boolean | null, voter: boolean | null): string {
-  if (inIsr === null) return voter === true ? 'voter' : 'observer';
-  return inIsr ? 'in ISR' : 'not in ISR';
+  const kind = voter === null ? [] : [voter ? 'voter' : 'observer'];
+  return [...kind, ...(inIsr === null ? [] : [inIsr ? 'in ISR' : 'not in ISR'])].join(', ');
 }
 
 function partitionTable(view: PartitionView, replicas: readonly PartitionView[]): string {
@@ -264,61 +234,69 @@ function partitionTable(view: PartitionView, replicas: readonly PartitionView[])
     ['term', view.term],
     ['replicas', view.replicas],
     ['isr', view.isr],
-    ['elr', view.elr],
-    ['min.insync.replicas', view.minInsyncReplicas],
+    ...(view.replication === 'isr'
+      ? ([
+          ['elr', view.elr],
+          ['min.insync.replicas', view.minInsyncReplicas],
+        ] as const)
+      : []),
     ['reported by', `node ${view.node} (${view.role ?? (local === null ? 'no replica' : 'its replica is offline')})`],
     ...(local === null
       ? []
       : ([
           ['high watermark', local.highWatermark],
+          ['last stable offset', local.lastStableOffset ?? null],
           [
             'log',
             `${local.logStart} to ${local.logEnd}, durable to ${local.durableEnd}, ${bytesText(local.bytes)}, flush=${local.flush}`,
           ],
           ['terms', local.termStarts.map(({ term, start }) => `${term}@${start}`).join(' ')],
-          ['voted for', local.votedFor],
           ['failure', local.failure],
         ] as const)),
     ...replicas.flatMap(damageFacts),
     ...(view.unclean ? ([['unclean', 'the last election may have lost records']] as const) : []),
   ]);
-  if (view.progress.length === 0) return head;
-  const headers = ['replica', 'state', 'match', 'next', 'lag', 'inflight', 'last contact', 'membership', 'why'];
+  const states = table(REPLICA_HEADERS, replicaStates(view, replicas).map(replicaRow));
+  if (view.progress.length === 0) return `${head}\n\n${states}`;
+  const headers = ['replica', 'state', 'match', 'next', 'inflight', 'membership', 'why'];
   const rows = view.progress.map((each) => [
     each.node,
     each.kind,
     each.matchOffset,
     each.nextOffset,
-    each.lag,
     each.inflight,
-    each.lastContactMs === null ? '-' : `${Math.round(each.lastContactMs)} ms`,
     replicaState(each.inIsr, each.voter),
     each.whyNot === null ? '-' : (WHY_NOT[each.whyNot] ?? each.whyNot),
   ]);
-  return `${head}\n\n${table(headers, rows)}`;
+  return `${head}\n\n${states}\n\n${table(headers, rows)}`;
 }
 
 export async function describePartition(context: CliContext, topic: string, index: number): Promise<void> {
   const { access } = context;
   const known = await requirePartition(context, topic, index);
   const { brokers } = await access.status();
-  // A replica knows more than the others, such as why nobody leads.
-  const knowledge = ({ node }: BrokerStatus): number =>
-    node === known.leader ? 2 : Number(known.replicas.includes(node));
-  const order = [...brokers].sort((left, right) => knowledge(right) - knowledge(left));
-  const ask = ({ admin }: BrokerStatus): Promise<PartitionView | null> =>
-    access.getOrNull(admin, `/v1/partitions/${encodeURIComponent(topic)}/${index}`) as Promise<PartitionView | null>;
-  for (const broker of order) {
-    const view = await ask(broker);
-    if (view === null) continue;
-    const others = brokers.filter(
-      ({ node, fenced }) => node !== broker.node && !fenced && view.replicas.includes(node),
-    );
-    const replicas = [view, ...(await Promise.all(others.map(ask)))].filter((each) => each !== null);
-    const listed = (list: 'damaged' | 'mismatches'): readonly object[] =>
-      replicas.flatMap(({ node, integrity }) => integrity?.[list].first.map((range) => ({ ...range, node })) ?? []);
-    const value = { ...view, damaged: listed('damaged'), mismatches: listed('mismatches') };
-    return show(context, { value, items: view.progress, table: () => partitionTable(view, replicas) });
-  }
-  throw new CliError(EXIT.unreachable, 'no node responded', 'see `flotilla cluster status`');
+  const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}`;
+  const ask = async (wanted: (node: number) => boolean): Promise<readonly PartitionView[]> => {
+    const asked = brokers.filter(({ node }) => wanted(node)).map(({ admin }) => access.getOrNull(admin, path));
+    return (await Promise.all(asked)).filter((each) => each !== null) as PartitionView[];
+  };
+  const replicas = await ask((node) => known.replicas.includes(node));
+  // A replica that is cut off keeps its old role and metadata.
+  const newest = Math.max(...replicas.map(({ version }) => version));
+  const current = replicas.filter(
+    ({ version, term, node }) => version === newest || (node === known.leader && term === known.term),
+  );
+  // A replica knows more than other nodes, such as why nobody leads.
+  const view = leaderView(current) ?? current[0] ?? (await ask((node) => !known.replicas.includes(node)))[0];
+  if (view === undefined) throw new CliError(EXIT.unreachable, 'no node responded', 'see `flotilla cluster status`');
+  const listed = (list: 'damaged' | 'mismatches'): readonly object[] =>
+    replicas.flatMap(({ node, integrity }) => integrity?.[list].first.map((range) => ({ ...range, node })) ?? []);
+  const value = {
+    ...view,
+    lastStableOffset: view.local?.lastStableOffset ?? null,
+    nodes: replicaStates(view, replicas),
+    damaged: listed('damaged'),
+    mismatches: listed('mismatches'),
+  };
+  await show(context, { value, items: view.progress, table: () => partitionTable(view, replicas) });
 }

@@ -1,7 +1,7 @@
-/** `flotilla explain partition | group` and `cluster status --at`. Histories are local to nodes, so all nodes are asked. */
+/** `flotilla explain` and `cluster status --at`. Most histories are local to nodes, so all nodes are asked. */
 import type { PartitionEvent } from '../../cluster/metadata-log/index.ts';
 import type { Rebalance } from '../../coordinators/groups/index.ts';
-import { GROUP_REASONS, PARTITION_REASONS } from '../../operations/index.ts';
+import { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS } from '../../operations/index.ts';
 import type { ClusterStatusView, PartitionHistoryView, RebalanceHistoryView } from '../../protocols/http/index.ts';
 import { attempt } from '../attempt.ts';
 import { unknownName } from '../cluster-access.ts';
@@ -11,6 +11,7 @@ import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, counted, facts, table } from '../output.ts';
 import type { Cell } from '../output.ts';
 import { parseTime } from '../units.ts';
+import { clusterEvents } from './cluster-events.ts';
 import { statusTable } from './cluster.ts';
 import { requirePartition } from './partition.ts';
 
@@ -42,6 +43,24 @@ function timeText(time: number): string {
 function withLegend(text: string, reasons: readonly string[], descriptions: Readonly<Record<string, string>>): string {
   const used = Object.entries(descriptions).filter(([reason]) => reasons.includes(reason));
   return used.length === 0 ? text : `${text}\n\n${asTyped(facts(used))}`;
+}
+
+export async function explainCluster(context: CliContext, limit: number): Promise<void> {
+  const all = await clusterEvents(context);
+  const events = all.slice(-limit);
+  const omitted = all.length - events.length;
+  const text = (): string => {
+    if (events.length === 0) return 'no elections, fencings or demotions are recorded';
+    const rows = events.map(({ time, term, kind, node, cause, peers }) => {
+      const others =
+        peers.length === 0 ? '' : ` (${kind === 'controller-elected' ? 'after' : 'to'} node ${peers.join(', ')})`;
+      return [timeText(time), term, kind, node, cause + others];
+    });
+    const more = omitted === 0 ? '' : `\n${counted(omitted, 'earlier event')} beyond --limit`;
+    const causes = events.map(({ cause }) => cause);
+    return withLegend(table(['time', 'term', 'event', 'node', 'cause'], rows) + more, causes, CLUSTER_REASONS);
+  };
+  await show(context, { value: { events, omitted }, items: events, table: text });
 }
 
 function eventRow({ time, before, after, reason, nodes, unclean }: PartitionEvent): readonly Cell[] {

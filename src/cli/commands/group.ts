@@ -42,7 +42,8 @@ export async function describeGroup(
   // Scripts rely on every entry of `offsets` having a numeric offset.
   const offsets = lags.filter(({ offset }) => offset !== null);
   const totalLag = lags.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
-  const value = { ...described, offsets, uncommitted: lags.filter(({ offset }) => offset === null), totalLag };
+  const leader = described.leader ?? null;
+  const value = { ...described, leader, offsets, uncommitted: lags.filter(({ offset }) => offset === null), totalLag };
   const unavailable = lags.filter(({ end }) => end === null).length;
   if (unavailable > 0)
     context.note(`flotilla: the lag of ${counted(unavailable, 'partition')} is unknown: no leader responded`);
@@ -52,6 +53,7 @@ export async function describeGroup(
     ['type', described.protocolType],
     ['assignor', described.assignor],
     ['coordinator', described.coordinator],
+    ['leader', leader],
     ['total lag', totalLag],
   ]);
   const members = described.members.map(({ member, clientId, host, assignment }) => [

@@ -50,7 +50,7 @@ function withCause(record: PartitionChanged, cause: Cause): Omit<Required<Partit
   return { kind, topicId, partition, version, replicas, isr, elr, lossy, leadership, cause };
 }
 
-function reasonOf(command: Command): string {
+export function reasonOf(command: Command): string {
   if (command.kind === 'fence-broker' || command.kind === 'relieve-broker') return command.reason;
   if (command.kind === 'broker-heartbeat') return command.wantsShutdown ? 'controlled-shutdown' : 'node-unfenced';
   if (command.kind === 'elect-leaders') return `${command.election}-election-requested`;

@@ -306,6 +306,8 @@ export type AdminCommand =
 export type InternalCommand =
   | { readonly kind: 'create-cluster' }
   | { readonly kind: 'skip-ids' }
+  /** Changes nothing but the cluster's events. */
+  | { readonly kind: 'record-election'; readonly node: NodeId; readonly cause: string }
   | { readonly kind: 'advance-reassignments' }
   /** `others` are fenced in the same step. */
   | ({
@@ -403,6 +405,7 @@ export interface Answers {
   readonly 'restore-metadata': RestoreAnswer;
   readonly 'create-cluster': null;
   readonly 'skip-ids': null;
+  readonly 'record-election': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;
   readonly 'leave-full-disks': null;

@@ -41,6 +41,7 @@ import type { Facts } from './partition-change.ts';
 import { Sessions } from './sessions.ts';
 import type { ContactOf } from './sessions.ts';
 import { withCauses } from './change-cause.ts';
+import { withEvents } from './event-records.ts';
 import { RebalanceBackoff } from './rebalance-backoff.ts';
 import { TopicTotals } from './topic-totals.ts';
 
@@ -106,6 +107,7 @@ interface Active {
 const BINDS_LITTLE: readonly Command['kind'][] = [
   'broker-heartbeat',
   'create-cluster',
+  'record-election',
   'fence-broker',
   'balance-leaders',
   'leave-full-disks',
@@ -121,7 +123,7 @@ export class Controller {
   readonly #impairments: Impairments;
   readonly #moves: MoveVerifications;
   readonly #transfers: LeaderTransfers;
-  #leadership: { readonly term: Term; readonly termStart: Offset } | null = null;
+  #leadership: { readonly term: Term; readonly termStart: Offset; readonly cause: string } | null = null;
   #applied: MetadataImage;
   #active: Active | null = null;
   #waiting: (() => void)[] = [];
@@ -148,9 +150,9 @@ export class Controller {
   }
 
   /** This node's metadata replica became leader of `term`, whose first offset (the no-op) is `termStart`. */
-  onLeadership(term: Term, termStart: Offset): void {
+  onLeadership(term: Term, termStart: Offset, cause: string): void {
     if (this.#leadership !== null) this.onLeadershipLost();
-    this.#leadership = { term, termStart };
+    this.#leadership = { term, termStart, cause };
     this.#impairments.onLeadership();
     this.#maybeActivate();
   }
@@ -203,6 +205,7 @@ export class Controller {
     const { records: decided, answer } = decide(active.image, command, this.#context(active, transferred));
     let records = withCauses(active.image, command, decided, this.#ports.clock.wallNow());
     if (command.kind === 'report-quorum-leader') records = this.#transfers.withCauses(this.#facts(active), records);
+    records = withEvents(active.image, command, records, this.#ports.clock.wallNow());
     active.backoff.observe(records, this.#ports.clock.now());
     this.#decided += 1;
     if (records.length === 0) return this.#answerUnchanged(active, command, answer);
@@ -263,7 +266,7 @@ export class Controller {
   #maybeActivate(): void {
     const leadership = this.#leadership;
     if (leadership === null || this.#active !== null) return;
-    const { term, termStart } = leadership;
+    const { term, termStart, cause } = leadership;
     if (this.#applied.end <= termStart || this.#applied.term !== term) return;
     const { clock, self, contactOf, sink } = this.#ports;
     const { sessionTimeout, diskStallTimeout = 0, lossyWait, leaderBalanceInterval } = this.#settings;
@@ -290,6 +293,7 @@ export class Controller {
       sink.log('warn', 'controller elected without a full comparison; skipping ids that may have been used', { term });
       void this.submit({ kind: 'skip-ids' });
     }
+    void this.submit({ kind: 'record-election', node: self, cause });
     this.#fenceRestarted(this.#active, now);
     this.#releaseWaiting();
     // Brokers that died before this controller came to office, its predecessor above all: the hint came too early.

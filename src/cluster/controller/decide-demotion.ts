@@ -21,7 +21,7 @@ import type { Facts, PartitionTarget } from './partition-change.ts';
 
 type RelieveBroker = Extract<InternalCommand, { readonly kind: 'relieve-broker' }>;
 
-/** The record is a batch by itself, which is small enough for a link that drops large packets. */
+/** The record and its event are a batch by themselves, which is small enough for a link that drops large packets. */
 export function decideDemoteBroker(image: MetadataImage, { node, demotion }: DemotionChange): Decision<null> {
   const broker = image.brokers.get(node);
   if (broker === undefined) return { records: [], answer: null };

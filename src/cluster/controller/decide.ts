@@ -105,6 +105,7 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'leave-full-disks': (image, command, context) =>
     decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes),
   'skip-ids': decideSkipIds,
+  'record-election': () => ({ records: [], answer: null }),
   'demote-broker': decideDemoteBroker,
   'relieve-broker': (image, command, context) => decideRelieveBroker(image, command, BALANCE_MOVES_MAX, context),
   'elect-lossy': decideElectLossy,

@@ -4,7 +4,7 @@
  * The node tells the controller, in this order and from the same turn-by-turn stream of events:
  *
  * ```
- *  controller.onLeadership(term, termStart)     this node's replica became leader (effect `role`: leader)
+ *  controller.onLeadership(term, start, cause)  this node's replica became leader (effect `role`: leader)
  *  controller.onApplied(image)                  after each batch of committed records (and control batches) was applied
  *  controller.onLeadershipLost()                the role changed to anything else
  * ```

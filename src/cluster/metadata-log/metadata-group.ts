@@ -37,7 +37,7 @@ export interface MetadataGroupEvents {
   /** After each applied run of batches, in order; also once at the start for what is known to be committed. */
   onImage(image: MetadataImage): void;
   /** This node's replica leads the group from `termStart` on. */
-  onLeadership(term: Term, termStart: Offset): void;
+  onLeadership(term: Term, termStart: Offset, cause: string): void;
   onLeadershipLost(): void;
   /** The leader as this node knows it changed. */
   onLeader(leader: NodeId | null, term: Term): void;
@@ -298,7 +298,8 @@ export class MetadataGroup implements SnapshotSender {
       events.onLeadershipLost();
     }
     events.onLeader(notice.leader, notice.term);
-    if (leads) events.onLeadership(notice.term, present(notice.termStart, 'start of the own term'));
+    if (leads)
+      events.onLeadership(notice.term, present(notice.termStart, 'start of the own term'), this.replica.electionCause);
   }
 
   #onImage(image: MetadataImage): void {

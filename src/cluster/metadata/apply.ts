@@ -12,6 +12,7 @@
 import { assert, offset, present, unreachable } from '../../../raft/index.ts';
 import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { withEvent } from './cluster-events.ts';
 import { isTermJump } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { applyMirrorRecord } from './mirrors.ts';
@@ -53,6 +54,7 @@ interface Draft {
   schemas: MetadataImage['schemas'];
   mirrors: MetadataImage['mirrors'];
   backups: MetadataImage['backups'];
+  events: MetadataImage['events'];
 }
 
 /** Applies records at consecutive offsets from `base`, all of `inTerm`. `base` ≥ image.end (control batches lie between). */
@@ -82,6 +84,7 @@ export function applyRecords(
     schemas: image.schemas,
     mirrors: image.mirrors,
     backups: image.backups,
+    events: image.events,
   };
   for (const [index, record] of records.entries()) applyToDraft(draft, record, offset(base + index));
   return finish(draft, offset(base + records.length), inTerm);
@@ -182,6 +185,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return;
     case 'routing-changed':
       draft.routing = applyRouting(draft.routing, record.change);
+      return;
+    case 'cluster-event':
+      draft.events = withEvent(draft.events, record.event);
       return;
     case 'backups-set':
       draft.backups = record.backups;
@@ -445,6 +451,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     schemas: draft.schemas,
     mirrors: draft.mirrors,
     backups: draft.backups,
+    events: draft.events,
   };
 }
 

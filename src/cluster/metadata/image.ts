@@ -18,6 +18,7 @@ import type { Mirrors } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
+import type { ClusterEvent } from './cluster-events.ts';
 import type { Demotion } from './demotion.ts';
 import type { Gap } from './gaps.ts';
 import { emptySchemas } from './schemas/state.ts';
@@ -185,6 +186,8 @@ export interface MetadataImage {
   /** Holds the credentials of their sources. */
   readonly mirrors: Mirrors;
   readonly backups: Backups;
+  /** Oldest first. */
+  readonly events: readonly ClusterEvent[];
 }
 
 /** The image before the first record. */
@@ -210,5 +213,6 @@ export function emptyImage(): MetadataImage {
     schemas: emptySchemas(),
     mirrors: new Map(),
     backups: NO_BACKUPS,
+    events: [],
   };
 }

@@ -5,6 +5,7 @@ export type { ConfigScope, Leadership, MetadataRecord, PartitionChanged } from '
 export { decodeRecord, encodeRecord } from './record-codec.ts';
 export { isAllowedAtLevel } from './record-level.ts';
 export { applyRecords, withPosition } from './apply.ts';
+export type { ClusterEvent } from './cluster-events.ts';
 export { decodeImage, encodeImage } from './snapshot.ts';
 export { describeConfigType, integerOf, invalidConfigValue, listOf, tidyConfigValue } from './config-definition.ts';
 export type { ConfigDefinition } from './config-definition.ts';

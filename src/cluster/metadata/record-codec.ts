@@ -31,6 +31,7 @@ import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSchemaChange, writeSchemaChange } from './schemas/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 import { readBackups, writeBackups } from './backups.ts';
+import { readEvent, writeEvent } from './cluster-events.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
@@ -122,6 +123,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { schemaChanged: writeSchemaChange(record.change) };
     case 'routing-changed':
       return { routing: writeRoutingChange(record.change) };
+    case 'cluster-event':
+      return { clusterEvent: writeEvent(record.event) };
     case 'backups-set':
       return { backupsSet: writeBackups(record.backups) };
     case 'gaps-set':
@@ -242,6 +245,7 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     const { topicId, overridden } = message.overridesSet;
     return { kind: 'overrides-set', topicId: topicId ?? '', overridden: readOverridden(overridden) };
   }
+  if (message.clusterEvent) return { kind: 'cluster-event', event: readEvent(message.clusterEvent) };
   if (message.backupsSet) return { kind: 'backups-set', backups: readBackups(message.backupsSet) };
   if (message.mirror) return readMirrorRecord(message.mirror);
   if (message.schemaChanged) return { kind: 'schema-changed', change: readSchemaChange(message.schemaChanged) };

@@ -10,6 +10,7 @@
  * On disk: one protobuf `MetadataRecord` (proto/metadata.proto) as the value of one Kafka record; see record-codec.ts.
  */
 import type { DirectoryId, Incarnation, NodeId, Term } from '../../../raft/index.ts';
+import type { ClusterEvent } from './cluster-events.ts';
 import type { Demotion } from './demotion.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './image.ts';
@@ -161,6 +162,7 @@ export type MetadataRecord =
   | SchemaRecord
   | MirrorRecord
   | BackupsSet
+  | { readonly kind: 'cluster-event'; readonly event: ClusterEvent }
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }
   /** Takes an offset, changes nothing else. */
   | { readonly kind: 'no-op' };

@@ -30,6 +30,7 @@ import {
 } from './wire-parts.ts';
 import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
 import { NO_BACKUPS, readBackups, writeBackups } from './backups.ts';
+import { readEvent, writeEvent } from './cluster-events.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
@@ -82,6 +83,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     schemas: writeSchemas(image.schemas),
     mirrors: writeMirrors(image.mirrors),
     backups: image.backups === NO_BACKUPS ? null : writeBackups(image.backups),
+    events: image.events.map(writeEvent),
   };
   return wire.Image.encode(message).finish();
 }
@@ -150,6 +152,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     schemas: readSchemas(message.schemas),
     mirrors: readMirrors(message.mirrors),
     backups: readBackups(message.backups),
+    events: (message.events ?? []).map(readEvent),
   };
 }
 

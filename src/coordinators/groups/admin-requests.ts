@@ -77,7 +77,8 @@ export function describeGroups(
     const found = coordinator.find(groupId, true);
     if (found.kind === 'refused') return describeNone(groupId, found.error, '', null);
     const group = found.partition.group(groupId);
-    if (group !== null) return describeGroup(group, operations);
+    if (group !== null)
+      return { ...describeGroup(group, operations), ...(request.includeLeader && { leaderId: group.leader }) };
     if (context.version < NOT_FOUND_VERSION) return describeNone(groupId, 0, 'Dead', null);
     const isOther = (found.partition.consumers.group(groupId) ?? found.partition.shares.group(groupId)) !== null;
     const message = isOther ? `Group ${groupId} is not a classic group.` : `Group ${groupId} not found.`;

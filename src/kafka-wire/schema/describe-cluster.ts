@@ -37,5 +37,12 @@ export const describeCluster = {
     clusterAuthorizedOperations: 'int32 = -2147483648',
     // Only with `includeMachines`: the responding node, if it is cut off or demoted.
     impairedNodeId: 'int32 tag 10000 = -1',
+    // Only with `includeMachines`: the metadata voters as the responding node sees them.
+    voterContact: struct('{} tag 10001', {
+      nodeId: 'int32 = -1',
+      leaderId: 'int32 = -1',
+      voters: 'int32[]',
+      missing: 'int32[]',
+    }),
   },
 } as const satisfies ApiSchema;

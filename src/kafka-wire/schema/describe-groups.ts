@@ -14,6 +14,8 @@ export const describeGroups = {
   request: {
     groups: 'string[]',
     includeAuthorizedOperations: 'bool 3+',
+    // Flotilla's own, like the tagged fields of DescribeCluster.
+    includeLeader: 'bool 5+ tag 10000 = false',
   },
   response: {
     throttleTimeMs: 'int32 1+ = 0',
@@ -33,6 +35,8 @@ export const describeGroups = {
         memberAssignment: 'bytes',
       }),
       authorizedOperations: 'int32 3+ = -2147483648',
+      // Only with `includeLeader`: the member that computes the assignment.
+      leaderId: 'string? 5+ tag 10000 = null',
     }),
   },
 } as const satisfies ApiSchema;

@@ -15,6 +15,7 @@ import type { WaitingMove } from '../../cluster/controller/index.ts';
 import type { LossOptions, LossOutcome, NamedRange } from '../../partition/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
+import type { VoterContact } from '../index.ts';
 import type { Route } from './route.ts';
 
 /** Items of a bounded list. */
@@ -118,6 +119,8 @@ export interface ClusterStatusView {
   readonly membership?: MembershipView;
   /** Present in the controller's response while moves wait for a verification or a repair. */
   readonly waitingMoves?: BoundedList<WaitingMove>;
+  /** Absent in a past status, and in responses of older releases. */
+  readonly voterContact?: VoterContact;
   readonly verdict: Verdict;
   /** Sentences; empty when healthy. */
   readonly reasons: readonly string[];
@@ -161,6 +164,8 @@ export interface QuorumView {
   readonly highWatermark: number;
   readonly logStart: number;
   readonly endOffset: number;
+  /** Its vote in this term. Absent in responses of older releases. */
+  readonly votedFor?: number | null;
   /** Why the answering node can write nothing, such as a full disk; null: it can. */
   readonly failure: string | null;
   /** Set while queues that the answering node leads refuse sends for lack of disk space. Absent in responses of older releases. */
@@ -226,6 +231,10 @@ export interface PartitionView {
 
 /** The log of a replica on the answering node. */
 export interface LocalReplica {
+  /** The replica's own term, which can differ from that in the metadata. Absent in responses of older releases. */
+  readonly term?: number;
+  /** Null while producer state is loading. Absent in responses of older releases. */
+  readonly lastStableOffset?: number | null;
   readonly highWatermark: number;
   readonly logStart: number;
   readonly logEnd: number;

@@ -12,12 +12,13 @@ export type {
   QuorumView,
   SettingView,
 } from './admin-view.ts';
+export type { ActivityView } from './activity-view.ts';
 export { adminRoutes, currentMetrics } from './admin-routes.ts';
 export { serveRoutes } from './admin-server.ts';
 export { nodeSizes } from './node-sizes.ts';
 export { NodeView } from './node-view.ts';
 export { Inspection } from './inspection/inspection.ts';
-export type { PartitionHistoryView, RebalanceHistoryView } from './inspection/inspection.ts';
+export type { ClusterHistoryView, PartitionHistoryView, RebalanceHistoryView } from './inspection/inspection.ts';
 export type { Finding } from '../../operations/index.ts';
 export { lazyApi } from './lazy-api.ts';
 export type { HttpPorts } from './lazy-api.ts';

@@ -20,6 +20,7 @@ import type { Partition } from '../../partition/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
+import { voterContact } from '../index.ts';
 import { boundedList, LIST_MAX } from './admin-view.ts';
 import type {
   AdminView,
@@ -187,6 +188,7 @@ export class NodeView implements AdminView {
       uncomparedElections: image.uncomparedElections,
       membership: membershipView(image, hasController),
       ...(waiting.length > 0 && { waitingMoves: boundedList(waiting) }),
+      ...(metadata !== null && { voterContact: voterContact(this.#node) }),
       verdict: unavailable ? 'unavailable' : reasons.length > 0 ? 'degraded' : 'healthy',
       reasons,
     };
@@ -244,6 +246,7 @@ export class NodeView implements AdminView {
       highWatermark: status.highWatermark,
       logStart: status.logStart,
       endOffset: status.logEnd,
+      votedFor: status.votedFor?.node ?? null,
       failure: writeFailure(this.#node),
       refusedSends: refusedSends(this.#node),
       quarantine: boundedList(this.#node.options.store.status().quarantine),
@@ -398,6 +401,8 @@ function localOf(partition: Partition, replica: Replica): LocalReplica {
   const status = replica.status();
   return {
     highWatermark: partition.highWatermark,
+    term: status.term,
+    lastStableOffset: partition.lastStableOffset(),
     logStart: log.logStart,
     logEnd: log.logEnd,
     durableEnd: replica.durableEnd,

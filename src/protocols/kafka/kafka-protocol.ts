@@ -1,6 +1,7 @@
 /** Builds the Kafka listener, with its handlers and limits, from the services of a node. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { voterContact } from '../index.ts';
 import type { NodeServices } from '../index.ts';
 import { logDirectory, quorumSource } from './described-node.ts';
 import { FetchSessions } from './handlers/index.ts';
@@ -14,6 +15,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
   return kafkaServer(node, {
     broker: {
       self: config.node,
+      voterContact: () => voterContact(node),
       clock: ports.clock,
       image: () => node.image(),
       serving: node.serving,

@@ -18,6 +18,10 @@ export class ElectionLog {
     this.#sink = sink;
   }
 
+  get trigger(): string {
+    return this.#trigger;
+  }
+
   beforeStep(core: CoreState, input: Input, now: Millis): void {
     const { role } = core;
     this.#led = role.kind === 'leader';

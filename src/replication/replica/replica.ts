@@ -145,6 +145,10 @@ export class Replica {
   get core(): CoreState {
     return this.#core;
   }
+  /** Why this replica last campaigned. */
+  get electionCause(): string {
+    return this.#elections?.trigger ?? 'appointed';
+  }
   get term(): Term {
     return this.#core.term;
   }

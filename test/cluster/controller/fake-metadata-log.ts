@@ -40,7 +40,7 @@ export class FakeMetadataLog implements MetadataLog {
     this.#term = term(inTerm);
     const start = offset(this.#end);
     this.#end += 1;
-    this.#controller?.onLeadership(this.#term, start);
+    this.#controller?.onLeadership(this.#term, start, 'startup');
     if (applyNoOp) this.applyNoOp();
   }
 

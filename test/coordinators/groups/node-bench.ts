@@ -103,6 +103,7 @@ export function image(topics: readonly Topic[]): MetadataImage {
     nextProducerId: 0,
     uncleanElections: 0,
     uncomparedElections: 0,
+    events: [],
   };
 }
 

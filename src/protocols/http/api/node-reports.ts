@@ -4,6 +4,7 @@ import type { Rebalance } from '../../../coordinators/groups/index.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Principal } from '../../../security/index.ts';
+import { followerLags } from '../activity-view.ts';
 import { LIST_MAX } from '../admin-view.ts';
 import type { AdminView } from '../admin-view.ts';
 import { integrityView } from '../integrity-view.ts';
@@ -79,9 +80,7 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
   let bytes = 0;
   for (const partition of node.hosting.all()) {
     bytes += partition.replica.log.sizeBytes;
-    if (!leads(partition) || partition.logEnd === 0) continue;
-    for (const { peer, verified, matchOffset } of partition.replica.status().peers)
-      if (verified) lags.set(peer, (lags.get(peer) ?? 0) + Math.max(0, partition.logEnd - matchOffset));
+    for (const [peer, lag] of followerLags(partition)) lags.set(peer, (lags.get(peer) ?? 0) + lag);
   }
   const peers = [...node.image().brokers.keys()]
     .filter((peer) => peer !== node.options.config.node)

@@ -1,12 +1,14 @@
 /**
- * The routes behind `explain`, `cluster status --at`, `doctor` and `partition verify`. Unlike the status routes, they use the disk.
+ * The routes behind `explain`, `cluster status --at`, `doctor`, `top` and `partition verify`. Unlike the status routes, they may wait.
  */
 import { WorkBudget } from '../../../../storage/index.ts';
 import { imageAt, partitionEvents } from '../../../cluster/metadata-log/index.ts';
 import type { PartitionEvent } from '../../../cluster/metadata-log/index.ts';
+import type { ClusterEvent } from '../../../cluster/metadata/index.ts';
 import type { Rebalance } from '../../../coordinators/groups/index.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
+import { activityView } from '../activity-view.ts';
 import { failure, get, json, onCluster, onTopic } from '../route.ts';
 import type { Permission, Route } from '../route.ts';
 import type { NodeView } from '../node-view.ts';
@@ -14,6 +16,10 @@ import type { ObservedNode } from '../observed-node.ts';
 import { verifyRoutes } from '../verify-routes.ts';
 import { checkNode } from './node-checks.ts';
 import { DiskProbe, EventLoopProbe } from './probes.ts';
+
+export interface ClusterHistoryView {
+  readonly events: readonly ClusterEvent[];
+}
 
 export interface PartitionHistoryView {
   readonly topicId: string;
@@ -65,6 +71,10 @@ export class Inspection {
       get('/v1/clock', onCluster('describe'), () => json({ node: config.node, time: ports.clock.local.wallNow() })),
       get('/v1/doctor', onCluster('describe'), async () =>
         json({ node: config.node, findings: await this.findings() }),
+      ),
+      get('/v1/activity', onCluster('describe'), async (call) => json(await activityView(this.#node, call))),
+      get('/v1/history/cluster', onCluster('describe'), () =>
+        json({ events: this.#node.image().events } satisfies ClusterHistoryView),
       ),
       get('/v1/history/rebalances', DESCRIBE_GROUP, ({ query }) => this.#rebalances(query.get('group'))),
       get('/v1/history/status', onCluster('describe'), ({ query }) =>

@@ -6,10 +6,12 @@ import type { Clock } from '../../../../storage/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../../cluster/metadata/index.ts';
 import type { Serving } from '../../../cluster/serving/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import type { VoterContact } from '../../index.ts';
 
 export interface BrokerView {
   readonly serving: Serving;
   readonly self: NodeId;
+  readonly voterContact?: () => VoterContact;
   readonly clock: Clock;
   image(): MetadataImage;
   /** The replica hosted here, or null. */

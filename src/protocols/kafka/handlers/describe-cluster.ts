@@ -32,10 +32,12 @@ export function describeClusterHandler(broker: BrokerView, controller: () => Nod
         ...(request.includeMachines && machine !== undefined && { machineId: machine }),
       }));
     const isAvoided = !broker.serving.admission.isAuthoritative || broker.serving.staleness !== null;
+    const contact = request.includeMachines ? broker.voterContact?.() : undefined;
     return respond({
       errorCode: 0,
       endpointType: BROKERS,
       clusterId,
+      ...(contact && { voterContact: { ...contact, nodeId: broker.self, leaderId: contact.leader ?? -1 } }),
       controllerId: controller() ?? -1,
       brokers,
       impairedNodeId: request.includeMachines && isAvoided ? broker.self : -1,

@@ -1,0 +1,50 @@
+/** Derives the events of `flotilla explain cluster` from a decision. They commit in the same batch as what they describe. */
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { ClusterEvent, MetadataImage, MetadataRecord } from '../metadata/index.ts';
+import { reasonOf } from './change-cause.ts';
+import type { Command } from './command.ts';
+
+type Change = Pick<ClusterEvent, 'kind' | 'node' | 'cause'> & Partial<Pick<ClusterEvent, 'peers'>>;
+
+/** `image` is the one that `command` was decided against. */
+export function withEvents(
+  image: MetadataImage,
+  command: Command,
+  records: readonly MetadataRecord[],
+  wallNow: number,
+): readonly MetadataRecord[] {
+  if (image.featureLevel < FeatureLevel.V5) return records;
+  const changes: Change[] = [];
+  if (command.kind === 'record-election') {
+    const previous = image.events.findLast(({ kind }) => kind === 'controller-elected');
+    const { node, cause } = command;
+    changes.push({ kind: 'controller-elected', node, cause, peers: previous === undefined ? [] : [previous.node] });
+  }
+  for (const record of records) if ('node' in record) changes.push(...nodeChanges(image, record, reasonOf(command)));
+  if (changes.length === 0) return records;
+  const shared = { time: Math.max(0, Math.floor(wallNow)), term: image.term, peers: [] };
+  return records.concat(changes.map((change) => ({ kind: 'cluster-event', event: { ...shared, ...change } })));
+}
+
+function nodeChanges(
+  image: MetadataImage,
+  record: Extract<MetadataRecord, { readonly node: unknown }>,
+  cause: string,
+): readonly Change[] {
+  const { node } = record;
+  const before = image.brokers.get(node);
+  if (before === undefined) return [];
+  if (record.kind === 'broker-fenced') return [{ kind: 'node-fenced', node, cause }];
+  if (record.kind === 'broker-unfenced' && before.fenced) return [{ kind: 'node-unfenced', node, cause: 'caught-up' }];
+  if (record.kind === 'broker-demoted') {
+    const { demotion } = record;
+    if (demotion === undefined) return [{ kind: 'demotion-ended', node, cause: 'fault-cleared' }];
+    return [{ kind: 'node-demoted', node, cause: demotion.reason, peers: demotion.peers }];
+  }
+  if (record.kind !== 'broker-registered') return [];
+  // A new incarnation starts fenced and without a demotion.
+  return [
+    ...(before.fenced ? [] : [{ kind: 'node-fenced', node, cause }]),
+    ...(before.demotion === undefined ? [] : [{ kind: 'demotion-ended', node, cause }]),
+  ];
+}
