@@ -33,6 +33,8 @@ export interface LiveClusterOptions {
   /** `power`: disks can fail and lose what was not synced. `shipped`: the bundle as it is. */
   readonly program: 'power' | 'shipped';
   readonly programs: NodePrograms;
+  /** A node can lose power until it has written this much. Default: no limit. */
+  readonly recordedBytesMax?: number;
   /** `key=value`, for all nodes. */
   readonly settings: readonly string[];
   /** Nodes connect to each other without the proxies, so network faults have no effect. */
@@ -75,7 +77,12 @@ export class LiveCluster {
       const records = join(options.directory, 'records', `node-${number}`);
       const power =
         options.program === 'power'
-          ? new NodePower(this.dataDirectory(number), records, options.random.fork(`disk ${number}`))
+          ? new NodePower(
+              this.dataDirectory(number),
+              records,
+              options.random.fork(`disk ${number}`),
+              options.recordedBytesMax,
+            )
           : null;
       if (power !== null) this.#power.set(number, power);
       const process = new NodeProcess({

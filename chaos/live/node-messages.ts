@@ -1,10 +1,12 @@
 /** The IPC messages between a fault-injecting node (`power-node.ts`) and the process that started it. */
 import type { DiskFaultState } from './recorded-disk.ts';
+import type { Refusals } from './refusing-disk.ts';
 import type { RequestRule } from './request-rules.ts';
 import type { ClockFaultState } from './steered-clock.ts';
 
 export type ToNode =
   | { readonly kind: 'disk'; readonly change: Partial<DiskFaultState> }
+  | { readonly kind: 'refuse'; readonly change: Partial<Refusals> }
   | { readonly kind: 'clock'; readonly change: Partial<ClockFaultState> }
   /** Runs retention and compaction. */
   | { readonly kind: 'maintain' }

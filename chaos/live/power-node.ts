@@ -19,6 +19,8 @@ import type { FromNode, NodeReport, NodeStart, ToNode } from './node-messages.ts
 import { withHttpFaults, withKafkaFaults } from './port-faults.ts';
 import { injectQueueFaults } from './queue-faults.ts';
 import { RecordedDisk } from './recorded-disk.ts';
+import { refusingDisk } from './refusing-disk.ts';
+import type { Refusals } from './refusing-disk.ts';
 import { RequestFaults } from './request-faults.ts';
 import { SteeredClock } from './steered-clock.ts';
 
@@ -95,9 +97,11 @@ function main(start: NodeStart): Promise<unknown> {
     mkdirSync(dataDirectory, { recursive: true });
     const { path, bytesMax } = start.records;
     const disk = new RecordedDisk(real.disk, dataDirectory, openSync(path, 'a'), bytesMax ?? Infinity);
+    const refusals: Refusals = { badSectors: [], denial: null };
     const clock = new SteeredClock(real.clock);
     const receive = (message: ToNode): void => {
       if (message.kind === 'disk') Object.assign(disk.faults, message.change);
+      else if (message.kind === 'refuse') Object.assign(refusals, message.change);
       else if (message.kind === 'clock') clock.steer(message.change);
       else if (message.kind === 'maintain') maintained = maintain(node);
       else if (message.kind === 'inspect')
@@ -107,7 +111,7 @@ function main(start: NodeStart): Promise<unknown> {
     for (const message of start.messages ?? []) receive(message);
     if (process.argv[2] !== WORKER_FLAG) process.on('message', receive);
     else process.on('message', ({ fault }: { readonly fault?: ToNode }) => fault && receive(fault));
-    return { ...real, disk, clock, host: hostOf(real.host, start.boot) };
+    return { ...real, disk: refusingDisk(disk, refusals), clock, host: hostOf(real.host, start.boot) };
   };
   const image = (): MetadataImage => present(node, 'a started node').image();
   const onStarted = (running: RunningNode): void => {

@@ -20,6 +20,7 @@ export const DAMAGE_USAGE = `flotilla chaos damage            kill real nodes, d
   --seed TEXT                    determines the plan of every round (default 1)
   --nodes N                      1, 3 or 5 (default 3); a single node must refuse to start or report any loss
   --damage NAME                  only this damage: ${DAMAGE_NAMES.join(', ')}
+                                 with --rot: ${ROT_DAMAGES.join(', ')}
   --files NAME                   prefer these files: ${FILE_GROUPS.join(', ')}
   --rot N                        instead, damage N batches (up to 10000) across all replicas of one partition, under load
   --megabytes N                  with --rot: the size of that partition in MiB (default 32, up to 16384)
@@ -73,7 +74,7 @@ function readOptions(args: readonly string[]): DamageOptions {
     first: first ?? 1,
     rounds: whole('--rounds', text('rounds'), 1, ROUNDS_MAX) ?? (first === null ? rounds : 1),
     nodes: Number(choice('nodes', ['1', '3', '5']) ?? 3),
-    damage: choice('damage', DAMAGE_NAMES),
+    damage: batches === null ? choice('damage', DAMAGE_NAMES) : undefined,
     files: choice('files', FILE_GROUPS),
     program: resolve(text('package') ?? packageRoot(), 'dist/bin/node.js'),
     settings: text('settings')?.split(',') ?? [],

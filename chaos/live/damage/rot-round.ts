@@ -2,16 +2,20 @@
  * One round of `chaos damage --rot`: fill a partition, damage batches on all its replicas, and wait under load until the files are
  * whole again. Nobody runs a command: the scrub and the consumer find the damage.
  */
+import { dirname } from 'node:path';
+import { present } from '../../../raft/index.ts';
 import { AdminClient, ClientError, Consumer, Producer } from '../../../src/client/index.ts';
 import type { KafkaClient } from '../../../src/client/index.ts';
 import { crc32c } from '../../../storage/index.ts';
 import { notInSync } from '../aftermath.ts';
 import { HarnessError } from '../disk-image.ts';
-import { LiveCluster } from '../live-cluster.ts';
-import { LiveHome } from '../live-home.ts';
+import type { LiveCluster } from '../live-cluster.ts';
+import type { LiveHome } from '../live-home.ts';
+import type { LifeEnd } from '../node-process.ts';
 import { patience } from '../real-time.ts';
+import { withCluster } from './round.ts';
 import type { RoundOptions, RoundResult, Verdict } from './round.ts';
-import { applyHit, drawHits, readBatches, readStored } from './segment-rot.ts';
+import { applyHit, DISK_ERRORS, drawHits, readBatches, readStored } from './segment-rot.ts';
 import type { RotDamage, StoredBatch } from './segment-rot.ts';
 
 export interface RotPlan {
@@ -36,6 +40,8 @@ const LOAD = { records: 4, everyMs: 20 } as const;
 const TIMEOUT_MS = 60_000;
 const TIMEOUT_MS_PER_MIB = 250;
 const POLL_MS = 250;
+/** How long EACCES or EROFS lasts after it has blocked a replica. */
+const DENIAL_MS = 2000;
 const SETTINGS = ['log.scrub.interval.ms=2000', `log.scrub.bytes.per.second=${64 * MIB}`, 'tail.max.bytes=0'];
 
 function valueOf(number: number): Buffer {
@@ -46,39 +52,26 @@ function losesFiles({ damage }: RotPlan): boolean {
   return damage === 'deleted' || damage === 'truncated';
 }
 
+function denialOf({ damage }: RotPlan): 'EACCES' | 'EROFS' | null {
+  return damage === 'denied' ? 'EACCES' : damage === 'read-only' ? 'EROFS' : null;
+}
+
 async function checksumOf(batch: StoredBatch): Promise<number | null> {
   const bytes = await readStored(batch);
   return bytes && crc32c(bytes);
 }
 
-/** Resolves to null when interrupted. No process outlives the call. */
-export async function runRotRound(options: RotRoundOptions): Promise<RoundResult | null> {
-  const { directory, plan, random, program, interrupted } = options;
+/** Resolves to null when interrupted. */
+export function runRotRound(options: RotRoundOptions): Promise<RoundResult | null> {
   let onExit: (detail: string) => void = () => undefined;
   const exited = new Promise<Verdict>((done) => (onExit = (detail) => done({ outcome: 'crashed', lost: 0, detail })));
-  const cluster = await LiveCluster.create({
-    directory,
-    nodes: plan.nodes,
-    program: 'shipped',
-    direct: true,
-    programs: { shipped: program, power: program },
-    settings: [...SETTINGS, ...options.settings],
-    random: random.fork(`ports ${process.pid}`),
-    onUnasked: (node, { code, signal, refusal }) =>
-      onExit(`node ${node} exited with ${code ?? signal}: ${refusal ?? 'see its log'}`),
-    onBroken: (error) => {
-      throw error;
-    },
+  const onUnasked = (node: number, { code, signal, refusal }: LifeEnd): void =>
+    onExit(`node ${node} exited with ${code ?? signal}: ${refusal ?? 'see its log'}`);
+  const program = DISK_ERRORS.some((name) => name === options.rot.damage) ? 'power' : 'shipped';
+  return withCluster(options, { program, settings: SETTINGS, onUnasked }, async (cluster, home) => {
+    const round = new RotRound(options, cluster, home);
+    return { ...(await Promise.race([round.run(), exited])), ...round.figures() };
   });
-  const home = new LiveHome(cluster.addresses(), (port) => port, random.fork('clients'));
-  const round = new RotRound(options, cluster, home);
-  try {
-    const verdict = await Promise.race([round.run(), exited, interrupted]);
-    return verdict && { ...verdict, ...round.figures() };
-  } finally {
-    home.close();
-    await cluster.close();
-  }
 }
 
 class RotRound {
@@ -159,11 +152,37 @@ class RotRound {
     const hits = drawHits(random.fork('hits'), replicas, rot.batches, rot.damage);
     for (const batch of hits.flatMap(({ batches }) => batches)) this.#damaged.set(batch, await checksumOf(batch));
     if (losesFiles(rot)) await this.#cluster.kill(...this.#cluster.numbers());
+    this.#injectErrors(replicas);
     // All the damage is there before the first repair.
     for (const node of this.#cluster.running()) this.#cluster.pause(node);
     for (const hit of hits) await applyHit(hit, random);
     for (const node of this.#cluster.running()) this.#cluster.node(node).resume();
     this.#cluster.startDead();
+  }
+
+  #injectErrors(replicas: readonly (readonly StoredBatch[])[]): void {
+    const { rot } = this.#options;
+    if (!this.#cluster.hasPower) return;
+    const code = denialOf(rot);
+    for (const [index, log] of replicas.entries()) {
+      const directory = dirname(present(log[0], 'a batch').path);
+      const change =
+        code === null
+          ? { badSectors: log.filter((batch) => this.#damaged.has(batch)) }
+          : { denial: { code, directory } };
+      this.#cluster.node(index + 1).send({ kind: 'refuse', change });
+    }
+  }
+
+  async #endDenial(): Promise<void> {
+    const { time } = this.#home;
+    const nodes = this.#cluster.numbers();
+    const isBlocked = async (node: number): Promise<boolean> =>
+      /"stage":\s*"blocked"/.test(await (await fetch(`${this.#cluster.adminUrl(node)}/v1/hosted`)).text());
+    if (!(await time.eventually(async () => (await Promise.all(nodes.map(isBlocked))).includes(true), this.#timeoutMs)))
+      throw new HarnessError('timed out waiting for the denied access to block a replica');
+    await time.pass(DENIAL_MS);
+    for (const node of nodes) this.#cluster.node(node).send({ kind: 'refuse', change: { denial: null } });
   }
 
   async #write(records: number): Promise<void> {
@@ -196,6 +215,7 @@ class RotRound {
   /** Batches of a cut or deleted file may return in another one, so all files are read then. */
   async #waitForRepair(replicas: readonly (readonly StoredBatch[])[]): Promise<void> {
     const { time } = this.#home;
+    if (denialOf(this.#options.rot) !== null) await this.#endDenial();
     const since = time.now();
     const left = new Map(this.#damaged);
     const isRepaired = await time.eventually(async () => {

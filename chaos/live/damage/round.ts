@@ -5,13 +5,14 @@
  * the manual tells operators. A single node may lose data only if it refuses to start or its status reports the damage.
  */
 import { cpSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Random } from '../../../raft/index.ts';
 import { AdminClient, ClientError } from '../../../src/client/index.ts';
 import type { KafkaClient } from '../../../src/client/index.ts';
 import { notInSync } from '../aftermath.ts';
 import { HarnessError } from '../disk-image.ts';
 import { LiveCluster } from '../live-cluster.ts';
+import type { LiveClusterOptions } from '../live-cluster.ts';
 import { LiveHome } from '../live-home.ts';
 import type { LifeEnd } from '../node-process.ts';
 import { patience } from '../real-time.ts';
@@ -71,32 +72,42 @@ function writeLauncher({ directory, program }: RoundOptions): string {
   return path;
 }
 
-/** Resolves to null when interrupted. No process outlives the call. */
-export async function runRound(options: RoundOptions): Promise<RoundResult | null> {
-  const { directory, plan, random, interrupted } = options;
-  const program = writeLauncher(options);
+/** Plays a round on a new cluster. Resolves to null when interrupted. No process outlives the call. */
+export async function withCluster<T>(
+  { directory, plan, random, program, settings, interrupted }: RoundOptions,
+  own: Pick<LiveClusterOptions, 'program' | 'settings' | 'onUnasked'>,
+  play: (cluster: LiveCluster, home: LiveHome) => Promise<T>,
+): Promise<T | null> {
   const cluster = await LiveCluster.create({
+    ...own,
     directory,
     nodes: plan.nodes,
-    program: 'shipped',
     direct: true,
-    programs: { shipped: program, power: program },
-    settings: [...SETTINGS, ...options.settings],
+    programs: { shipped: program, power: join(dirname(program), 'power-node.js') },
+    recordedBytesMax: 0,
+    settings: [...own.settings, ...settings],
     // Two campaigns with the same seed must not choose the same ports.
     random: random.fork(`ports ${process.pid}`),
-    onUnasked: (node, end) => round.onExit(node, end),
     onBroken: (error) => {
       throw error;
     },
   });
   const home = new LiveHome(cluster.addresses(), (port) => port, random.fork('clients'));
-  const round: DamageRound = new DamageRound(options, cluster, home);
   try {
-    return await Promise.race([round.run(), interrupted]);
+    return await Promise.race([play(cluster, home), interrupted]);
   } finally {
     home.close();
     await cluster.close();
   }
+}
+
+export function runRound(options: RoundOptions): Promise<RoundResult | null> {
+  let round: DamageRound | null = null;
+  return withCluster(
+    { ...options, program: writeLauncher(options) },
+    { program: 'shipped', settings: SETTINGS, onUnasked: (node, end) => round?.onExit(node, end) },
+    (cluster, home) => (round = new DamageRound(options, cluster, home)).run(),
+  );
 }
 
 class DamageRound {

@@ -9,7 +9,9 @@ import { scanSegmentBytes } from '../../../storage/segment/batch-scan.ts';
 
 /** Without `--damage`, a round mixes these. Each stays within one batch. */
 const BATCH_DAMAGES = ['flipped', 'zeroed', 'swapped'] as const;
-export const ROT_DAMAGES = [...BATCH_DAMAGES, 'truncated', 'deleted'] as const;
+/** The nodes' disk port fails with EIO, EACCES or EROFS. The batches also get a flipped bit, so that the files show their repair. */
+export const DISK_ERRORS = ['unreadable', 'denied', 'read-only'] as const;
+export const ROT_DAMAGES = [...BATCH_DAMAGES, 'truncated', 'deleted', ...DISK_ERRORS] as const;
 export type RotDamage = (typeof ROT_DAMAGES)[number];
 
 const PAGE_BYTES = 4096;
@@ -88,9 +90,10 @@ export async function applyHit({ damage, batches }: Hit, random: Random): Promis
   try {
     const { buffer: batch } = await file.read(Buffer.alloc(bytes), 0, bytes, position);
     const at = random.below(random.below(2) === 0 ? BATCH_HEADER_SIZE : bytes - BATCH_HEADER_SIZE);
-    if (damage === 'flipped') batch.writeUInt8(batch.readUInt8(at) ^ (1 << random.below(8)), at);
-    else if (damage === 'zeroed') batch.fill(0, at, Math.min(bytes, at + PAGE_BYTES));
-    else await file.read(batch, at, Math.min(bytes - at, PAGE_BYTES), position + at === 0 ? 1 : 0);
+    if (damage === 'zeroed') batch.fill(0, at, Math.min(bytes, at + PAGE_BYTES));
+    else if (damage === 'swapped')
+      await file.read(batch, at, Math.min(bytes - at, PAGE_BYTES), position + at === 0 ? 1 : 0);
+    else batch.writeUInt8(batch.readUInt8(at) ^ (1 << random.below(8)), at);
     await file.write(batch, 0, bytes, position);
     await file.datasync();
   } finally {
