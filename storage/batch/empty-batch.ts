@@ -22,7 +22,7 @@ export function emptyBatch(range: Offsets, term: number, timestamp: number): Buf
   return build(range, term, timestamp, null);
 }
 
-/** `remains` are the damaged bytes, kept for an operator until the hole is filled. */
+/** `remains` are the damaged bytes, kept for an operator until the hole is filled, or the voters that a leader sends. */
 export function holeMark(range: Offsets, term: number, timestamp: number, remains: Buffer = Buffer.alloc(0)): Buffer {
   return build(range, term, timestamp, remains);
 }

@@ -1,7 +1,8 @@
 /** Whole clusters whose replicas are all damaged, or have a batch that no replica can provide. */
 import { describe, expect, it } from 'vitest';
-import { Producer } from '../../src/client/index.ts';
+import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { segments } from './damage.ts';
+import { spoil, UNCACHED } from './gap-rig.ts';
 import { tell } from './story.ts';
 
 function hands({ cluster }) {
@@ -118,3 +119,21 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
     });
   });
 });
+
+it('moves a replica past a change of voters that nobody has', () =>
+  tell({ ...UNCACHED, ...CLUSTER }, async (stage) => {
+    const { cluster } = stage;
+    const { write, has, holes } = hands(stage);
+    const changesOn = (node) => cluster.replica(node, 't', 0)?.replica.core.log.voters;
+    await stage.topic('t', { assignments: [REPLICAS], configs: { replication: 'quorum' } });
+    await write(TEXTS);
+    await spoil(stage, 't', [changesOn(2)[0].base]);
+    await cluster.wait(
+      new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [1, 2, 3] }]),
+    );
+    await cluster.until(() => !cluster.record('t', 0).replicas.includes(4), 60_000, 'the move has ended');
+    cluster.kill(1);
+    cluster.startDead();
+    await cluster.run(5000);
+    expect([changesOn(1), holes(1), has(1, '<fourth>')]).toEqual([changesOn(2), 1, true]);
+  }));

@@ -5,11 +5,13 @@
 import { byteCount, directoryId, nodeId } from '../../../raft/index.ts';
 import type { BatchPosition, ByteCount, Control, Voter } from '../../../raft/index.ts';
 import {
+  BATCH_HEADER_SIZE,
   batchEndOffset,
   batchTerm,
   buildControlBatch,
   intactHeader,
   isControlBatch,
+  isHoleMark,
   readBatchHeader,
   readControlBatch,
   stampBatch as stamp,
@@ -72,7 +74,7 @@ export function invalidBatches(positions: readonly BatchPosition[], bytes: Buffe
   return at === bytes.length ? null : `${bytes.length - at} trailing bytes after the batches`;
 }
 
-function encodeVoters(voters: readonly Voter[]): Uint8Array {
+export function encodeVoters(voters: readonly Voter[]): Buffer {
   return Buffer.from(JSON.stringify(voters.map(({ node, directory }) => ({ node, directory }))));
 }
 
@@ -87,6 +89,8 @@ function decodeVoters(body: Uint8Array): readonly Voter[] {
 /** What a batch says to the core: null unless it is one of the core's own. `batch` has been checked. */
 export function controlOf(batch: Uint8Array): Control | null {
   if (!isControlBatch(batch)) return null;
+  if (isHoleMark(batch) && batch.length > BATCH_HEADER_SIZE)
+    return { kind: 'voters', voters: decodeVoters(batch.subarray(BATCH_HEADER_SIZE)) };
   const record = readControlBatch(batch)?.[0];
   if (record?.type === 'leader-change') return { kind: 'no-op' };
   if (record?.type === 'voters') return { kind: 'voters', voters: decodeVoters(record.body) };

@@ -3,19 +3,21 @@ import { offset, termBefore } from '../../../raft/index.ts';
 import type { CoreState, Offset } from '../../../raft/index.ts';
 import { BATCH_HEADER_SIZE, clipEmptyBatch, holeMark, isEmptyBatch } from '../../../storage/batch/index.ts';
 import type { BatchRun, OffsetRange } from '../../../storage/index.ts';
-import { positionOf } from './batch-bytes.ts';
+import { encodeVoters, positionOf } from './batch-bytes.ts';
 
 /**
- * A hole mark for the first term of `hole` from `from` on, so that a follower can pass it. Null if the hole is not committed, or
- * contains a change of voters, which the follower must not miss.
+ * A hole mark for the first term of `hole` from `from` on, so that a follower can pass it. Null if the hole is not committed.
+ * A follower must not miss a change of voters, so that gets a mark of its own, with the voters as its body.
  */
 export function holeMarkRun(core: CoreState, from: Offset, hole: OffsetRange): BatchRun | null {
   const base = Math.max(from, hole.base);
-  const end = offset(Math.min(hole.end, core.log.terms.find(({ start }) => start > base)?.start ?? Infinity));
+  const change = core.log.voters.find((entry) => entry.base >= base);
+  const voters = change?.base === base ? encodeVoters(change.voters) : undefined;
+  const termEnd = core.log.terms.find(({ start }) => start > base)?.start ?? Infinity;
+  const end = offset(voters === undefined ? Math.min(hole.end, termEnd, change?.base ?? Infinity) : base + 1);
   if (base < core.log.start || end > core.highWatermark) return null;
-  if (core.log.voters.some((entry) => base <= entry.base && entry.base < end)) return null;
   const term = termBefore(core, end);
-  return term === null ? null : runOf(holeMark({ base, end }, term, -1));
+  return term === null ? null : runOf(holeMark({ base, end }, term, -1, voters));
 }
 
 /** A follower's log may end inside a gap. It then gets the rest of that gap. */
