@@ -275,8 +275,11 @@ export interface ReplicaLog {
   rollIfOld(wallNow: number): Promise<void>;
   /** Closes it now, so that a later trim can delete all present files. */
   roll(): Promise<void>;
-  /** The replica has caught up with its leader since the power loss: it is not {@link lossy} any more (lazily checkpointed). */
-  noteCaughtUp(): void;
+  /**
+   * The replica has caught up with its leader since the power loss: it is not {@link lossy} any more (lazily checkpointed).
+   * What a rebuild has saved leaves the quarantine, unless the partition `hasGaps`: it may hold the records that were given up.
+   */
+  noteCaughtUp(hasGaps?: boolean): void;
   /**
    * Opaque states that are functions of the log prefix below `end` (producer state…). Dropped when the log is
    * truncated below `end`.

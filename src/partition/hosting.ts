@@ -548,7 +548,7 @@ export class Hosting {
 
   #noteCaughtUp(entry: Entry, { replica }: Partition): void {
     if (!hasCaughtUp(entry.record, this.#options.self, replica)) return;
-    replica.log.noteCaughtUp();
+    replica.log.noteCaughtUp(entry.topic.gaps?.some(({ partition }) => partition === entry.record.index));
     this.#refresh(entry);
   }
 

@@ -59,7 +59,8 @@ export async function salvage(
   const left = startsEmpty ? NOTHING : await salvageFiles(ports, directory, record, plan, rules);
   const rescued = !isComplete || plan.batches !== null ? await findRescued(ports.disk, directory, record.log) : null;
   const journal = rescued === null ? [] : [await wholeFile(environment, rescued)];
-  await quarantine(environment, record, [...left.unplaced, ...journal]);
+  const until = startsEmpty && isComplete ? reached?.position : undefined;
+  await quarantine(environment, record, [...left.unplaced, ...journal], until);
   // Removing the directory is the way out of a conflict, and the term may be a part of that.
   const { hardState } = startsEmpty && purpose === 'follower' ? left.facts : (reached ?? left.facts);
   const lastTerm = left.facts.terms.at(-1)?.term ?? term(0);
@@ -72,7 +73,7 @@ export async function salvage(
     segments: left.segments,
     moving: [],
     states: [],
-    lossy: record.lossy || acceptsLoss,
+    lossy: record.lossy || !isMarked,
     failure: null,
     whole: false,
     rescued: false,
@@ -136,10 +137,11 @@ async function quarantine(
   environment: LogEnvironment,
   record: GroupRecord,
   pieces: readonly FilePiece[],
+  until?: Reached['position'],
 ): Promise<void> {
   const bytes = pieces.reduce((sum, { from, to }) => sum + to - from, 0);
   if (bytes === 0) return;
-  const isCopied = await environment.quarantine.copy(record.directory, bytes, async (target) => {
+  const write = async (target: string): Promise<void> => {
     const names = new Set<string>();
     for (const [index, piece] of pieces.entries()) {
       const { path, base } = piece;
@@ -147,6 +149,7 @@ async function quarantine(
       await salvageInto(environment.ports, path, piece, `${target}/${names.has(name) ? `${name}.${index}` : name}`);
       names.add(name);
     }
-  });
+  };
+  const isCopied = await environment.quarantine.copy(record.directory, bytes, write, until);
   if (!isCopied) throw new DiskError('full', record.directory, `the quarantine needs ${bytes} free bytes`);
 }

@@ -4,9 +4,11 @@
  * ```
  *  logs/@quarantine/<time>-<number>-<reason>/<log directory>/<base offset>.log
  * ```
- * The directory tree is the only state. The node never deletes a finished entry; an operator may, while the node runs.
+ * The directory tree is the only state. An operator may delete an entry while the node runs. The node deletes only one whose name has
+ * `until-<end>.<term>` before its reason, once its log has been rebuilt up to that position.
  */
 import { millis } from '../../raft/index.ts';
+import type { LogPosition } from '../../raft/index.ts';
 import type { Clock, Timer } from '../clock.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
@@ -69,8 +71,13 @@ export class Quarantine {
   }
 
   /** Makes an entry of the files that `write` creates and syncs in the given directory. False: no space for `bytes` now. */
-  async copy(log: string, bytes: number, write: (directory: string) => Promise<void>): Promise<boolean> {
-    const path = await this.#newPath('truncated-suffix');
+  async copy(
+    log: string,
+    bytes: number,
+    write: (directory: string) => Promise<void>,
+    until?: LogPosition,
+  ): Promise<boolean> {
+    const path = await this.#newPath(until === undefined ? 'truncated-suffix' : nameUntil(until));
     const unfinished = `${path}${UNFINISHED}`;
     try {
       await this.requireSpace(bytes);
@@ -90,6 +97,16 @@ export class Quarantine {
     return true;
   }
 
+  /** The log durably has all records up to `position` again. An entry that cannot be removed stays listed. */
+  async release(log: string, position: LogPosition): Promise<void> {
+    for (const entry of this.#entries) {
+      if (this.#closed || entry.log !== log || !entry.path.endsWith(nameUntil(position))) continue;
+      const removal = this.#disk.removeTree(entry.path).then(() => this.#syncRoot());
+      if ((await orOnDiskError<void | null>(removal, null)) !== null)
+        this.#entries = this.#entries.filter((other) => other !== entry);
+    }
+  }
+
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();
@@ -103,10 +120,10 @@ export class Quarantine {
     if (free - bytes < limits.freeBytesMin) throw new DiskError('full', this.#root, `only ${free} bytes are free`);
   }
 
-  async #newPath(reason: Reason): Promise<string> {
+  async #newPath(ending: string): Promise<string> {
     for (;;) {
       this.#number += 1;
-      const path = `${this.#root}/${Math.floor(this.#clock.wallNow() / 1000)}-${this.#number}-${reason}`;
+      const path = `${this.#root}/${Math.floor(this.#clock.wallNow() / 1000)}-${this.#number}-${ending}`;
       if (!(await this.#disk.exists(path))) return path;
     }
   }
@@ -144,6 +161,10 @@ export class Quarantine {
     this.#timer = null;
     this.#scheduleRefresh();
   }
+}
+
+function nameUntil({ end, term }: LogPosition): string {
+  return `until-${end}.${term}-truncated-suffix`;
 }
 
 /** Unreadable files count as empty: quarantined data must never keep a node from starting. */

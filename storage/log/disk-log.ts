@@ -30,7 +30,7 @@ import { WorkBudget } from '../work-budget.ts';
 import type { FileRegion } from '../zero-copy.ts';
 import { FileMoves } from './file-moves.ts';
 import type { FileMove } from './file-moves.ts';
-import { compactedAtMost, encodeGroupRecord, groupKey, rewrittenFrom } from './group-record.ts';
+import { compactedAtMost, encodeGroupRecord, groupKey, rewrittenFrom, REBUILD_FORMAT } from './group-record.ts';
 import type { GroupRecord } from './group-record.ts';
 import { effectiveSettings, recoveredOf } from './log-beginning.ts';
 import { captureOf } from './log-capture.ts';
@@ -330,11 +330,24 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.#note(() => (this.#highWatermark = highWatermark));
   }
 
-  noteCaughtUp(): void {
-    if (!this.#lossy && this.rebuildTo === undefined) return;
+  noteCaughtUp(hasGaps = false): void {
+    const { rebuildTo } = this;
+    if (!this.#lossy && rebuildTo === undefined) return;
     this.rebuildTo = undefined;
     this.#lossy = false;
     this.#environment.changed(this);
+    // Without `rebuildTo`, a rebuild marks its log as lossy, and a crash would cost the replica its eligibility.
+    if (this.#environment.formatVersion < REBUILD_FORMAT) void this.#environment.checkpoint();
+    if (rebuildTo !== undefined && !hasGaps) void this.#releaseSaved(rebuildTo);
+  }
+
+  async #releaseSaved(position: LogPosition): Promise<void> {
+    await this.#environment.checkpoint();
+    const { facts, directory } = this.#record;
+    const end = position.end > facts.logStart ? position.end : facts.logStart;
+    const isRebuilt = end <= facts.logEnd && termBefore(facts, end) === position.term;
+    if (isRebuilt && !this.offline && this.holes.list.length === 0)
+      await this.#environment.quarantine.release(directory, position);
   }
 
   saveState(name: string, end: Offset, state: Uint8Array): void {

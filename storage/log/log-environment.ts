@@ -4,7 +4,7 @@
 import type { Clock } from '../clock.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValue } from '../key-value.ts';
-import type { GroupId, Offset } from '../../raft/index.ts';
+import type { GroupId, LogPosition, Offset } from '../../raft/index.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { ReadAhead } from './read-ahead.ts';
@@ -55,7 +55,13 @@ export interface LogEnvironment {
   readonly ioErrorIsDamage: boolean;
   /** See `data/quarantine.ts`. */
   readonly quarantine: {
-    copy(log: string, bytes: number, write: (directory: string) => Promise<void>): Promise<boolean>;
+    copy(
+      log: string,
+      bytes: number,
+      write: (directory: string) => Promise<void>,
+      until?: LogPosition,
+    ): Promise<boolean>;
+    release(log: string, position: LogPosition): Promise<void>;
     requireSpace(bytes: number): Promise<void>;
   };
   /** Calls `log.pipeline.flush()` at the end of this turn. */

@@ -5,6 +5,7 @@ import { counting, electUncleanly, fill, removeDirectory, segments, SMALL, stage
 import { tell } from './story.ts';
 
 const CLUSTER = { ...SMALL, nodes: 4, voters: 1 };
+const atLevel = (level: number) => ({ ...CLUSTER, settings: [...CLUSTER.settings, `feature.level.initial=${level}`] });
 
 /** Restarts the node without its log directory, and keeps the leader's messages from it. */
 async function halfRebuild(stage: Stage, node: number): Promise<void> {
@@ -18,11 +19,17 @@ async function halfRebuild(stage: Stage, node: number): Promise<void> {
   vi.spyOn(replicas, 'onMessage').mockImplementation((from, group, ...rest) => {
     if (!group.includes(':')) onMessage(from, group, ...rest);
   });
-  await cluster.until(() => stages(stage).includes('rebuilding'), 20_000, 'it is rebuilding');
+  await cluster.until(() => cluster.replica(node, 't', 0)?.failed === null, 20_000, 'it is rebuilding');
+  if (cluster.image().featureLevel >= 5) expect(stages(stage)).toContain('rebuilding');
 }
 
-it.each(['always', 'os'])('a half-rebuilt replica is not elected after a restart (flush=%s)', (flush) =>
-  tell(CLUSTER, async (stage) => {
+it.each([
+  ['always', 5],
+  ['os', 5],
+  ['always', 4],
+  ['os', 4],
+])('a half-rebuilt replica is not elected after a restart (flush=%s, level %i)', (flush, level) =>
+  tell(atLevel(level), async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: [[2, 3]], configs: { flush, 'unclean.leader.election.enable': 'true' } });
     await fill(stage);
@@ -38,8 +45,8 @@ it.each(['always', 'os'])('a half-rebuilt replica is not elected after a restart
   }),
 );
 
-it('a rebuilt replica that crashes right after it joined the ISR stays eligible', () =>
-  tell(CLUSTER, async (stage) => {
+it.each([4, 5])('a rebuilt replica that crashes right after it joined the ISR stays eligible (level %i)', (level) =>
+  tell(atLevel(level), async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: [[2, 3]], configs: { 'min.insync.replicas': '1' } });
     await fill(stage);
@@ -53,7 +60,8 @@ it('a rebuilt replica that crashes right after it joined the ISR stays eligible'
     cluster.startDead();
     await untilActive(stage);
     await stage.end();
-  }));
+  }),
+);
 
 it('a half-rebuilt voter keeps its term, and elects nobody who lacks what it acknowledged', () =>
   tell({ ...CLUSTER, settings: [...SMALL.settings, 'election.compare.wait.ms=100'] }, async (stage) => {
@@ -114,8 +122,8 @@ it.each(['isr', 'quorum'])(
     }),
 );
 
-it('an operator can make a half-rebuilt replica lead', () =>
-  tell(CLUSTER, async (stage) => {
+it.each([4, 5])('an operator can make a half-rebuilt replica lead (level %i)', (level) =>
+  tell(atLevel(level), async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: [[2, 3]] });
     await fill(stage);
@@ -124,7 +132,30 @@ it('an operator can make a half-rebuilt replica lead', () =>
     await cluster.run(4000);
     const outcome = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
     expect([outcome, stages(stage)]).toMatchObject([{ accepted: { leader: 3, unasked: [2] } }, ['down', 'active']]);
-  }));
+  }),
+);
+
+it.each(['isr', 'quorum'])('a finished %s rebuild leaves nothing in the quarantine', (replication) =>
+  tell(CLUSTER, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[2, 3, 4]], configs: { replication } });
+    await fill(stage);
+    const node = cluster.leader('t', 0) === 3 ? 4 : 3;
+    const entries = () => cluster.node(node).store.status().quarantine.length;
+    removeDirectory(stage, node);
+    const writer = stage.writer({ topic: 't', padding: 40_000 }).start();
+    await cluster.until(() => entries() === 1, 20_000, 'the journal records are saved');
+    writer.stop();
+    await cluster.until(() => entries() === 0, 20_000, 'they are removed');
+    expect(
+      cluster
+        .machine(node)
+        .disk.paths()
+        .filter((path) => path.includes('rescued')),
+    ).toEqual([]);
+    await stage.end();
+  }),
+);
 
 it('a restarted voter does not wait for a failed one whose node runs', () =>
   tell(CLUSTER, async (stage) => {

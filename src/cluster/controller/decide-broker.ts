@@ -49,8 +49,13 @@ export function decideRegisterBroker(
   // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
   const own = before !== undefined && isOwnDirectory(before, command);
   const ends = new Map(found.map((each) => [`${each.topicId}:${each.partition}`, each]));
-  const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> =>
-    eligibilityOf(partition, command.node, ends.get(`${partition.topicId}:${partition.index}`), own);
+  const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> => {
+    const log = ends.get(`${partition.topicId}:${partition.index}`);
+    // Below level 5, a rebuild can only mark its log as lossy.
+    const mayBeRebuilding =
+      log?.lossy === true && image.featureLevel < FeatureLevel.V5 && partition.replicas.length > 1;
+    return eligibilityOf(partition, command.node, mayBeRebuilding ? { ...log, rebuilding: true } : log, own);
+  };
   const registered: MetadataRecord = { kind: 'broker-registered', ...life };
   const changes = changesWithout(image, [registered], [command.node], context, leavesBehind);
   return { records: [registered, ...changes], answer: done(null) };
