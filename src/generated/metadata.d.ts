@@ -1705,6 +1705,12 @@ export namespace flotilla {
             /** Gap voters. */
             voters: flotilla.metadata.Voter.$Properties[];
 
+            /** Gap listsOpenProducers. */
+            listsOpenProducers: boolean;
+
+            /** Gap openProducers. */
+            openProducers: number[];
+
             /**
              * Encodes the specified Gap message. Does not implicitly {@link flotilla.metadata.Gap.verify|verify} messages.
              * @param message Gap message or plain object to encode
@@ -1746,6 +1752,12 @@ export namespace flotilla {
 
                 /** Gap voters */
                 voters?: (flotilla.metadata.Voter.$Properties[]|null);
+
+                /** Gap listsOpenProducers */
+                listsOpenProducers?: (boolean|null);
+
+                /** Gap openProducers */
+                openProducers?: (number[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

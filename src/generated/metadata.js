@@ -2460,6 +2460,7 @@ export const flotilla = $root.flotilla = (() => {
         metadata.Gap = (function() {
             const Gap = function (properties) {
                 this.voters = [];
+                this.openProducers = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -2471,6 +2472,8 @@ export const flotilla = $root.flotilla = (() => {
             Gap.prototype.term = 0;
             Gap.prototype.marker = null;
             Gap.prototype.voters = $util.emptyArray;
+            Gap.prototype.listsOpenProducers = false;
+            Gap.prototype.openProducers = $util.emptyArray;
             Gap.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -2491,6 +2494,10 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.voters != null && message.voters.length)
                     for (let i = 0; i < message.voters.length; ++i)
                         $root.flotilla.metadata.Voter.encode(message.voters[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.listsOpenProducers != null && $Object.hasOwnProperty.call(message, "listsOpenProducers") && message.listsOpenProducers !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.listsOpenProducers);
+                if (message.openProducers != null && message.openProducers.length)
+                    writer.uint32(/* id 8, wireType 2 =*/66).doubles(message.openProducers);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2571,6 +2578,29 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.voters && message.voters.length))
                                 message.voters = [];
                             message.voters.push($root.flotilla.metadata.Voter.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.listsOpenProducers = value;
+                            else
+                                delete message.listsOpenProducers;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType === 2) {
+                                if (!(message.openProducers && message.openProducers.length))
+                                    message.openProducers = [];
+                                reader.doubles(message.openProducers);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.openProducers && message.openProducers.length))
+                                message.openProducers = [];
+                            message.openProducers.push(reader.double());
                             continue;
                         }
                     }

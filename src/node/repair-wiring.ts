@@ -4,7 +4,7 @@ import type { GroupId, NodeId } from '../../raft/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
-import type { Hosting } from '../partition/index.ts';
+import type { Hosting, LossAcceptance } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
@@ -20,13 +20,14 @@ interface RepairingNode {
   readonly rpc: Rpc;
   readonly transport: PeerTransport;
   readonly hosting: Hosting;
+  readonly losses: LossAcceptance;
   image(): MetadataImage;
 }
 
 export function makeRepairs(node: RepairingNode): LogRepairs {
   const { config, ports, store } = node.options;
   const giveWay = givingWay(node);
-  const repairs = new LogRepairs({
+  const repairs: LogRepairs = new LogRepairs({
     streams: node.rpc.streams,
     clock: ports.clock,
     sink: ports.log,
@@ -34,7 +35,10 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     peersOf: (group) => replicasOf(node.image(), group).filter((peer) => peer !== config.node),
     mayAsk: (peer) => node.transport.status(peer)?.connected === true && !isOlder(node, peer),
     onUnfilled: (group, outcome) => {
-      node.hosting.partition(...partitionOf(group))?.queueHooks?.onHoles();
+      const partition = node.hosting.partition(...partitionOf(group));
+      partition?.queueHooks?.onHoles();
+      if (partition !== null && repairs.lasting(group).isLost)
+        void node.losses.expire(partition, ports.clock.wallNow());
       giveWay(group, outcome);
     },
   });

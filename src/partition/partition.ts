@@ -518,6 +518,7 @@ export class Partition {
 
   /** Fails all waits and ends the own leadership; nothing may be called afterwards. */
   close(): void {
+    this.#producers.saveOutcomes(0);
     this.#end();
     this.#watchers.clear();
     this.#replica?.close();

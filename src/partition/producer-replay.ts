@@ -56,6 +56,8 @@ export class ProducerReplay {
   end: Offset = offset(0);
   /** The end of the hole at which it waits. */
   holeEnd: Offset | null = null;
+  /** Whether it has replayed the end of a transaction. */
+  hasMarkers = false;
   readonly #replica: Replica;
   readonly #state: ProducerState;
   readonly #hooks: ReplayHooks;
@@ -156,6 +158,7 @@ export class ProducerReplay {
       const now = this.#hooks.now();
       for (const batch of batchesOf(run)) {
         const entry = producerEntryOf(batch);
+        this.hasMarkers ||= entry?.kind === 'marker';
         if (entry !== null) this.#state.apply(entry, now, log.logStart);
       }
       this.#state.transactions.settle(this.#hooks.highWatermark());

@@ -26,6 +26,7 @@ import { ProducerState } from './producer-state.ts';
 
 /** Bytes of log after which the state is saved again: bounds what a restart has to read. */
 const SAVE_EVERY_BYTES = 64 << 20;
+const SAVE_OUTCOMES_EVERY_MS = 60_000;
 
 export interface TrackerOptions extends ExpiryOptions {
   readonly peers: () => ProducerPeers | null;
@@ -45,6 +46,9 @@ export class ProducerTracker {
   #waiting: { readonly callback: () => void; readonly isRequest: boolean }[] = [];
   #releasing = false;
   #bytesSinceSave = 0;
+  /** Where the state ends, if a transaction was open since it was last saved. */
+  #unsavedOutcomesEnd: Offset | null = null;
+  #outcomesSavedAt = -Infinity;
   readonly #expiry: ProducerExpiry;
 
   constructor(options: TrackerOptions) {
@@ -103,8 +107,10 @@ export class ProducerTracker {
   grew(batches: readonly StoredBatch[]): void {
     if (this.#phase !== 'ready') return this.#replay?.onAppended();
     const now = this.#options.now();
-    for (const { bytes } of batches) {
+    for (const { bytes, position } of batches) {
       if (isHoleMark(bytes)) return this.rebuild();
+      if (this.#unsavedOutcomesEnd !== null || this.state.transactions.oldestOpen !== null)
+        this.#unsavedOutcomesEnd = position.end;
       this.#apply(bytes, now);
       this.#bytesSinceSave += bytes.length;
     }
@@ -115,6 +121,22 @@ export class ProducerTracker {
     // As often as segments are closed, where they are small: as Kafka.
     if (this.#bytesSinceSave < Math.min(SAVE_EVERY_BYTES, log.settings.segmentBytesMax) || last === undefined) return;
     this.#save(last.position.end);
+  }
+
+  /** Saves the state if transactions have changed it, so that their outcomes survive the loss of their markers. */
+  saveOutcomes(minIntervalMs = SAVE_OUTCOMES_EVERY_MS): void {
+    const { now, replica } = this.#options;
+    const end = this.#unsavedOutcomesEnd;
+    if (end === null || !this.covers || end !== replica().log.logEnd) return;
+    if (now() - this.#outcomesSavedAt < minIntervalMs) return;
+    this.#outcomesSavedAt = now();
+    this.#save(end);
+  }
+
+  /** Null if the state has not reached the end of that batch's transaction. */
+  outcomeAt(producerId: number, base: number): ReturnType<ProducerState['outcomeAt']> | null {
+    const outcome = this.state.outcomeAt(producerId, base);
+    return this.covers || (base < (this.holeEnd ?? 0) && outcome !== 'open') ? outcome : null;
   }
 
   /** The log start is about to move, so a replay will no longer find the batches below `start`. */
@@ -190,6 +212,7 @@ export class ProducerTracker {
       const expiry = await this.#expiry.load();
       await replay.run(() => {
         isCovered = true;
+        this.#unsavedOutcomesEnd = replay.hasMarkers ? replay.end : null;
         this.#onCovered(expiry);
       });
     } catch (error) {
@@ -234,6 +257,7 @@ export class ProducerTracker {
 
   #save(end: Offset): void {
     this.#bytesSinceSave = 0;
+    this.#unsavedOutcomesEnd = null;
     this.#options.replica().log.saveState(STATE_NAME, end, this.state.encode(this.#options.featureLevel?.()));
   }
 

@@ -16,6 +16,8 @@ export interface QueueHooks {
   onTruncated(): void;
   /** The log's holes have changed, or an attempt to fill them has failed. */
   onHoles(): void;
+  /** Whether the index, or one of its subscriptions, has to read this range next. */
+  waitsAt(range: { readonly base: number; readonly end: number }): boolean;
   /** The log has a gap here, which may be newer than the index. */
   onGap(range: { readonly base: number; readonly end: number }): void;
   /** Records were replaced by others. */

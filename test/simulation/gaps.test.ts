@@ -182,36 +182,74 @@ it('compacts across a gap, and does not write it again after a restart', () =>
     expect(cluster.nodes().map(({ store }) => store.status().quarantine.length)).toEqual([1, 1, 1]);
   }));
 
-it('ends a transaction that only the leader has compacted away', () =>
-  tell(UNCACHED, async (stage) => {
+it.each(['present', 'away', 'away before the marker'])(
+  'ends a transaction that only the leader has compacted away, on a replica that is %s',
+  (absence) =>
+    tell(UNCACHED, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { configs: { 'cleanup.policy': 'compact', 'segment.ms': '1000' } });
+      await cluster.run(500);
+      const leader = cluster.replica(cluster.leader('t', 0), 't', 0);
+      const replicas = cluster.numbers().map((node) => cluster.replica(node, 't', 0));
+      const away = cluster.record('t', 0).replicas[1];
+      for (const each of absence === 'present' ? replicas : [replicas[away - 1]])
+        if (each !== leader) each.compact = () => Promise.resolve(0);
+      const producer = new TransactionalProducer(clientOf(stage), { transactionalId: 'p' });
+      await stage.wait(producer.init());
+      for (const end of ['abort', 'commit']) {
+        producer.begin();
+        await stage.wait(producer.send(record(end)));
+        if (end === 'abort') await write(stage, 'y');
+        if (end === 'abort' && absence === 'away before the marker') await cluster.wait(cluster.stop(away));
+        await stage.wait(producer[end]());
+      }
+      await cluster.run(1500);
+      await write(stage, 'z');
+      for (let round = 0; round < 3; round += 1) {
+        await cluster.run(1500);
+        for (const { node } of cluster.nodes()) node.maintenance.checkNow();
+      }
+      expect(storedBatches(stage, cluster.leader('t', 0), 't')[0]).toMatchObject({ baseOffset: 1 });
+      if (absence === 'away') await cluster.wait(cluster.stop(away));
+      await spoil(stage, 't', [2]);
+      expect(await accept(stage, 't')).toMatchObject({ withheld: [] });
+      cluster.startDead();
+      await cluster.run(3000);
+      await cluster.wait(cluster.stop(cluster.leader('t', 0)));
+      await cluster.run(3000);
+      expect([cluster.leader('t', 0), await values(stage)]).toEqual([away, 'ycommitz']);
+    }),
+);
+
+it.each(['stop', 'crash'])('knows the outcome of a lost marker after a %s', (ending) =>
+  tell(ONE, async (stage) => {
     const { cluster } = stage;
-    await stage.topic('t', { configs: { 'cleanup.policy': 'compact', 'segment.ms': '1000' } });
-    await cluster.run(500);
-    const leader = cluster.replica(cluster.leader('t', 0), 't', 0);
-    const replicas = cluster.numbers().map((node) => cluster.replica(node, 't', 0));
-    for (const each of replicas) if (each !== leader) each.compact = () => Promise.resolve(0);
+    await stage.topic('t');
     const producer = new TransactionalProducer(clientOf(stage), { transactionalId: 'p' });
     await stage.wait(producer.init());
-    for (const end of ['abort', 'commit']) {
+    for (const [value, end] of [
+      ['a', 'commit'],
+      ['b', 'abort'],
+      ['c', 'commit'],
+    ]) {
+      if (value === 'c') await cluster.run(20_000);
       producer.begin();
-      await stage.wait(producer.send(record(end)));
-      if (end === 'abort') await write(stage, 'y');
+      await stage.wait(producer.send(record(value)));
       await stage.wait(producer[end]());
     }
-    await cluster.run(1500);
-    await write(stage, 'z');
-    for (let round = 0; round < 3; round += 1) {
-      await cluster.run(1500);
-      for (const { node } of cluster.nodes()) node.maintenance.checkNow();
-    }
-    expect(storedBatches(stage, cluster.leader('t', 0), 't')[0]).toMatchObject({ baseOffset: 1 });
-    await spoil(stage, 't', [2]);
-    expect(await accept(stage, 't')).toMatchObject({ withheld: [] });
-    await cluster.run(3000);
-    await cluster.wait(cluster.stop(cluster.leader('t', 0)));
-    await cluster.run(3000);
-    expect(await values(stage)).toBe('ycommitz');
-  }));
+    await cluster.run(500);
+    await cluster.wait(cluster.node(1).store.checkpoint());
+    if (ending === 'stop') await cluster.wait(cluster.stop(1));
+    else cluster.kill(1);
+    for (const marker of [1, 3, 5]) flip(stage, 1, 't', marker);
+    await startAgain(stage, 't');
+    // The crash came before the last outcome was saved.
+    const withheld = ending === 'stop' ? [] : [{ firstOffset: 4, records: 1 }];
+    expect(await stage.wait(leaderOf(stage, 't').losses.assess('t', 0))).toMatchObject({ accepted: { withheld } });
+    await accept(stage, 't');
+    expect(await values(stage)).toBe(ending === 'stop' ? 'ac' : 'a');
+  }),
+);
 
 describe.each([
   ['before', false],
@@ -236,6 +274,8 @@ describe.each([
         await stage.cluster.run(100);
       };
       for (const [offset, step] of STEPS.entries()) await play(step, offset);
+      // As after a crash right behind the last marker.
+      stage.cluster.replica(1, 't', 0).producers.saveOutcomes = () => undefined;
       await spoil(stage, 't', [lost], restart);
       const { gaps, withheld } = await accept(stage, 't');
       if (!restart) expect([gaps, withheld]).toEqual([[{ firstOffset: lost, endOffset: lost + 1 }], []]);

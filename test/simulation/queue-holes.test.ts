@@ -1,5 +1,7 @@
 /** A hole that nobody can fill: retention and erasure pass it, and what cannot go on says why. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { Producer } from '../../src/client/index.ts';
+import { HEADERS } from '../../src/message/index.ts';
 import { accept, flip, leaderOf, ONE, spoil, storedBatches, UNCACHED } from './gap-rig.ts';
 import { withClient } from './job-rig.ts';
 
@@ -80,6 +82,64 @@ it('serves the other subscriptions while a new one waits at the hole', () =>
     flip(stage, 1, 'q', at.b);
     await run(leaderOf(stage, 'q').losses.assess('q', 0));
     expect(await letters(await run(late))).toBe('abcd');
+  }));
+
+it.each(['its index', 'a new subscription'])("lets a fanout's retention pass a hole at which %s waits", (reader) =>
+  withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, sender, receiver, partition, letters, expire }) => {
+    await spoil(stage, 'q', [at.b]);
+    if (reader === 'its index') partition().queueHooks.onRewritten();
+    const late = reader === 'its index' ? Promise.resolve(receiver) : sender.subscribe('h', { from: 'earliest' });
+    await cluster.run(5000);
+    expect(partition().replica.log.integrity.holes).toHaveLength(1);
+    await expire();
+    const subscription = await run(late);
+    await run(sender.send('d'));
+    expect(await letters(subscription)).toBe('d');
+  }),
+);
+
+it.each(['queue', 'fanout'])('a %s deletes a lost message that waits for its duplicate check', (kind) =>
+  withMessages(kind, {}, {}, async ({ stage, cluster, run, sender, receiver, partition, letters, ...rig }) => {
+    await run(sender.send('x', { dedupeId: 'x' }));
+    await cluster.run(100);
+    const { logEnd: lost, queueHooks } = partition();
+    const { reader } = queueHooks.leader;
+    const read = vi.spyOn(reader, 'read').mockReturnValue(null);
+    const headers = [{ key: HEADERS.dedupeId, value: Buffer.from('y') }];
+    await run(
+      new Producer(cluster.client('writer')).send({
+        topic: 'q',
+        partition: 0,
+        key: null,
+        value: Buffer.alloc(20_000),
+        headers,
+      }),
+    );
+    await spoil(stage, 'q', [lost]);
+    read.mockRestore();
+    await cluster.run(5000);
+    expect(queueHooks.leader.dedupe.undecidedFrom()).toBe(lost);
+    await (kind === 'queue' ? rig.erase() : rig.expire());
+    await cluster.until(() => partition().logStart > lost, 10_000, 'the hole is deleted');
+    await run(sender.send('d', { dedupeId: 'd' }));
+    expect(await letters(receiver)).toBe('d');
+  }),
+);
+
+it('names the damage to those who ask for a lost result, and serves the other results', () =>
+  withClient(OPTIONS, async ({ stage, cluster, client, run }) => {
+    const queue = await run(client.queue('q', { keepResults: '1d' }));
+    const worker = queue.work((job) => job.text().padEnd(5000));
+    const lost = await run(queue.send('a'));
+    await cluster.run(1000);
+    const kept = await run(queue.send('b'));
+    await cluster.run(1000);
+    await run(worker.stop());
+    await spoil(stage, 'q', [storedBatches(stage, 1, 'q').find(({ size }) => size > 5000).baseOffset]);
+    const reason = { retriable: false, message: expect.stringMatching(ADVICE) };
+    await expect(run(queue.get(lost.id))).rejects.toMatchObject(reason);
+    const results = await run(Promise.allSettled([queue.result(lost.id), queue.result(kept.id)]));
+    expect(results).toMatchObject([{ reason }, { value: 'b'.padEnd(5000) }]);
   }));
 
 describe('an erasure names the damage, and succeeds after the recovery, if the hole has', () => {

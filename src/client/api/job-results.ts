@@ -188,18 +188,25 @@ export class ResultWaiter {
       const lane = polls.has(LONG_WAIT_MS) ? SHORT_WAIT_MS : LONG_WAIT_MS;
       polls.add(lane);
       for (const job of batch.values()) job.isPolled = true;
-      try {
-        await this.#ask(partition, batch, batch.size === MESSAGE_BATCH_MAX ? SHORT_WAIT_MS : lane);
-      } catch (error) {
-        if (isOutage(error)) await this.#kafka.sleep(SHORT_WAIT_MS);
-        else for (const { callers } of batch.values()) for (const caller of callers) caller.reject(error);
-      }
+      await this.#askOrReject(partition, batch, batch.size === MESSAGE_BATCH_MAX ? SHORT_WAIT_MS : lane);
       polls.delete(lane);
       for (const [offset, job] of batch) {
         job.isPolled = false;
         // To the back of the line.
         if (jobs.get(offset) === job && jobs.delete(offset)) jobs.set(offset, job);
       }
+    }
+  }
+
+  async #askOrReject(partition: number, batch: ReadonlyMap<number, Awaited>, waitMs: number): Promise<void> {
+    try {
+      await this.#ask(partition, batch, waitMs);
+    } catch (error) {
+      if (isOutage(error)) return this.#kafka.sleep(SHORT_WAIT_MS);
+      // One damaged result fails the whole request.
+      if (batch.size > 1 && error instanceof ClientError && error.code === 'INVALID_REQUEST')
+        for (const job of batch) await this.#askOrReject(partition, new Map([job]), 0);
+      else for (const { callers } of batch.values()) for (const caller of callers) caller.reject(error);
     }
   }
 

@@ -113,6 +113,7 @@ const gap = object({
   end: natural,
   term: natural,
   marker: nullable(gapMarker),
+  openProducers: optional(list(natural)),
   voters: optional(list(object({ node: natural, directory: name }))),
 });
 const assignments = nullable(list(list(natural)));

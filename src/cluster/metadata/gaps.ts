@@ -24,6 +24,8 @@ export interface Gap {
   readonly marker: GapMarker | null;
   /** The lost batch changed a quorum's voters to these. */
   readonly voters?: readonly Voter[];
+  /** All producers with a transaction open at `base`. Only in a compacted log, and if a replica could not be asked. */
+  readonly openProducers?: readonly number[] | undefined;
 }
 
 /** Replaces all gaps of one partition. */
@@ -52,11 +54,16 @@ export function withGaps<Topic extends HasGaps>(
 }
 
 export function writeGaps(gaps: readonly Gap[] = []): flotilla.metadata.Gap.$Properties[] {
-  return gaps.map((gap) => ({ ...gap, voters: [...(gap.voters ?? [])] }));
+  return gaps.map((gap) => ({
+    ...gap,
+    voters: [...(gap.voters ?? [])],
+    listsOpenProducers: gap.openProducers !== undefined,
+    openProducers: [...(gap.openProducers ?? [])],
+  }));
 }
 
 export function readGaps(messages: readonly flotilla.metadata.Gap.$Properties[] | null | undefined): HasGaps {
-  const gaps = (messages ?? []).map(({ partition, base, end, term, marker, voters }) => ({
+  const gaps = (messages ?? []).map(({ partition, base, end, term, marker, voters, ...open }) => ({
     partition: partition ?? 0,
     base: base ?? 0,
     end: end ?? 0,
@@ -68,6 +75,7 @@ export function readGaps(messages: readonly flotilla.metadata.Gap.$Properties[] 
           committed: marker.committed ?? false,
         }
       : null,
+    ...(open.listsOpenProducers === true && { openProducers: open.openProducers ?? [] }),
     ...(voters != null &&
       voters.length > 0 && {
         voters: voters.map((each) => ({ node: nodeId(each.node ?? 0), directory: directoryId(each.directory ?? '') })),

@@ -101,6 +101,7 @@ export class CompactionLoop {
       if (this.#stopped) return;
       partition.producers.checkExpiry();
       await partition.rollIfOld(wallNow);
+      partition.producers.saveOutcomes();
     }
     const done = new Set<Partition>();
     for (let next = this.#filthiest(done); next !== null && !this.#stopped; next = this.#filthiest(done)) {

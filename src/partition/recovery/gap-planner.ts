@@ -11,7 +11,11 @@ import { endsSpan, extendSpan } from './transaction-spans.ts';
 import type { TransactionSpan } from './transaction-spans.ts';
 
 type Outcome = ReturnType<ProducerState['outcomeAt']>;
-type Outcomes = Pick<ProducerState, 'outcomeAt'>;
+
+interface Outcomes {
+  /** Null: unknown. */
+  outcomeAt(producerId: number, base: number): Outcome | null;
+}
 
 export interface GapPlan {
   /** Ascending. */
@@ -53,6 +57,8 @@ export class GapPlanner {
   readonly #interrupted: Stretch[] = [];
   /** Producers that get a new epoch with each commit (KIP-890). */
   readonly #bumping = new Set<number>();
+  /** By the base of each hole. */
+  readonly #openProducers = new Map<number, readonly number[]>();
   #unended = 0;
 
   constructor(partition: number) {
@@ -82,6 +88,7 @@ export class GapPlanner {
   addHole(base: number, end: number, term: number): void {
     const room = { base, end, term };
     this.#rooms.push(room);
+    this.#openProducers.set(base, [...this.#open.keys()]);
     for (const stretches of this.#open.values()) {
       const stretch = stretches.at(-1);
       if (stretch?.rooms.push(room) !== 1) continue;
@@ -111,8 +118,8 @@ export class GapPlanner {
     this.#open.set(header.producerId, [...stretches, stretch]);
   }
 
-  /** Call it once. `known` is the producer state if it was built before the damage, and covers every batch that was added. */
-  finish(known: Outcomes | null): GapPlan {
+  /** Call it once. `known` is the producer state. With `listsOpen`, the gaps get their `openProducers`. */
+  finish(known: Outcomes | null, listsOpen = false): GapPlan {
     const partition = this.#partition;
     const gaps = [...this.#voters];
     const withheld: TransactionSpan[] = [];
@@ -122,10 +129,12 @@ export class GapPlanner {
     for (const stretch of this.#interrupted.toSorted((a, b) => rank(a) - rank(b) || deadline(a) - deadline(b))) {
       const { span, last, next, marker } = stretch;
       const { producerId, producerEpoch } = last;
-      if (known === null && this.#isProvenCommitted(stretch)) continue;
-      if (known === null && span.records > 0) withheld.push(span);
-      const outcome = (stretch.isCompacted ? null : known?.outcomeAt(producerId, span.first)) ?? 'aborted';
-      const following = (next && known?.outcomeAt(producerId, next.span.first)) ?? marker?.outcome;
+      const recorded = known?.outcomeAt(producerId, span.first) ?? null;
+      if (recorded === null && this.#isProvenCommitted(stretch)) continue;
+      if (recorded === null && span.records > 0) withheld.push(span);
+      const outcome = (stretch.isCompacted ? null : recorded) ?? 'aborted';
+      const following =
+        next !== null && recorded !== null ? known?.outcomeAt(producerId, next.span.first) : marker?.outcome;
       if (outcome === 'open' || outcome === following) continue;
       const room = stretch.rooms.find(({ base, end }) => base < end) ?? this.#giveUp(last);
       const written = { producerId, producerEpoch, committed: outcome === 'committed' };
@@ -133,7 +142,11 @@ export class GapPlanner {
       room.base += 1;
     }
     for (const room of this.#rooms) if (room.base < room.end) gaps.push({ partition, ...room, marker: null });
-    return { gaps: gaps.sort((a, b) => a.base - b.base), withheld: withheld.sort((a, b) => a.first - b.first) };
+    const listed = gaps.map((gap) => {
+      const openProducers = listsOpen ? this.#openProducers.get(gap.base) : undefined;
+      return openProducers === undefined ? gap : { ...gap, openProducers };
+    });
+    return { gaps: listed.sort((a, b) => a.base - b.base), withheld: withheld.sort((a, b) => a.first - b.first) };
   }
 
   /** The producer's open stretches. A compacted one matters only if a hole follows it. */

@@ -36,7 +36,10 @@ interface Place {
   readonly index: number;
 }
 
-type Request = Place & LossOptions;
+interface Request extends Place, LossOptions {
+  /** Retention asks, not an operator: only the holes below this offset are given up. */
+  readonly expiredEnd?: number;
+}
 
 const place = { topicId: isName, index: isWhole };
 const isGap = hasFields({ base: isWhole, end: isWhole, term: isWhole });
@@ -109,6 +112,28 @@ export class GapRecovery {
     return result.code === 'unsupported' ? noLoss(leader) : refused(503, `leader ${leader}: ${result.message}`);
   }
 
+  /**
+   * A topic with subscriptions moves its log start only when its index has read the whole log. So the leader gives up a hole that
+   * stops the index once retention would delete it. Call this while every replica answers that it lacks the holes.
+   */
+  async expire(partition: Partition, wallNow: number): Promise<void> {
+    const { id, settings, replica, queueHooks } = partition;
+    if (partition.leading === null || settings.queue !== 'subscriptions' || partition.isHeld) return;
+    const expiredEnd = replica.log.retentionTarget(wallNow, partition.highWatermark) ?? 0;
+    const isStopped = replica.log.integrity.holes.some(
+      (hole) => hole.end <= expiredEnd && queueHooks?.waitsAt(hole) === true,
+    );
+    if (!isStopped || this.#running.has(partition)) return;
+    const { topicId, topic, index } = id;
+    const outcome = await this.#serve({ topicId, index, skipsVerify: true, unasked: [], expiredEnd });
+    if (outcome.kind === 'refused')
+      this.#ports.sink.log('warn', 'retention cannot pass damage yet', {
+        topic,
+        partition: index,
+        reason: outcome.error,
+      });
+  }
+
   #online({ topicId, index }: Place): Partition | null {
     const partition = this.#ports.hosting.use(topicId, index);
     return partition?.failed === null ? partition : null;
@@ -146,11 +171,11 @@ export class GapRecovery {
     const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
     const foreign = partition.replica.log.compactedEnd === 0 ? [] : await this.#interruptedOn(followers, request);
     if (foreign === null || partition.leading?.term !== term) return changed();
-    const plan = await planGaps(partition, damage.holes, foreign);
+    const plan = await planGaps(partition, damage.holes, foreign, damage.unasked.length > 0);
     if (plan === null) return changed();
     const loss = describeLoss(self.node, partition, damage, plan);
     if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
-    return this.#giveUp(partition, term, followers, plan.gaps, loss);
+    return this.#giveUp(partition, term, followers, plan, loss, request);
   }
 
   /** A follower that has compacted less may have transactions that the leader no longer sees. */
@@ -192,7 +217,7 @@ export class GapRecovery {
         'a damaged batch is uncommitted, and the next leader will truncate it: nothing was given up, retry',
       );
     return {
-      holes: repair.holes,
+      holes: repair.holes.filter(({ end }) => end <= (request.expiredEnd ?? end)),
       unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
     };
   }
@@ -201,8 +226,9 @@ export class GapRecovery {
     partition: Partition,
     leaderTerm: number,
     followers: readonly NodeId[],
-    gaps: readonly Gap[],
+    { gaps }: GapPlan,
     loss: LossAccepted,
+    { expiredEnd }: Request,
   ): Promise<LossOutcome> {
     const { image, client, rpc, sink, store } = this.#ports;
     const { topicId, topic, index } = partition.id;
@@ -223,9 +249,10 @@ export class GapRecovery {
       if (answer.kind === 'refused')
         return refused(answer.refusal.reason === 'invalid-request' ? 409 : 503, answer.refusal.message);
     }
-    this.accepted += 1;
+    if (expiredEnd === undefined) this.accepted += 1;
     const offsets = loss.gaps.map(({ firstOffset, endOffset }) => `${firstOffset}-${endOffset - 1}`).join();
-    sink.log('error', 'data loss accepted by an operator', { topic, partition: index, ...loss.lost, offsets });
+    const message = expiredEnd === undefined ? 'data loss accepted by an operator' : 'expired damage given up';
+    sink.log('error', message, { topic, partition: index, ...loss.lost, offsets });
     const error = await this.#ports.gaps.write(partition, gaps);
     if (error !== null)
       return refused(500, `offsets ${offsets} are given up, but their gap cannot be written: ${error}`);

@@ -2,7 +2,7 @@
  * Writes the gaps that the metadata lists into this node's replicas, and has the controller forget those below the log start.
  * It stores nothing of its own: after a start it compares each gap with the log again.
  */
-import { byteCount, millis, offset } from '../../../raft/index.ts';
+import { byteCount, millis, offset, present } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { readBatchHeader } from '../../../storage/batch/index.ts';
 import { batchesOf, failureOf, RangeDamaged } from '../../../storage/index.ts';
@@ -15,6 +15,7 @@ import { REQUEST_TIMEOUT } from '../controller-requests.ts';
 import type { Hosting } from '../hosting.ts';
 import type { Partition } from '../partition.ts';
 import { gapBatch, gapRuns, isBatchOf } from './gap-batches.ts';
+import { findOrphans } from './orphaned-batches.ts';
 
 const CHECK_MS = millis(1000);
 const READ_BYTES = byteCount(4096);
@@ -120,12 +121,22 @@ export class GapWriter {
     progress.isChecking = false;
   }
 
+  async #dropOrphans(partition: Partition, from: number, gap: Gap): Promise<void> {
+    if (partInLog(partition, gap) === null) return;
+    const { log } = partition.replica;
+    for (const { base, end, gaps } of gapRuns(await findOrphans(log, from, gap)))
+      if (partInLog(partition, gap) !== null)
+        await log.integrity.replace({ base: offset(base), end: offset(end) }, gaps.map(gapBatch));
+  }
+
   /** In ascending order, so that a replay that waits at a hole never passes a marker that is still to be written. */
   async #write(partition: Partition, gaps: readonly Gap[], written: WeakSet<Gap>): Promise<void> {
     const { log } = partition.replica;
-    for (const run of gapRuns(gaps)) {
+    const runs = gapRuns(gaps);
+    for (const [index, run] of runs.entries()) {
       const isDamaged = log.integrity.holes.some(({ base, end }) => base < run.end && run.base < end);
       if (!isDamaged && run.gaps.every((gap) => written.has(gap))) continue;
+      await this.#dropOrphans(partition, runs[index - 1]?.end ?? 0, present(run.gaps[0], 'a gap'));
       for (const { base, end, gaps: parts } of gapRuns(run.gaps.flatMap((gap) => partInLog(partition, gap) ?? []))) {
         if (!(await areInPlace(log, parts))) {
           // The log may have been truncated during the read.

@@ -1,5 +1,6 @@
 /** Reads a replica's log around its holes, for the {@link GapPlanner}. */
 import { byteCount, offset, present } from '../../../raft/index.ts';
+import type { Offset } from '../../../raft/index.ts';
 import { batchBaseOffset } from '../../../storage/batch/index.ts';
 import { batchesOf } from '../../../storage/index.ts';
 import type { Hole } from '../../../storage/index.ts';
@@ -15,13 +16,18 @@ export function areWithin(holes: readonly Hole[], outer: readonly Hole[]): boole
 }
 
 /** `foreign`: what the other replicas report as interrupted. Fails like {@link readAround}. */
-export function planGaps(
+export async function planGaps(
   partition: Partition,
   holes: readonly Hole[],
   foreign: readonly LastBatch[],
+  hasUnasked: boolean,
 ): Promise<GapPlan | null> {
-  const { producers } = partition;
-  return readAround(partition, holes, foreign, (planner) => planner.finish(producers.covers ? producers.state : null));
+  const { producers, replica } = partition;
+  producers.load();
+  await new Promise<void>((resolve) => producers.whenSettled(resolve));
+  return readAround(partition, holes, foreign, (planner) =>
+    planner.finish(producers, hasUnasked && replica.log.compactedEnd > 0),
+  );
 }
 
 export function findInterrupted(partition: Partition): Promise<readonly LastBatch[] | null> {
@@ -47,13 +53,16 @@ async function readAround<T>(
   const addForeignBelow = (end: number): void => {
     while ((others.at(-1)?.baseOffset ?? end) < end) planner.addForeign(present(others.pop(), 'a batch'));
   };
-  for (let at: number = log.logStart; at < log.logEnd && (ahead.length > 0 || planner.needsMore);) {
+  // Retention gives up only the first holes.
+  const kept = log.integrity.holes.find(({ base }) => base >= (holes.at(-1)?.end ?? 0));
+  const readEnd = (): Offset => kept?.base ?? log.logEnd;
+  for (let at: number = log.logStart; at < readEnd() && (ahead.length > 0 || planner.needsMore);) {
     addForeignBelow(at);
     const hole = ahead.at(-1);
     if (hole !== undefined && hole.end <= at) ahead.pop();
     else if (hole !== undefined && hole.base <= at) at = addLost(planner, partition, at, hole.end);
     else {
-      const end = hole?.base ?? log.logEnd;
+      const end = hole?.base ?? readEnd();
       const run = await log.read(offset(at), { end, bytesMax: READ_BYTES, atLeastOne: true, failsAtHole: true });
       for (const batch of batchesOf(run)) {
         addForeignBelow(batchBaseOffset(batch));

@@ -143,16 +143,17 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
   const onSubscription = <Request extends SubscriptionRef, Response>(
     method: string,
     work: (subscription: engine.Subscription, request: Request) => Promise<Response | null>,
-    codeAtHole: 'unavailable' | 'conflict' = 'unavailable',
+    failsAtHole: (subscription: engine.Subscription | null, request: Request) => boolean = () => false,
   ): Call<Request, Response> =>
     leaders.define<Request, Response>(
       method,
       (partition, request) =>
         new Promise((resolve, reject) => {
-          const blame = (error: QueueError): QueueError => blameDamage(queues(), partition, error, codeAtHole);
+          const blame = (error: QueueError, subscription: engine.Subscription | null): QueueError =>
+            blameDamage(queues(), partition, error, failsAtHole(subscription, request) ? 'conflict' : 'unavailable');
           const use = (found: engine.Subscription | QueueError): void => {
-            if ('kind' in found) return resolve(blame(found));
-            resolve(work(found, request).then((value) => (value === null ? blame(LEADERSHIP_LOST) : ok(value))));
+            if ('kind' in found) return resolve(blame(found, null));
+            resolve(work(found, request).then((value) => (value === null ? blame(LEADERSHIP_LOST, found) : ok(value))));
           };
           withSubscription(queues(), partition, request, use, reject);
         }),
@@ -178,13 +179,21 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     settle: onSubscription('settle', (subscription, { runs }) => settle(subscription, runs)),
     cancel: onSubscription('cancel', (subscription, { offset, states }) => subscription.delete([offset], states)),
     kick: onSubscription<SubscriptionRef & Selection, number>('kick', kick),
-    purge: onSubscription('purge', (subscription) => subscription.purge(), 'conflict'),
+    purge: onSubscription(
+      'purge',
+      (subscription) => subscription.purge(),
+      () => true,
+    ),
     pause: onSubscription('pause', (subscription, { durationMs }) => {
       subscription.pause(durationMs);
       return Promise.resolve(true);
     }),
-    jobs: onSubscription<SubscriptionRef & engine.JobQuery, Jobs>('jobs', readJobs),
-    peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek, 'conflict'),
+    jobs: onSubscription<SubscriptionRef & engine.JobQuery, Jobs>(
+      'jobs',
+      readJobs,
+      (found, query) => found?.isDamaged(query) === true,
+    ),
+    peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek, () => true),
   };
 }
 

@@ -37,6 +37,7 @@ function rigOf(
       id: { topic, index: 0 },
       keepsTombstones: () => false,
       rollIfOld: () => Promise.resolve(),
+      producers: { checkExpiry: () => undefined, saveOutcomes: () => undefined },
       compactionNeed: () => (left === 0 ? null : { dirtyBytes: 1, ratio: left, isDue: left > 0.5 }),
       compact: async ({ pace }: CompactionLimits) => {
         for (let piece = 0; piece < count; piece += 1) {

@@ -5,7 +5,7 @@
  * must not suppress the retry of a message that was lost. Messages are changed only in `turn`, in the order of the log.
  */
 import { millis, offset as toOffset } from '../../../../raft/index.ts';
-import type { Clock } from '../../../../storage/index.ts';
+import type { Clock, OffsetRange } from '../../../../storage/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { DUPLICATE_WIDTH } from './dedupe-entry.ts';
 import type { DedupeEvent, Duplicates } from './dedupe-entry.ts';
@@ -95,6 +95,8 @@ export class Deduplicator {
   /** What `#committedBelow` will be once the commits that are awaited have happened. */
   #confirming = 0;
   #questions: (() => void)[] = [];
+  /** An undecided batch that the next turn finishes without a verdict. */
+  #lostBase: number | null = null;
   #sweepAt = 0;
   #closed = false;
 
@@ -156,6 +158,14 @@ export class Deduplicator {
     return this.#host.state.undecided()?.base ?? Infinity;
   }
 
+  /** Drops the oldest undecided batch if it lies in one of these holes, below `end`. */
+  dropLost(holes: readonly OffsetRange[], end: number): void {
+    const from = this.#host.guard(() => this.undecidedFrom()) ?? end;
+    if (from >= end || !holes.some((hole) => hole.base <= from && from < hole.end)) return;
+    this.#lostBase = from;
+    this.#host.schedule();
+  }
+
   /** The lowest log offset at which ids are stored. */
   neededFrom(): number {
     return this.#host.state.ids.chunk()?.location ?? Infinity;
@@ -187,6 +197,7 @@ export class Deduplicator {
     if (owner?.isLoaded === false) return 0;
     const before = this.#decidedBelow();
     this.#applyAnswer();
+    this.#finishLost();
     if (owner === null) this.#ask();
     else this.#collector.step(owner);
     const hasMore = owner !== null && this.#decide(owner);
@@ -204,6 +215,12 @@ export class Deduplicator {
     this.#closed = true;
     for (const { reply } of [...this.#claims.splice(0), ...this.#replacements.splice(0)]) reply(null);
     for (const wake of this.#questions.splice(0)) wake();
+  }
+
+  #finishLost(): void {
+    const batch = this.#lostBase === null ? null : this.#host.state.undecided();
+    if (batch?.base === this.#lostBase) this.#host.write({ type: 'aborted', base: batch.base, end: batch.end });
+    this.#lostBase = null;
   }
 
   #decidedBelow(): number {

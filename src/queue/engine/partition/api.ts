@@ -146,6 +146,8 @@ export interface Subscription {
   peek(offsets: readonly number[], bytesMax?: number): Promise<readonly PeekedMessage[] | null>;
   /** The committed state and reports of messages, finished or not. It may stop early, after 4 MiB. */
   jobs(query: JobQuery): Promise<readonly JobStatus[] | null>;
+  /** Whether the query needs a batch that repairs have failed to bring back. */
+  isDamaged(query: JobQuery): boolean;
   /** Calls `listener` after each turn that changed the state, and when the subscription closes. Returns the undo. */
   watch(listener: () => void): () => void;
 

@@ -50,6 +50,8 @@ export interface SubscriptionHost {
   readonly reader: MessageReader;
   /** Asks for a turn. */
   schedule(): void;
+  /** Drops a batch below `end` that no replica has, and that so never gets the verdict on its ids. */
+  dropUndecidable(end: number): void;
   commit(mayLinger?: boolean): Promise<boolean>;
   /** Appends everything decided so far. False if the log takes no writes. */
   flush(): boolean;
@@ -272,6 +274,7 @@ export class LedSubscription implements Subscription {
     // A sender may have its confirmation before the verdict. Purging without it would put duplicates into the history.
     for (const deadline = this.#host.clock.now() + VERDICT_WAIT_MS; this.#hasUndecided(logEnd);) {
       if (this.#host.clock.now() >= deadline) return null;
+      if (this.partition.settings.queue === 'queue') this.#host.dropUndecidable(logEnd);
       await new Promise<void>((resolve) => void this.#host.clock.setTimer(VERDICT_POLL, resolve));
     }
     const count = await this.discard(logEnd, states, 'purged');
@@ -347,6 +350,10 @@ export class LedSubscription implements Subscription {
     const statuses = !this.#closed && isIndexed && this.#host.flush() ? await this.#reportReader.read(query) : null;
     if (statuses === null) return null;
     return statuses.some(({ state }) => state === 'unknown') ? this.#confirmed(statuses) : this.#committed(statuses);
+  }
+
+  isDamaged(query: JobQuery): boolean {
+    return this.#reportReader.isDamaged(query);
   }
 
   watch(listener: () => void): () => void {

@@ -450,6 +450,11 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return !this.#closed;
   }
 
+  dropUndecidable(end: number): void {
+    const { holes, isLost } = this.#options.lastingDamage();
+    if (isLost && !this.closed) this.dedupe?.dropLost(holes, end);
+  }
+
   close(): void {
     this.#closed = true;
     for (const group of this.#served.keys()) this.stopServing(group, 'not-leader');

@@ -215,6 +215,13 @@ export class QueuePartition implements QueueHooks {
     this.#schedule();
   }
 
+  waitsAt({ base, end }: GapRange): boolean {
+    const { state } = this;
+    if (state === null) return false;
+    const cursors = [...state.subscriptions.values()].flatMap(({ cursor }) => cursor ?? []);
+    return [state.applied, ...cursors].some((at) => base <= at && at < end);
+  }
+
   onGap({ base, end }: GapRange): void {
     this.#gaps.set(base, end);
     if (this.#loaded !== null && !this.#hasReplayed(this.#loaded.state, base, end)) this.onRewritten();

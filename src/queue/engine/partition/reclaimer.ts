@@ -110,6 +110,7 @@ export class Reclaimer {
   async #applyRetention(): Promise<void> {
     const { partition, clock } = this.#leader;
     const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
+    this.#leader.dropUndecidable(target ?? 0);
     let end = Math.min(target ?? 0, this.#guard(() => this.#limit()) ?? 0);
     if (end <= partition.logStart) return;
     for (const subscription of this.#leader.subscriptions()) {

@@ -96,6 +96,18 @@ export class ReportReader {
     return statuses;
   }
 
+  /** Whether one of these messages, or a report of one, lies in a hole that repairs have failed to fill. */
+  isDamaged({ offsets, waitMs }: JobQuery): boolean {
+    const { reader } = this.#host;
+    const locationsOf = (offset: number): readonly number[] => {
+      const { outcome, attempts = [] } = this.#locate(offset, waitMs !== null) ?? {};
+      const message = waitMs === null ? this.#stored.state.at(offset) : null;
+      return [message, outcome, ...attempts].flatMap((each) => each?.location ?? []);
+    };
+    const locations = this.#guard(() => offsets.flatMap(locationsOf)) ?? [];
+    return locations.some((location) => reader.isDamaged(location) && !reader.awaitsRepair(location));
+  }
+
   #guard<T>(action: () => T): T | null {
     if (this.#closed) return null;
     return unlessDamaged<T | null>(action, (error) => {
