@@ -56,6 +56,8 @@ it.each([4, 5])('a rebuilt replica that crashes right after it joined the ISR st
     await untilActive(stage);
     cluster.kill(2);
     await cluster.until(() => cluster.leader('t', 0) === 3, 5000, 'it leads');
+    // Below level 5, the log stays lossy until the checkpoint that began when it joined.
+    if (level < 5) await cluster.run(100);
     cluster.kill(3);
     cluster.startDead();
     await untilActive(stage);
