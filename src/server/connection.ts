@@ -486,9 +486,10 @@ export class ClientConnection implements ConnectionInfo {
 
   /** A request that arrives after a sleep must not get the time from before it. */
   #yieldToClock(): void {
-    const settling = this.#options.shared.clock.settling?.() ?? null;
+    const { clock } = this.#options.shared;
+    const settling = clock.settling?.() ?? null;
     this.#isYielding = settling !== null;
-    void settling?.then(() => this.#endYield());
+    void settling?.then(() => WorkBudget.of(clock).later(() => this.#endYield()));
   }
 
   #endYield(): void {

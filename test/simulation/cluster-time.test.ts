@@ -160,12 +160,15 @@ it.each([
   expect(errors(cluster)).toEqual([error, error, error]);
 });
 
-it('holds requests for at most 3 s on a node that reaches no other', async () => {
+it.each([
+  [3000, DAY],
+  [250, -DAY],
+])('holds requests for at most %i ms after a step of %i ms on a node that reaches no other', async (waitMs, step) => {
   const cluster = await start();
   for (const node of [2, 3]) cluster.kill(node);
   const { clock } = cluster.node(1).node.options.ports;
-  cluster.machine(1).clock.setWallSkew(DAY);
-  await cluster.wait(clock.settling(), 3001);
+  cluster.machine(1).clock.setWallSkew(step);
+  await cluster.wait(clock.settling(), waitMs + 1);
   expect(clock.settling()).toBeNull();
 });
 

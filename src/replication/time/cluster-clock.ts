@@ -49,6 +49,8 @@ const AGREEMENT_WAIT_MS = 3000;
 /** How long requests wait for the peers' verdict on a step, and the pause between rounds meanwhile. */
 const STEP_WAIT = millis(3000);
 const STEP_RETRY = millis(20);
+/** After a step back, the old time only makes TTLs and delays longer, which is not worth a long stall. */
+const STEP_BACK_WAIT = millis(250);
 const OWN_CLOCK: Estimate = { correction: 0, isAgreed: true };
 
 interface Sample {
@@ -196,7 +198,8 @@ export class ClusterClock implements Clock {
     if (this.#unsettled !== null) return;
     let resolve = (): void => undefined;
     const promise = new Promise<void>((settle) => (resolve = settle));
-    this.#unsettled = { promise, resolve, timer: this.local.setTimer(STEP_WAIT, () => this.#settle()) };
+    const wait = this.#estimate.correction > 0 ? STEP_BACK_WAIT : STEP_WAIT;
+    this.#unsettled = { promise, resolve, timer: this.local.setTimer(wait, () => this.#settle()) };
   }
 
   #settle(): void {
