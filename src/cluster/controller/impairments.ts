@@ -27,6 +27,8 @@ export interface DemotionChange {
 const REPORT_VALID = 2;
 const HEALTHY_BEFORE_RELEASE = 5;
 const DIAGNOSIS = 3.5;
+/** Longer than a node seems silent when it resumes from a pause. */
+const SHARED_SILENCE = 0.5;
 /** A demotion this soon after the last one needs twice as long a healthy time, up to the maximum. */
 const RELAPSE = 150;
 const HEALTHY_BEFORE_RELEASE_MAX = 80;
@@ -49,6 +51,8 @@ export class Impairments {
   readonly #reports = new Map<NodeId, HealthReport & { readonly at: number }>();
   /** Of demoted nodes: since when this controller knows of the demotion, and when it last saw the fault. */
   readonly #demoted = new Map<NodeId, { readonly since: number; faultyAt: number }>();
+  /** Since when a node has had the silent links for which another of its failure domain is demoted. */
+  #sharesFaultSince: ReadonlyMap<NodeId, number> = new Map();
   readonly #released = new Map<NodeId, Release>();
   /** The first and the last time that a leader asked for an ISR of itself alone. */
   readonly #alone = new Map<NodeId, { readonly since: number; readonly at: number }>();
@@ -99,8 +103,9 @@ export class Impairments {
       const change = demotion === undefined ? null : this.#review(image, node, demotion, now);
       if (change !== null) return change;
     }
+    const shared = this.#forSharedLinks(image, now);
     if (this.#reports.size === 0 || countMachines(image) < DOMAINS_MIN) return null;
-    return this.#forLinks(image) ?? this.#forDisks(image);
+    return this.#forLinks(image) ?? shared ?? this.#forDisks(image);
   }
 
   #review(image: MetadataImage, node: NodeId, demotion: Demotion, now: number): DemotionChange | null {
@@ -139,6 +144,21 @@ export class Impairments {
     const mistaken = [...this.#demoted.keys()].find((node) => compare(lost(node), lost(worst)) < 0);
     if (mistaken !== undefined && !this.#mayDemote(image, worst)) return { node: mistaken };
     const node = suspects.find((each) => this.#mayDemote(image, each));
+    return node === undefined ? null : { node, demotion: { reason: 'link-broken', peers: peersOf(silent, node) } };
+  }
+
+  /** Idle links fall silent later. Waiting for each to count as broken would send clients from one bad node of a rack to the next. */
+  #forSharedLinks(image: MetadataImage, now: number): DemotionChange | null {
+    const silent = this.links(image, 'silent');
+    const faults = [...this.#demoted.keys()].map((node) => image.brokers.get(node)?.demotion?.peers ?? []);
+    const sharing = [...new Set(silent.flat())].filter((node) => {
+      const lost = peersOf(silent, node);
+      const isSame = faults.some((peers) => peers.length > 0 && peers.every((peer) => lost.includes(peer)));
+      return isSame && !this.#demoted.has(node) && this.#mayDemote(image, node);
+    });
+    const since = new Map(sharing.map((node) => [node, this.#sharesFaultSince.get(node) ?? now]));
+    this.#sharesFaultSince = since;
+    const node = sharing.find((each) => now - (since.get(each) ?? now) >= SHARED_SILENCE * this.#sessionMs);
     return node === undefined ? null : { node, demotion: { reason: 'link-broken', peers: peersOf(silent, node) } };
   }
 

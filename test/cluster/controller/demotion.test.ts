@@ -131,6 +131,17 @@ describe('the odd one out', () => {
     expect(demotedAfter([...'abcaa'], { 2: [1, 4, 5] })).toEqual([2]);
   });
 
+  it('is followed by a node of its rack whose links to the same peers are silent', () => {
+    const [scene, impairments] = [cluster([...'abcaa']), new Impairments(3, 2000)];
+    demote(scene, 1);
+    impairments.onReport(2, { silent: [1, 4], broken: [1], disk: 'ok' }, 0);
+    expect([0, 600, 1000].map((now) => impairments.nextChange(scene.image, now)?.node)).toEqual([
+      undefined,
+      undefined,
+      4,
+    ]);
+  });
+
   it('stays out twice as long after a relapse, unless another disk is slow', () => {
     const twice = [{ 1: 'outlier' }, { 1: 'ok' }, {}, { 1: 'outlier' }, { 1: 'ok' }];
     expect(demotedAfter([1, 2, 3], ...twice, {})).toEqual([1]);
