@@ -198,14 +198,8 @@ export class ClusterNode implements NodeServices {
       producerIds,
       ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
     });
-    this.shares = new SharePartitions({
-      clock,
-      sink,
-      image,
-      rpc: this.rpc,
-      coordinatorOf: (groupId) => this.coordinators.groups.topic.leaderOf(groupId),
-      engine: this.queueEngine,
-    });
+    const coordinatorOf = (groupId: string): NodeId | null => this.coordinators.groups.topic.leaderOf(groupId);
+    this.shares = new SharePartitions({ clock, sink, image, rpc: this.rpc, coordinatorOf, engine: this.queueEngine });
     this.lifecycle = this.#makeLifecycle();
     this.security = this.#makeSecurity();
     this.queues = this.#makeQueues(producerIds);
