@@ -2,6 +2,7 @@
 export { AdapterWorkload } from './adapter-workload.ts';
 export { mayBePurged, transfersByInput } from './ledger/index.ts';
 export type { Ledger, MessageHistory } from './ledger/index.ts';
+export { LOOKUPS, MISSING } from './lookups/lookups.ts';
 export { orClientError } from './native/clients.ts';
 export { untilClosed, User } from './user.ts';
 export { adapterSettings, drawAdapters, lessAdapterWork, SCENARIO_NAMES } from './shape.ts';

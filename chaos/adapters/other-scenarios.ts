@@ -1,6 +1,7 @@
 /** The scenarios of STOMP, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
 import { beanstalkTubes } from './beanstalk/scenarios.ts';
 import { httpQueue } from './http/scenarios.ts';
+import { lookups } from './lookups/scenario.ts';
 import { revocation } from './mixed/revocation.ts';
 import { crossing, edges, fullQueue, halfMessages } from './mixed/scenarios.ts';
 import { nativeSubscriptions } from './native/subscriptions.ts';
@@ -25,4 +26,5 @@ export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'full-queue': fullQueue,
   edges,
   revocation,
+  lookups,
 };

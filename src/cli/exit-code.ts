@@ -76,7 +76,7 @@ export function cliErrorOf(error: ClientError): CliError {
         EXIT.unreachable,
         `cannot reach the cluster${tried}: ${error.message}`,
         /connection (reset|closed by)/.test(error.message)
-          ? 'check that the --tls and --sasl options, or the --profile, match the listener, and that the node is ready; the node log names the cause'
+          ? 'check that the --tls and --sasl options, or the --profile, match the listener, and that the node is ready: see its log'
           : 'start a cluster with `flotilla up`, or pass broker addresses with --bootstrap host:port',
         { cause: error },
       );

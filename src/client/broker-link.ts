@@ -175,8 +175,8 @@ export class BrokerLink implements ConnectionHandler {
     this.#aliveAt = this.#options.ports.clock.now();
   }
 
-  close(): void {
-    this.#fail(new ClientError('closed', 'the client was closed'));
+  close(why = new ClientError('closed', 'the client was closed')): void {
+    this.#fail(why);
   }
 
   onData(chunk: Buffer): void {

@@ -41,6 +41,7 @@ export interface CoordinatorsOptions {
   readonly config: NodeConfig;
   readonly ports: Pick<Ports, 'clock' | 'random' | 'log' | 'patterns'>;
   readonly image: () => MetadataImage;
+  readonly isStale: () => boolean;
   readonly rpc: RpcClient;
   readonly producerIds: { next(): Promise<number | null> };
   /** Has an internal topic made, once at a time. */
@@ -79,6 +80,7 @@ export class Coordinators {
       random: ports.random.fork('groups'),
       sink,
       image,
+      isStale: options.isStale,
       ensureOffsetsTopic: () => ensureTopic(OFFSETS_TOPIC, config.topics.offsets),
       rpc,
       verify: (request) => this.verifier.verify(request),

@@ -196,6 +196,7 @@ export class ClusterNode implements NodeServices {
       image,
       rpc: this.rpc,
       producerIds,
+      isStale: () => this.serving.staleness !== null,
       ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
     });
     const coordinatorOf = (groupId: string): NodeId | null => this.coordinators.groups.topic.leaderOf(groupId);

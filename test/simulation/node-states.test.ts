@@ -5,8 +5,11 @@ import { LISTINGS, LOOKUP_PROTOCOLS, LOOKUPS, overHttp, overWire } from '../../c
 import type { Lookup } from '../../chaos/adapters/lookups/lookups.ts';
 import type { SimCluster } from '../../chaos/cluster/index.ts';
 import { serveHttp, StompClient } from '../../chaos/wire/index.ts';
+import { findCoordinator } from '../../src/client/index.ts';
+import { API_TABLE, errorName } from '../../src/kafka-wire/index.ts';
 import { loadSchemaRegistry } from '../../src/node/lazy-schemas.ts';
 import { ANONYMOUS, callerOf } from '../../src/security/index.ts';
+import { serveApi } from './http-api-rig.ts';
 import { tell } from './story.ts';
 
 await loadSchemaRegistry();
@@ -100,3 +103,37 @@ it.each(Object.keys(STATES))('a node that is %s', (state) =>
     await expect(table).toMatchFileSnapshot(`node-states/${state}.txt`);
   }),
 );
+
+it('a node that keeps its session but applies no metadata denies no new topic', () =>
+  tell({ settings: ['disk.stall.timeout.ms=20000'] }, async (stage) => {
+    const { cluster } = stage;
+    const controller = cluster.controller();
+    const node = (controller % 3) + 1;
+    const { serving } = cluster.node(node).node;
+    const frozen = vi.spyOn(cluster.node(node).node, 'image').mockReturnValue(cluster.node(node).node.image());
+    await cluster.wait(cluster.node(controller).node.queues.internal.declare('new'));
+    await cluster.run(2100);
+    const user = new User(stage, 'user');
+    const ask = (name: string) => cluster.wait(LOOKUPS.Metadata({ user, node, name, timeoutMs: 300 }));
+    expect([serving.state, await ask('new')]).toEqual(['serving', 'LEADER_NOT_AVAILABLE']);
+    frozen.mockRestore();
+    await cluster.run(600);
+    expect([await ask('new'), await ask('unknown')]).toEqual(['ok', 'MISSING']);
+  }));
+
+it('a coordinator that is cut off denies no group, and marks its HTTP responses', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    const client = cluster.client('app');
+    const node = await cluster.wait(findCoordinator(client, 'group', 'g'));
+    const peers = cluster.numbers().filter((each) => each !== node);
+    await cluster.run(500);
+    await cut(cluster, node, peers, 5000);
+    const { groups } = await cluster.wait(client.on(node, API_TABLE.describeGroups.schema, { groups: ['g'] }));
+    expect(errorName(groups[0].errorCode)).toBe('COORDINATOR_NOT_AVAILABLE');
+    expect(await serveApi(cluster, { node }).send('GET /topics/new')).toMatchObject({
+      status: 503,
+      error: expect.stringContaining('reaches no majority'),
+      responseHeaders: { 'flotilla-stale': 'isolated', 'retry-after': '1' },
+    });
+  }));

@@ -169,7 +169,8 @@ it('restores queues with their delays, dead letters, ids, schedules, subscriptio
       'kept',
     ]);
     expect(await after.ok(after.messages().decide('shop', half, 'commit'))).toBe('commit');
-    await target.cluster.run(21_000);
+    // The message that was received stays locked for one lock duration.
+    await target.cluster.run(31_000);
     expect(await app.drain(restored)).toEqual(['held', 'late']);
     expect(await after.values('orders')).toEqual(['half']);
   }));

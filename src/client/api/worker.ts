@@ -13,6 +13,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
+import type { BrokerLink } from '../broker-link.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { CommitAck } from '../queue/commit-call.ts';
@@ -107,6 +108,9 @@ export class QueueWorker extends BackgroundTask {
   #polledAt = Number.POSITIVE_INFINITY;
   #settling = 0;
   #session: Session | null = null;
+  /** Starts the id of each session, so that leaders know when this worker is back. */
+  #id: string | null = null;
+  #sessionCount = 0;
   #failedNode: number | null = null;
   #renewal: { readonly timer: Timer; readonly intervalMs: number } | null = null;
 
@@ -198,9 +202,10 @@ export class QueueWorker extends BackgroundTask {
     if (this.stopping) return;
     const inherited = this.#session === null ? [...this.#leases.values()] : [];
     const session = this.#session ?? this.#open(await queueNode(this.kafka, source.topic, this.#failedNode));
+    let link: BrokerLink | undefined;
     try {
       // Between busy handlers a renewal can be written, but no connection can be opened.
-      await this.kafka.link(session.node);
+      link = await this.kafka.link(session.node);
       const mayHoard = this.#plan.prefetch === undefined && this.#nextWaiting < this.#waiting.length;
       const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
       const limitedPrefetch = adaptive < prefetch ? adaptive : 0;
@@ -232,12 +237,15 @@ export class QueueWorker extends BackgroundTask {
       // The settler has dropped the session, which closed its connection.
       if (this.#session !== session) return;
       session.drop();
+      // Settlements that wait for the silent node must reach the leader soon after the next session does.
+      if (error instanceof ClientError && error.kind === 'timeout') link?.close(error);
       throw error;
     }
   }
 
   #open(node: number): Session {
-    const id = Buffer.from(this.kafka.ports.random.bytes(16)).toString('hex');
+    this.#id ??= Buffer.from(this.kafka.ports.random.bytes(16)).toString('hex');
+    const id = `${this.#id}.${(this.#sessionCount += 1)}`;
     const session: Session = { id, node, poller: this.kafka.fork(), received: 0, drop: () => this.#drop(session) };
     this.#session = session;
     this.#settler.session = session;

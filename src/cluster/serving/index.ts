@@ -1,7 +1,7 @@
 /** Public API of the rules that say whether a node may serve or lead. */
 export { NodeServing } from './node-serving.ts';
-export type { Serving, Staleness, VoterReach } from './node-serving.ts';
+export type { Serving } from './node-serving.ts';
 export { isRegistered } from './node-state.ts';
-export type { HealthFacts, NodeState } from './node-state.ts';
+export type { HealthFacts } from './node-state.ts';
 export { betterSuccessor, mayReturnTo, rankSuccessors } from './successor.ts';
 export type { SuccessorFacts } from './successor.ts';

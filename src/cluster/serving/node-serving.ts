@@ -7,13 +7,7 @@ import type { Admission } from './admission.ts';
 import { isRegistered, nodeState } from './node-state.ts';
 import type { HealthFacts, NodeState } from './node-state.ts';
 
-export interface VoterReach {
-  /** The voters that this node does not reach. */
-  readonly missing: readonly NodeId[];
-  readonly hasMajority: boolean;
-}
-
-export interface Staleness extends VoterReach {
+export interface Staleness {
   /** Starts with "this node". */
   readonly reason: string;
   /** It may lack even what it knew before its restart, so it lists nothing. */
@@ -29,7 +23,7 @@ export interface RetriableRefusal {
 
 export interface ServingSources {
   readonly lifecycle: { readonly state: string; readonly heardAt: number; readonly metadataAt: number };
-  readonly health: { readonly facts: HealthFacts; voterReach(): VoterReach };
+  readonly health: { readonly facts: HealthFacts };
   image(): MetadataImage;
 }
 
@@ -85,11 +79,11 @@ export class NodeServing {
 
   /** Null if its metadata has every change that is older than a session timeout. */
   get staleness(): Staleness | null {
-    const { lifecycle, health } = this.#node;
+    const { lifecycle } = this.#node;
     const { trustsMetadata, description } = this.admission;
     if (trustsMetadata && this.#isRecent(Math.max(lifecycle.metadataAt, this.#registeredAt))) return null;
     const reason = `this node ${trustsMetadata ? 'is behind the metadata log' : description}`;
-    return { reason, isIncomplete: !this.isRegistered(), ...health.voterReach() };
+    return { reason, isIncomplete: !this.isRegistered() };
   }
 
   get queueRefusal(): RetriableRefusal | null {

@@ -74,7 +74,7 @@ export function describeGroups(
 ): DescribeGroupsResponse {
   const operations = request.includeAuthorizedOperations ? GROUP_OPERATIONS : OPERATIONS_NOT_ASKED;
   const groups = [...new Set(request.groups)].map((groupId) => {
-    const found = coordinator.find(groupId, true);
+    const found = coordinator.findExisting(groupId, true);
     if (found.kind === 'refused') return describeNone(groupId, found.error, '', null);
     const group = found.partition.group(groupId);
     if (group !== null)
@@ -159,7 +159,7 @@ export async function deleteGroups(
 ): Promise<DeleteGroupsResponse> {
   const results = await Promise.all(
     request.groupsNames.map(async (groupId) => {
-      const found = coordinator.find(groupId, true);
+      const found = coordinator.findExisting(groupId, true);
       if (found.kind === 'refused') return { groupId, errorCode: found.error };
       if (found.partition.shares.group(groupId) !== null)
         return { groupId, errorCode: await deleteShareGroup(coordinator, groupId) };

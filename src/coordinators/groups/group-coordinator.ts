@@ -34,6 +34,8 @@ export interface GroupCoordinatorOptions {
   readonly patterns: TopicPatterns;
   /** The newest metadata that this node has applied. */
   readonly image: () => MetadataImage;
+  /** The node's metadata may be out of date, so another node may coordinate its groups by now. */
+  readonly isStale?: () => boolean;
   /** Have {@link OFFSETS_TOPIC} made; called for every request that misses it, so it must remember that it is at it. */
   readonly ensureOffsetsTopic: () => void;
   /** How an offset commit in a transaction is verified: see `TransactionVerifier` of the handlers. */
@@ -138,6 +140,15 @@ export class GroupCoordinator {
     const invalid = invalidGroupId(groupId, emptyAllowed, this.options.settings.groupIdLengthMax);
     if (invalid !== null) return { kind: 'refused', error: ERROR_CODES.INVALID_GROUP_ID.code };
     return this.#led.find(this.partitionOf(groupId));
+  }
+
+  /** Like {@link find}, for a request that would report an unknown group as missing. */
+  findExisting(groupId: string, emptyAllowed: boolean): FoundPartition {
+    const found = this.find(groupId, emptyAllowed);
+    if (found.kind === 'refused' || this.options.isStale?.() !== true) return found;
+    const { partition } = found;
+    const group = partition.group(groupId) ?? partition.consumers.group(groupId) ?? partition.shares.group(groupId);
+    return group === null ? { kind: 'refused', error: ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code } : found;
   }
 
   /** Name and id of a topic of a request: requests carry the one or (from some version on) the other. Null: unknown here. */

@@ -8,7 +8,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { BrokerLifecycle, Controller, HealthReport } from '../../cluster/controller/index.ts';
 import { FailureDomains } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import type { HealthFacts, VoterReach } from '../../cluster/serving/index.ts';
+import type { HealthFacts } from '../../cluster/serving/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { NodeHealth, NodeServices } from '../../protocols/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
@@ -36,7 +36,6 @@ const REPORT_HEALTH = defineMethod<HealthReport, PeerView>('cluster.health', {
 /** Durations, in session timeouts. An idle data lane carries one keep-alive in each. */
 const TICK = 0.25;
 const HEARD = 0.3;
-const MISSING = 0.75;
 const UNHEARD = 0.5;
 const SILENT = 1.5;
 const VIEW_VALID = 2;
@@ -77,18 +76,6 @@ export class HealthMonitor implements NodeHealth {
     this.#links = new LinkWatch(this.#sessionMs);
     this.#disk = new DiskWatch(config, ports, store);
     node.rpc.serve(REPORT_HEALTH, (report, from) => this.#onReport(from.node, report));
-  }
-
-  /** Does not wait for a tick, or for a link to count as silent. */
-  voterReach(): VoterReach {
-    const voters = this.#voters();
-    const missing = voters.filter((node) => {
-      const status = this.#node.transport.status(node);
-      return (
-        node !== this.#self && !(status?.connected === true && this.#isWithin(status.lastFrameAt ?? -Infinity, MISSING))
-      );
-    });
-    return { missing, hasMajority: 2 * missing.length < voters.length };
   }
 
   start(): void {

@@ -11,7 +11,7 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
-import { QUEUE_GROUP } from '../engine/index.ts';
+import { holderPrefix, QUEUE_GROUP } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
 import type { Enlistment } from './commit/types.ts';
 import { ConsumerLane } from './consumer-lane.ts';
@@ -273,8 +273,10 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const { lockMs, start, selector, priority, requeueOnExpiry, delaysLost, singleActive, independent } = this.#options;
     const isolation = independent === true ? 'none' : 'on-request';
     const group = source.group ?? QUEUE_GROUP;
-    const holder = this.#context.newHolder();
     if (this.#options.transient !== true) this.#context.keep(topicId);
+    const { mobility } = this.#options;
+    const isMobile = mobility !== undefined && this.#context.router.context.image().featureLevel >= FeatureLevel.V5;
+    const holder = (isMobile ? holderPrefix(mobility, lockMs) : '') + this.#context.newHolder();
     const request = {
       group,
       start,

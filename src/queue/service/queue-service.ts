@@ -5,6 +5,7 @@
 import type { Partition } from '../../partition/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import type { Caller } from '../../security/index.ts';
+import type { Mobility } from '../engine/index.ts';
 import type {
   Delivery,
   MessageId,
@@ -81,7 +82,7 @@ export interface Queues {
   read(topic: string, partition: number, range: ReadOptions): Promise<Result<RecordRange>>;
 }
 
-export interface ReceiveOptions {
+export interface ReceiveOptions extends Pick<ConsumerOptions, 'mobility'> {
   readonly max: number;
   /** How long to wait for the first message. */
   readonly waitMs: number;
@@ -121,6 +122,8 @@ export interface ConsumerOptions {
   readonly requeueOnExpiry?: boolean | undefined;
   /** From their second attempt on, messages that it loses by a disconnect or an expired lock wait for their retry delay. */
   readonly delaysLost?: boolean | undefined;
+  /** Absent if its deliveries end with the client's connection. Otherwise they wait longer for it after a failover. */
+  readonly mobility?: Mobility | undefined;
   /** Its messages fail independently of each other, so every lost one counts, and none is delivered alone. */
   readonly independent?: boolean | undefined;
   /** Among partitions whose next messages are equally urgent, takes the oldest message instead of rotating. */

@@ -206,7 +206,7 @@ export function consumerGroupDescribe(
 ): ConsumerGroupDescribeResponse {
   const authorizedOperations = request.includeAuthorizedOperations ? GROUP_OPERATIONS : OPERATIONS_NOT_ASKED;
   const groups = [...new Set(request.groupIds)].map((groupId): DescribedGroup => {
-    const found = coordinator.find(groupId, false);
+    const found = coordinator.findExisting(groupId, false);
     if (found.kind === 'refused') return describeNone(groupId, found.error, null);
     const group = found.partition.consumers.group(groupId);
     if (group === null) {

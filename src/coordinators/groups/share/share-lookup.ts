@@ -31,6 +31,7 @@ export function findShareGroup(coordinator: GroupCoordinator, groupId: string): 
   const found = findId(coordinator, groupId);
   if ('errorCode' in found) return found;
   const { partition, group } = found;
+  if (group === null && coordinator.options.isStale?.() === true) return failure('COORDINATOR_NOT_AVAILABLE');
   return group === null ? failure('GROUP_ID_NOT_FOUND', `Group ${groupId} not found.`) : { partition, group };
 }
 

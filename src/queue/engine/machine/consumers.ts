@@ -1,6 +1,6 @@
 /** The consumers of one subscription on one partition: which of them wait for messages, and which go first. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
-import { hashOf } from './run.ts';
+import { ownerOf, succeeds } from './holders.ts';
 import type { Receipt } from './types.ts';
 
 export interface MachineConsumerOptions {
@@ -141,6 +141,11 @@ export class Consumers {
     return (isEager ? locks.inGrace : locks.orphans) === 0;
   }
 
+  /** Whether a later session of this worker is attached. */
+  hasSuccessor(owner: number): boolean {
+    return [...this.#byOwner.keys()].some((each) => succeeds(each, owner));
+  }
+
   get(owner: number): MachineConsumer | undefined {
     return this.#byOwner.get(owner);
   }
@@ -153,7 +158,7 @@ export class Consumers {
   add(options: MachineConsumerOptions): MachineConsumer {
     const consumer: MachineConsumer = {
       options,
-      owner: hashOf(options.holder),
+      owner: ownerOf(options.holder),
       priority: options.priority ?? 0,
       prefetch: options.prefetch ?? Infinity,
       credit: 0,

@@ -19,6 +19,8 @@ export type {
 } from './types.ts';
 export { randomShare } from './attempts.ts';
 export { IDLE_STATUS } from './consumers.ts';
+export { holderPrefix } from './holders.ts';
+export type { Mobility } from './holders.ts';
 export { among } from './locks.ts';
 export { packBackoff } from './packed-backoff.ts';
 export type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';

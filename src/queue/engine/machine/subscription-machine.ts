@@ -8,8 +8,8 @@
 import type { Ending } from './attempts.ts';
 import { Consumers } from './consumers.ts';
 import type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';
+import { graceOf, isWorker, ownerOf, succeeds } from './holders.ts';
 import { among } from './locks.ts';
-import { hashOf } from './run.ts';
 import type { Run } from './run.ts';
 import { Selection, STEPS_MAX } from './selection.ts';
 import type { HeaderTest, MachineEnvironment } from './selection.ts';
@@ -97,9 +97,10 @@ export class SubscriptionMachine extends SubscriptionView {
       isDelivering: () => this.#room() > 0,
       isBacklogged: () => this.#isBacklogged(),
     });
-    const deadline = environment.now() + policy.graceMs;
+    const now = environment.now();
     for (let run = state.first('acquired'); run !== null; run = state.first('acquired', 0, run.last + 1)) {
       const durationMs = run.lockMs || policy.lockMs;
+      const deadline = now + graceOf(run.owner, policy, run.lockMs);
       const lock = { token: run.mark, owner: run.owner, consumer: null, durationMs, deadline };
       transitions.locks.set(run.first, run.last, { ...lock, isInGrace: true, expiry: 'lost', isInherited: true });
     }
@@ -169,13 +170,14 @@ export class SubscriptionMachine extends SubscriptionView {
 
   /** Replaces an earlier consumer with the same holder, and takes over its locks. */
   attach(options: MachineConsumerOptions): MachineConsumer {
-    const earlier = this.#consumers.get(hashOf(options.holder));
+    const earlier = this.#consumers.get(ownerOf(options.holder));
     if (earlier !== undefined) {
       this.#selection.restart(earlier);
       this.#returnUnsent(earlier);
     }
     const consumer = this.#consumers.add(options);
     this.#reclaim(consumer, earlier);
+    this.#shortenGrace(consumer);
     this.setCredit(consumer, options.credit ?? 0);
     return consumer;
   }
@@ -195,7 +197,8 @@ export class SubscriptionMachine extends SubscriptionView {
     const receipts = this.held(consumer);
     if (held === 'return') this.#transitions.settle(receipts, { kind: 'return' });
     else if (held === 'release') this.#abandon(consumer, receipts);
-    else this.#orphan(consumer, receipts, held === 'keep' ? Infinity : this.policy.graceMs);
+    else if (held === 'keep') this.#orphan(consumer, receipts, Infinity);
+    else this.#startGrace(consumer, receipts);
   }
 
   /** Starts the locks of these grants. Returns whether `tick` is needed earlier than before. */
@@ -212,7 +215,8 @@ export class SubscriptionMachine extends SubscriptionView {
     const { owner, options } = consumer;
     return receipts.filter(({ offset, token }) => {
       const lock = this.locks.get(offset);
-      if (lock?.token !== token) return true;
+      // A node that was paused or cut off may still have the session that the worker has left.
+      if (lock?.token !== token || (lock.consumer !== null && succeeds(lock.owner, owner))) return true;
       const ownMs = lock.isInherited === true ? this.state.at(offset)?.lockMs || options.lockMs : undefined;
       const durationMs = ownMs ?? lock.durationMs;
       const deadline = lock.consumer === null ? this.#environment.now() + durationMs : lock.deadline;
@@ -514,6 +518,23 @@ export class SubscriptionMachine extends SubscriptionView {
   #abandon({ options, status }: MachineConsumer, receipts: readonly Receipt[]): void {
     const shared = receipts.length > 1 || status.holdsOthers ? 'interrupted' : 'lost';
     this.#transitions.abandon(receipts, options.isolation === 'none' ? 'failed' : shared, options.delaysLost);
+  }
+
+  #startGrace(consumer: MachineConsumer, receipts: readonly Receipt[]): void {
+    const [{ owner }, { policy }] = [consumer, this];
+    const hasMoved = receipts.length > 0 && isWorker(owner) && this.#consumers.hasSuccessor(owner);
+    const graceMs = hasMoved ? policy.graceMs : graceOf(owner, policy, 0);
+    // A worker cannot renew until it has reconnected.
+    if (isWorker(owner) && policy.isGraceExplicit !== true) this.locks.update(receipts, () => ({ deadline: Infinity }));
+    this.#orphan(consumer, receipts, graceMs);
+  }
+
+  /** A worker that is back renews what it holds at once. The rest never reached it, and must not hold up the queue. */
+  #shortenGrace({ owner }: MachineConsumer): void {
+    if (this.locks.inGrace === 0 || !isWorker(owner)) return;
+    const end = this.#environment.now() + this.policy.graceMs;
+    const left = this.locks.where((lock) => lock.isInGrace && succeeds(owner, lock.owner));
+    this.locks.update(left, ({ deadline }) => ({ deadline: Math.min(deadline, end) }));
   }
 
   /** The messages stay locked without their consumer, for at most `limitMs`. */

@@ -8,9 +8,9 @@ import { present } from '../../../../raft/index.ts';
 import { Pager, Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, TableRoot } from '../index-store/index.ts';
 import { History } from './history.ts';
+import { ownerOf } from './holders.ts';
 import {
   CAUSE_CODES,
-  hashOf,
   historyAfter,
   plainRun,
   rowOf,
@@ -241,7 +241,7 @@ export class SubscriptionState {
   apply(change: Change): void {
     const { state, cause, mark } = change;
     if (state !== 'delayed' && state !== 'done' && mark > this.totals.sequence) this.totals.sequence = mark;
-    const owner = change.holder === null ? 0 : hashOf(change.holder);
+    const owner = change.holder === null ? 0 : ownerOf(change.holder);
     for (let next = change.first; next <= change.last;) {
       const run = this.#extract(next, change.last, state === 'done');
       if (run === null) return;

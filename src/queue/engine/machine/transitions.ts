@@ -15,6 +15,7 @@ import {
 } from './attempts.ts';
 import type { Ending } from './attempts.ts';
 import type { MachineConsumer } from './consumers.ts';
+import { isWorker } from './holders.ts';
 import { Locks } from './locks.ts';
 import type { Lock } from './locks.ts';
 import type { Run } from './run.ts';
@@ -172,12 +173,14 @@ export class Transitions {
       outcomes.push('ok');
       if (settlement.kind === 'renew') {
         const durationMs = settlement.lockMs ?? lock.durationMs;
+        // A worker's own lock duration is not known until its new session has adopted the message.
+        const isInherited = lock.isInherited === true && settlement.lockMs === undefined && isWorker(lock.owner);
         this.locks.set(offset, offset, {
           ...lock,
           durationMs,
-          deadline: this.#clock.now() + durationMs,
+          deadline: Math.max(this.#clock.now() + durationMs, isInherited ? lock.deadline : -Infinity),
           isInGrace: false,
-          isInherited: false,
+          isInherited,
         });
         continue;
       }

@@ -72,6 +72,8 @@ export interface SubscriptionPolicy {
   readonly lockMs: number;
   /** How long an acquisition waits for its holder after a failover. */
   readonly graceMs: number;
+  /** It was configured, and so applies to every kind of holder. */
+  readonly isGraceExplicit?: boolean;
   /** Delay after the first, second, ... failed attempt. The last entry repeats; empty means no delay. */
   readonly retryScheduleMs: readonly number[];
   /** Each of those delays is shortened by a random share of up to this many percent. */

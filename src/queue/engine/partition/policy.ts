@@ -3,6 +3,7 @@ import {
   defaultDeadLetterTopic,
   durationsOf,
   integerOf,
+  setTopicConfig,
   subscriptionConfigs,
   topicConfig,
 } from '../../../cluster/metadata/index.ts';
@@ -12,6 +13,8 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../../platform/units/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
+
+const GRACE = 'queue.failover.grace.ms';
 
 /** `queue.results.ms` alone, for callers that ask with every request. Null: it is not set. */
 export function resultsMsOf(
@@ -51,7 +54,8 @@ export function subscriptionPolicy(
   const periodMs = integerOf(text('queue.rate.period.ms'));
   return {
     lockMs: integerOf(text('queue.lock.ms')),
-    graceMs: integerOf(text('queue.failover.grace.ms')),
+    graceMs: integerOf(text(GRACE)),
+    isGraceExplicit: (own.get(GRACE) ?? overrides?.get(GRACE) ?? setTopicConfig(image, topic, GRACE)) !== null,
     retryScheduleMs: backoff === null ? (durationsOf(text('queue.retry.schedule')) ?? []) : backoffSteps(backoff),
     retryJitterPercent: backoff?.jitterPercent ?? 0,
     deliveryLimit: deliveryLimit === 0 ? null : deliveryLimit,

@@ -101,6 +101,7 @@ export class Inbox {
       start,
       lockMs,
       authorize,
+      mobility: options.releasesOnClose ? undefined : { kind: 'receipt' },
       prefetch: HELD_MAX,
       credit: 0,
       ...(selector !== '' && { selector }),

@@ -163,6 +163,7 @@ const receive = endpoint({
     const { max, wait, lock } = call.query;
     const options = {
       max,
+      mobility: { kind: 'receipt' } as const,
       waitMs: milliseconds('wait', wait),
       ...(lock !== undefined && { lockMs: milliseconds('lock', lock) }),
     };

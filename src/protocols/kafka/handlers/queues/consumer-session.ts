@@ -7,6 +7,7 @@
 import { millis } from '../../../../../raft/index.ts';
 import { messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Timer } from '../../../../platform/ports/index.ts';
+import type { Mobility } from '../../../../queue/engine/index.ts';
 import { OK, ok } from '../../../../queue/service/index.ts';
 import type {
   Consumer,
@@ -67,10 +68,11 @@ export class ConsumerSession {
     return this.#consumer;
   }
 
-  open(queues: Queues, source: Source, prefetch: number, lockMs: number): Result {
+  open(queues: Queues, source: Source, prefetch: number, lockMs: number, mobility: Mobility): Result {
     const opened = queues.consume({
       sources: [source],
       prefetch,
+      mobility,
       delaysLost: true,
       ...(lockMs > 0 && { lockMs }),
       onDeliveries: (deliveries) => this.#onDeliveries(deliveries),

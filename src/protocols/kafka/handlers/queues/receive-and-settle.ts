@@ -4,6 +4,7 @@ import { API_TABLE, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../.
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
+import type { Mobility } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Consumer, Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
@@ -43,6 +44,12 @@ function settlementOf({ action, durationMs }: SettleRequest['settlements'][numbe
 /** An id is private to its principal and subscription. */
 function sessionKey({ topic, group, consumerId }: ConsumerName, { caller }: RequestContext): string {
   return JSON.stringify([caller.principal, topic, group, consumerId]);
+}
+
+/** The sessions of one worker have the ids `WORKER.1`, `WORKER.2` and so on. Any other id is a worker of its own. */
+function workerOf({ consumerId }: ConsumerName, { caller }: RequestContext): Mobility {
+  const [, id = consumerId, session = 0] = /^(.*)\.(\d{1,15})$/.exec(consumerId) ?? [];
+  return { kind: 'worker', id: `${caller.principal} ${id}`, session: Number(session) };
 }
 
 class QueueConsumers {
@@ -129,7 +136,12 @@ class QueueConsumers {
     const queues = this.#broker.queues.as(context.caller, 'QueueReceive');
     let isGone = false;
     const forget = context.onGone(() => (isGone = true));
-    const received = await queues.receive(source, { max, waitMs, ...(lockMs > 0 && { lockMs }) });
+    const received = await queues.receive(source, {
+      max,
+      waitMs,
+      mobility: { kind: 'receipt' },
+      ...(lockMs > 0 && { lockMs }),
+    });
     forget();
     if (received.kind === 'error') return received;
     const count = isGone ? 0 : countThatFits(this.#broker, received.value, request.maxBytes);
@@ -164,7 +176,7 @@ class QueueConsumers {
       if (this.#byConnection.get(connection) === session) this.#byConnection.delete(connection);
     });
     const queues = this.#broker.queues.as(context.caller, 'QueueReceive');
-    const opened = session.open(queues, sourceOf(request), prefetch, request.lockMs);
+    const opened = session.open(queues, sourceOf(request), prefetch, request.lockMs, workerOf(request, context));
     if (opened.kind === 'error') return opened;
     this.#sessions.set(key, session);
     this.#byConnection.set(connection, session);
