@@ -21,6 +21,8 @@ import { User } from './user.ts';
 
 /** How long a healthy cluster may go without progress: a publish that is held for 30 s, then a failover's grace period. */
 const STALLED_MS = 45_000;
+/** Every new leader, also one of a rebalance, waits 30 s for a worker that has crashed. */
+const WORKER_GRACE_MS = 32_000;
 /** Ends a drain in which the cluster never becomes healthy, or messages circle for ever. */
 const DRAIN_MS = 400_000;
 const LOOK_MS = 250;
@@ -78,6 +80,7 @@ export class AdapterWorkload {
 
   #isStalledSince(since: number): boolean {
     const { cluster, patience } = this.#stage;
+    if (cluster.world.now() - this.health.leaderChangedAt < WORKER_GRACE_MS) return false;
     return Math.min(cluster.world.now() - since, this.health.servingMs) > patience * STALLED_MS;
   }
 

@@ -27,6 +27,7 @@ const overlaps = (spans: readonly Span[], from: number, until: number): boolean 
 
 export class Health implements FaultHistory {
   clocksMoved = false;
+  leaderChangedAt = -Infinity;
   readonly #cluster: SimCluster;
   readonly #decisions: readonly Decision[];
   readonly #patience: number;
@@ -141,7 +142,9 @@ export class Health implements FaultHistory {
     this.#leaderTerms = new Map(
       partitions.map(({ topicId, index, leaderTerm }) => [`${topicId}:${index}`, leaderTerm]),
     );
-    return [...this.#leaderTerms].some(([partition, term]) => (before.get(partition) ?? term) !== term);
+    const hasChanged = [...this.#leaderTerms].some(([partition, term]) => (before.get(partition) ?? term) !== term);
+    if (hasChanged) this.leaderChangedAt = this.#cluster.world.now();
+    return hasChanged;
   }
 
   #isFull(node: number): boolean {

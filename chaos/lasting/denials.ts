@@ -5,8 +5,8 @@ import type { Stage } from '../workload/index.ts';
 
 /** A node may be a session timeout behind before it knows that. */
 const LAG_MS = 2500;
-/** The others need an exchange of that name, or a waiting message. */
-const BY_TOPIC = Object.entries(LOOKUPS).filter(([port]) => !/exchange|OpenWire|beanstalkd/.test(port));
+/** The others need an exchange or a queue of that name. */
+const BY_TOPIC = Object.entries(LOOKUPS).filter(([port]) => !/exchange|AMQP|OpenWire|beanstalkd/.test(port));
 
 export async function checkNotDenied(stage: Stage, node: number, name: string, createdAt: number): Promise<void> {
   const { cluster } = stage;

@@ -23,9 +23,11 @@ import { serveHttp } from '../wire/index.ts';
 import { Stage, violated } from '../workload/index.ts';
 import { CLIENTS, kafkaClient } from './clients.ts';
 import type { ClientName } from './clients.ts';
+import { checkNotDenied } from './denials.ts';
 import { watchDepartures } from './departures.ts';
 import type { Target } from './faults.ts';
 import { Flow } from './flow.ts';
+import { startLongJobs } from './long-jobs.ts';
 import { drawLastingShape } from './shape.ts';
 import type { LastingShape } from './shape.ts';
 import { rackOf, SIMULATED_FAULTS } from './simulated-faults.ts';
@@ -117,6 +119,8 @@ class LastingRun {
     await this.#startClients(target);
     const timedJobs = fault.stepsTime ? new TimedJobs(this.#stage) : null;
     await timedJobs?.open();
+    const hasLongJobs = fault.needsLongJobs ?? shape.clients.includes('worker');
+    const endLongJobs = hasLongJobs ? await startLongJobs(this.#stage, target) : null;
     await cluster.run(CALM_MS * (1 + this.#random.fraction()));
     const [since, terms] = [cluster.world.now(), this.#terms()];
     const planned =
@@ -131,6 +135,7 @@ class LastingRun {
     if (fault.named !== undefined) this.#checkStatus(target, fault.named(target));
     if (fault.servedAfterMs !== null && shape.latecomer !== null) await this.#checkLatecomer(shape.latecomer, target);
     await cluster.run(Math.max(0, ...planned.map(({ at }) => at + 1 - cluster.world.now())));
+    endLongJobs?.();
     await this.#finish();
   }
 
@@ -175,10 +180,12 @@ class LastingRun {
     const topic = { name: `${name}-late`, partitions: 1, replicationFactor: 3, configs: CLIENTS[name].configs };
     const since = cluster.world.now();
     await cluster.wait(admin.createTopic(topic));
+    const createdAt = cluster.world.now();
     const flow = await this.#startFlow(name, topic.name, () => victim);
     const isServed = (): boolean => ROLES.every((role) => flow.servedSince(role) < Infinity);
     await cluster.world.run(isServed, { milliseconds: LATECOMER_MS });
     this.#checkServed([flow], since, LATECOMER_MS);
+    await checkNotDenied(this.#stage, victim, topic.name, createdAt);
   }
 
   #checkServed(flows: readonly Flow[], since: number, boundMs: number): void {

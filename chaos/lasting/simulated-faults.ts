@@ -8,6 +8,8 @@ export interface SimulatedFault extends LastingFault {
   readonly needsRacks?: true;
   /** It sets all clocks at once, so jobs with a TTL or a delay are sent right after each deed. */
   readonly stepsTime?: true;
+  /** A worker holds jobs throughout, whichever clients the seed has. */
+  readonly needsLongJobs?: true;
   /** How often a replica may leave an ISR. */
   readonly departuresMax?: number;
   /** Instead of the time and the limit that follow from `servedAfterMs`. */
@@ -95,6 +97,16 @@ export const SIMULATED_FAULTS = {
     }),
     servedAfterMs: DISK_MS,
     departuresMax: DEPARTURES_MAX,
+  },
+  // The clients of the queue protocols have no timeouts, and wait until it is back.
+  'silent-host': {
+    deeds: ({ victim: node, random }) => [
+      { kind: 'pause', node },
+      { kind: 'resume', node, delayMs: 9000 + random.below(11_000) },
+    ],
+    servedAfterMs: null,
+    movesMax: 3,
+    needsLongJobs: true,
   },
   // Nobody can tell it from overload, so it is not demoted, and its own clients pause with it.
   'stuttering-node': {
