@@ -180,9 +180,8 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     listOffsetsHandler(broker),
     ...sharePeerHandlers(broker, groups, by.shares),
   ]);
-  const guarded = secureHandlers(handlers, by.security, broker.image).map((each) =>
-    guardStaleResponses(each, broker.serving),
-  );
+  const secured = secureHandlers(handlers, by.security, broker.image);
+  const guarded = secured.map((each) => guardStaleResponses(each, broker.serving));
   const current = currentHandlers(guarded, {
     now: () => broker.clock.now(),
     isCurrent: () => broker.serving.isRegistered(),
