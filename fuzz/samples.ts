@@ -91,41 +91,44 @@ function snapshot(): Buffer {
 }
 
 function checkpoint(): Buffer {
-  return encodeGroupRecord({
-    group: GROUP,
-    log: 1,
-    directory: 't-0',
-    flush: 'always',
-    facts: {
-      hardState: { term: term(4), votedFor: null },
-      logStart: offset(0),
-      logStartTerm: term(0),
-      logEnd: offset(2000),
-      terms: TERMS,
-      voters: [{ base: offset(0), voters: [{ node: nodeId(1), directory: directoryId('d') }] }],
-    },
-    highWatermark: offset(1999),
-    segments: [
-      {
-        base: offset(0),
-        end: offset(2000),
-        bytes: 5000,
-        lastBatch: 4000,
-        lastCrc: 77,
-        writtenAt: 9,
-        largest: { timestamp: 7, offset: offset(3) },
+  return encodeGroupRecord(
+    {
+      group: GROUP,
+      log: 1,
+      directory: 't-0',
+      flush: 'always',
+      facts: {
+        hardState: { term: term(4), votedFor: null },
+        logStart: offset(0),
+        logStartTerm: term(0),
+        logEnd: offset(2000),
+        terms: TERMS,
+        voters: [{ base: offset(0), voters: [{ node: nodeId(1), directory: directoryId('d') }] }],
       },
-    ],
-    moving: [0],
-    cleaned: offset(10),
-    compactedEnd: offset(15),
-    states: [['producers', [100, 2000]]],
-    lossy: false,
-    gaps: true,
-    failure: { kind: 'damaged', path: '/data/x', position: 7, reason: 'CRC' },
-    whole: true,
-    rescued: true,
-  });
+      highWatermark: offset(1999),
+      segments: [
+        {
+          base: offset(0),
+          end: offset(2000),
+          bytes: 5000,
+          lastBatch: 4000,
+          lastCrc: 77,
+          writtenAt: 9,
+          largest: { timestamp: 7, offset: offset(3) },
+        },
+      ],
+      moving: [0],
+      cleaned: offset(10),
+      compactedEnd: offset(15),
+      states: [['producers', [100, 2000]]],
+      lossy: false,
+      gaps: true,
+      failure: { kind: 'damaged', path: '/data/x', position: 7, reason: 'CRC' },
+      whole: true,
+      rescued: true,
+    },
+    5,
+  );
 }
 
 const SENDER = {

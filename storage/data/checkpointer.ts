@@ -139,7 +139,7 @@ export class Checkpointer {
       changes.push(...capture.states.changes, {
         kind: 'put',
         key: groupKey(log.group),
-        value: encodeGroupRecord(record),
+        value: encodeGroupRecord(record, this.#options.formatVersion()),
       });
     }
     changes.push(putJson('checkpoint', { sequence: marker.sequence, life, sealed: true }));

@@ -112,6 +112,7 @@ export class DiskStore implements Store {
       clock: parts.host.clock,
       deleting: this.#deleting,
       nextLog: () => this.#nextLog,
+      formatVersion: () => this.#parts.host.formatVersion,
     });
     this.groups = [...parts.records.values()].map(({ group, directory, flush, failure }) => {
       return { group, directory, flush, failed: failure !== null };
@@ -232,7 +233,11 @@ export class DiskStore implements Store {
     // Under another number: what the journal still says of the old log means nothing any more.
     const record = { ...left, log: this.#nextLog };
     this.#nextLog += 1;
-    const put = { kind: 'put', key: groupKey(record.group), value: encodeGroupRecord(record) } as const;
+    const put = {
+      kind: 'put',
+      key: groupKey(record.group),
+      value: encodeGroupRecord(record, host.formatVersion),
+    } as const;
     const changes = [...(await this.#forgetStates(failed)), put];
     // No replay brings back the state of the deleted prefix.
     const value = record.facts.logStart > 0 ? await meta.get(startStateKey(failed.log)) : null;

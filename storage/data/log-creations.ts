@@ -31,6 +31,7 @@ export interface LogCreationsPorts {
   readonly deleting: Map<string, string>;
   /** The number of the log that is made next. */
   readonly nextLog: () => number;
+  readonly formatVersion: () => number;
 }
 
 interface Creation {
@@ -70,7 +71,7 @@ export class LogCreations {
       const puts: KeyValueChange[] = creations.map(({ record }) => ({
         kind: 'put',
         key: groupKey(record.group),
-        value: encodeGroupRecord(record),
+        value: encodeGroupRecord(record, this.#ports.formatVersion()),
       }));
       // Its files could not be removed then, and have been now: the next start must not remove those of the new log.
       const marks = creations.flatMap(({ record }) => deleting.get(record.directory) ?? []);

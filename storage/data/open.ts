@@ -107,7 +107,7 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   const parts = await construct(options, opened, found, replayed, files);
   const mayDefer = opened.identity.formatVersion >= 4 && found.records.size > (options.checkedLogsMax ?? Infinity);
   const powerLost = standing.kind === 'other-boot';
-  const marked = powerLost ? markUnsyncedLossy(found.records) : [];
+  const marked = powerLost ? markUnsyncedLossy(found.records, opened.identity.formatVersion) : [];
   await removeStaleRescued(disk, options.directory, found.records.values());
   await recoverLogs(options, parts, found, replayed, { thorough: true, powerLost, mayDefer });
   const refusing = refusingDisk(options, parts.logs, found.records);
@@ -160,13 +160,13 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
 }
 
 /** An offline log could not sync the batches that bypassed the journal. It may be reopened many starts after the power loss. */
-function markUnsyncedLossy(records: Found['records']): readonly KeyValueChange[] {
+function markUnsyncedLossy(records: Found['records'], formatVersion: number): readonly KeyValueChange[] {
   const changes: KeyValueChange[] = [];
   for (const [group, known] of records) {
     if (!known.rescued || known.flush === 'always') continue;
     const record = { ...known, lossy: true };
     records.set(group, record);
-    changes.push({ kind: 'put', key: groupKey(group), value: encodeGroupRecord(record) });
+    changes.push({ kind: 'put', key: groupKey(group), value: encodeGroupRecord(record, formatVersion) });
   }
   return changes;
 }

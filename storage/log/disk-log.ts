@@ -547,7 +547,11 @@ export class DiskLog implements ReplicaLog, HostedLog {
       this.#environment.tails.outdate(this.#tail, move.after.end);
     }
     this.#record = record;
-    const put = { kind: 'put', key: groupKey(record.group), value: encodeGroupRecord(record) } as const;
+    const put = {
+      kind: 'put',
+      key: groupKey(record.group),
+      value: encodeGroupRecord(record, this.#environment.formatVersion),
+    } as const;
     return this.#environment.keyValue().apply([put], { sync: true });
   }
 

@@ -29,7 +29,7 @@ export interface GroupRecord {
   readonly cleaned: Offset;
   /** How far passes had looked that replaced a segment, those that never ended included; see `ReplicaLog.compactedEnd`. */
   readonly compactedEnd: Offset;
-  /** Of the last compaction. Absent if there was none, or an earlier release ran it. */
+  /** Of the last compaction. Absent if there was none, or it was stored in an earlier format. */
   readonly leftovers?: Leftovers | undefined;
   /** Saved states: name and ends, ascending. */
   readonly states: readonly (readonly [name: string, ends: readonly number[]])[];
@@ -61,6 +61,9 @@ export interface Reached {
 
 /** The first directory format with `reached`, `rebuildTo`, and rescued records outside the log's directory. */
 export const REBUILD_FORMAT = 5;
+
+/** The first directory format with `firstTimestamps` and `leftovers`. */
+export const AGES_FORMAT = 5;
 
 export function reachedBy(facts: LogFacts): Reached {
   return { position: { end: facts.logEnd, term: termBefore(facts, facts.logEnd) }, hardState: facts.hardState };
@@ -139,7 +142,7 @@ interface GroupJson {
 }
 
 /** The value to store. */
-export function encodeGroupRecord(record: GroupRecord): Buffer {
+export function encodeGroupRecord(record: GroupRecord, formatVersion: number): Buffer {
   const { facts } = record;
   const json: GroupJson = {
     version: 1,
@@ -165,8 +168,10 @@ export function encodeGroupRecord(record: GroupRecord): Buffer {
       lastCrc,
     ]),
     writtenAt: record.segments.map(({ writtenAt }) => writtenAt),
-    firstTimestamps: record.segments.map(({ firstTimestamp }) => firstTimestamp ?? null),
-    leftovers: record.leftovers,
+    ...(formatVersion >= AGES_FORMAT && {
+      firstTimestamps: record.segments.map(({ firstTimestamp }) => firstTimestamp ?? null),
+      leftovers: record.leftovers,
+    }),
     moving: record.moving,
     cleaned: record.cleaned,
     compactedEnd: record.compactedEnd,

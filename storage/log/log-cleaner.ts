@@ -14,6 +14,7 @@ import { WorkBudget } from '../work-budget.ts';
 import { compact, isCovered, needOf } from './compaction.ts';
 import type { Compactable } from './compaction.ts';
 import type { FileMove, FileMoves } from './file-moves.ts';
+import { AGES_FORMAT } from './group-record.ts';
 import type { GroupRecord } from './group-record.ts';
 import { haveExpired } from './leftovers.ts';
 import type { HostedLog, LogEnvironment } from './log-environment.ts';
@@ -44,7 +45,7 @@ export interface CleanerHooks {
 export class LogCleaner {
   readonly #log: CleanedLog;
   readonly #moves: FileMoves;
-  readonly #environment: Pick<LogEnvironment, 'changed' | 'checkpoint' | 'clock'>;
+  readonly #environment: Pick<LogEnvironment, 'changed' | 'checkpoint' | 'clock' | 'formatVersion'>;
   readonly #hooks: CleanerHooks;
   /** Since the last pass began. */
   #isCut = false;
@@ -55,7 +56,7 @@ export class LogCleaner {
   constructor(
     log: CleanedLog,
     moves: FileMoves,
-    environment: Pick<LogEnvironment, 'changed' | 'checkpoint' | 'clock'>,
+    environment: Pick<LogEnvironment, 'changed' | 'checkpoint' | 'clock' | 'formatVersion'>,
     hooks: CleanerHooks,
   ) {
     this.#log = log;
@@ -76,6 +77,8 @@ export class LogCleaner {
     const need = needOf(log.set, { wallNow, minLagMs: life.minLagMs, stableEnd }, cleaned, life);
     // A repair may have brought back records that an earlier pass had removed.
     if (need !== null && (need.isDue || cleaned < compactedEnd)) return { ...need, isDue: true };
+    // In an earlier format, every start would cost a pass.
+    if (leftovers === undefined && this.#environment.formatVersion < AGES_FORMAT) return need;
     if (cleaned === 0 || cleaned > stableEnd || !haveExpired(leftovers, wallNow, expiredEnd)) return need;
     if (log.set.segments.some(({ holes }) => holes.length > 0)) return need;
     return { dirtyBytes: 0, ratio: 0, ...need, isDue: true, end: cleaned };

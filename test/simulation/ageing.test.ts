@@ -6,6 +6,7 @@ import { RemotingClient } from '../../chaos/wire/index.ts';
 import { TransactionalProducer } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
+import { ClientLogin } from '../../src/server/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 
 async function start(settings: readonly string[] = []) {
@@ -140,6 +141,62 @@ it('an empty consumer group expires across restarts, and a RocketMQ group never 
   expect(offsets()).toEqual([7, 7]);
   await live(1, '2d');
   expect(offsets()).toEqual([undefined, 7]);
+});
+
+it('level 4 stores no mark, and keeps the offsets that are likely to be those of RocketMQ groups', async () => {
+  const { cluster, simulation, node, live } = await start(['protocols=rocketmq', 'feature.level.initial=4']);
+  await cluster.createTopic('own', 1, { 'queue.mode': 'subscriptions' });
+  await cluster.createTopic('t');
+  const changes = [{ key: 'rocketmq.group', value: 'true' }];
+  await cluster.until(cluster.admin.alterConfigs({ kind: 'group', name: 'declared' }, changes));
+  const rocket = await cluster.until(RemotingClient.connect(simulation.clientPorts().network, 'node1', 9876));
+  const commits = Object.entries({ reader: 'own', declared: 't', unknown: 't' });
+  for (const [consumerGroup, topic] of commits)
+    await cluster.until(rocket.call(15, { consumerGroup, topic, queueId: 0, commitOffset: 0 }));
+  await cluster.pass(2000);
+  const marks = () =>
+    commits.map(([id, topic]) => node().coordinators.groups.partitions()[0].image.offset(id, topic, 0)?.metadata);
+  expect(marks()).toEqual(['', '', '']);
+  await live(1, '8d');
+  expect(marks()).toEqual(['', '', undefined]);
+});
+
+it.each([4, 5])('level %i stores only the fields of its format, and a start compacts nothing', async (level) => {
+  const { cluster, partition, live, produce } = await start([`feature.level.initial=${level}`]);
+  await cluster.createTopic('t', 1, { 'cleanup.policy': 'compact' });
+  await produce('k', 'v');
+  await live(2, '8d');
+  const { cleaned, leftovers, segments } = partition().replica.log.record;
+  expect([cleaned, leftovers !== undefined, segments[0].firstTimestamp !== null]).toEqual([1, level > 4, level > 4]);
+  expect(partition().compactionNeed()).toBeNull();
+});
+
+it("advanceTime moves a rate limit's period", async () => {
+  const { cluster, node } = await start();
+  const queues = node().queues.internal;
+  await cluster.until(queues.declare('q', { configs: { 'queue.rate.limit': '1', 'queue.rate.period.ms': '3600000' } }));
+  for (let count = 0; count < 2; count += 1) await cluster.until(queues.publish('q', { value: null }));
+  const received = [];
+  for (const step of ['0s', '59m', '2m']) {
+    await cluster.advanceTime(step);
+    received.push((await cluster.until(queues.receive({ topic: 'q' }, { max: 2, waitMs: 500 }))).value.length);
+    // The ledger counts a delivery in the turn after its commit.
+    await cluster.pass(1);
+  }
+  expect(received).toEqual([1, 0, 1]);
+});
+
+it('advanceTime ends the login of a token', async () => {
+  const { cluster, node } = await start();
+  const { security } = node();
+  const ended = [];
+  const login = { principal: 'User:a', expiresAt: security.clock.wallNow() + 3_600_000, isRevoked: () => false };
+  const client = new ClientLogin(security, { remote: '10.0.0.1:5' }, (reason) => ended.push(reason));
+  await client.attempt('test', () => ({ kind: 'authenticated', login }));
+  await cluster.advanceTime('59m');
+  expect(ended).toEqual([]);
+  await cluster.advanceTime('2m');
+  expect(ended).toEqual(['the token of User:a has expired']);
 });
 
 it('x-expires adds up across restarts, starts again with each use, and leaves out an outage', async () => {

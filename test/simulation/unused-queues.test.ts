@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { BeanstalkClient, putCommand as put } from '../../chaos/wire/index.ts';
+import { queueNumber } from '../../src/cluster/metadata/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
 import * as stomp from './stomp-rig.ts';
 
@@ -71,6 +72,52 @@ it('puts that meet a sealed tube are stored in order in a new one', async () => 
   const answers = await ask('use t', put('a'), put('b'), put('c'), 'watch t', 'reserve', 'reserve', 'reserve');
   expect(answers.slice(-3).map(({ body }) => body)).toEqual(['a', 'b', 'c']);
   expect(node.image().topicsById.has(partition.id.topicId)).toBe(false);
+});
+
+it('a config change saves a tube that is already sealed', async () => {
+  const { cluster, simulation, node, ask, emptyTube } = await start(1);
+  await emptyTube('t');
+  const partition = simulation.replica(1, 't', 0);
+  cluster.slowDisk(1, 20);
+  simulation.machine(1).clock.advance(60_000);
+  await cluster.until(() => node.queueEngine.leader(partition).seal !== null);
+  node.queues.keep(partition.id.topicId);
+  await cluster.pass(3000);
+  expect((await ask('use t', put('a'), 'watch t', 'reserve')).at(-1).body).toBe('a');
+  expect(node.image().topicsById.has(partition.id.topicId)).toBe(true);
+});
+
+it('a binding makes a tube an ordinary queue in the same step', async () => {
+  const { cluster, node, emptyTube } = await start(1);
+  await emptyTube('t');
+  const session = node.routing.as(CALLER, 'test').connect('/').value.session();
+  const binding = { source: 'amq.fanout', destination: 't', destinationType: 'queue', routingKey: '' };
+  expect(await cluster.until(session.bind(binding))).toMatchObject({ kind: 'ok' });
+  expect(node.image().topicsByName.get('t').configs.has('queue.transient')).toBe(false);
+});
+
+it('an empty tube stays until its pause ends', async () => {
+  const { cluster, ask, emptyTube, topics } = await start(1);
+  await emptyTube('t');
+  await ask('use t', 'pause-tube t 3600', 'use default');
+  await cluster.advanceTime('59m');
+  expect(topics()).toEqual(['t']);
+  await cluster.advanceTime('2m');
+  expect(topics()).toEqual([]);
+});
+
+it("a late delete misses the job of a tube that has a deleted one's number", async () => {
+  const { cluster, node, ask } = await start(1);
+  const oldIds = new Map<number, string>();
+  for (let isReused = false; !isReused; await cluster.advanceTime('1m'))
+    for (let tube = 0; tube < 20; tube += 1) {
+      const [, { words }] = await ask(`use t${tube}`, put('x'), 'use default');
+      const number = queueNumber(node.image().topicsByName.get(`t${tube}`).id);
+      isReused ||= oldIds.has(number);
+      if (oldIds.has(number)) await ask(`delete ${oldIds.get(number)}`);
+      expect((await ask(`peek ${words[0]}`, `delete ${words[0]}`))[0].body).toBe('x');
+      oldIds.set(number, words[0]);
+    }
 });
 
 it('a producer group without half messages stops counting after a week', async () => {

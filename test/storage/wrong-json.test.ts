@@ -47,12 +47,12 @@ const RECORD: GroupRecord = {
 };
 
 describe('a checkpoint of a group', () => {
-  const json = JSON.parse(encodeGroupRecord(RECORD).toString()) as Readonly<Record<string, unknown>>;
+  const json = JSON.parse(encodeGroupRecord(RECORD, 5).toString()) as Readonly<Record<string, unknown>>;
   const decode = (changed: object): GroupRecord | string =>
     decodeGroupRecord(Buffer.from(JSON.stringify({ ...json, ...changed })));
 
   test('comes back as it was written', () => {
-    expect(decodeGroupRecord(encodeGroupRecord(RECORD))).toEqual(RECORD);
+    expect(decodeGroupRecord(encodeGroupRecord(RECORD, 5))).toEqual(RECORD);
     expect(decode({ cleaned: undefined, whole: undefined })).toEqual({ ...RECORD, cleaned: 0, whole: false });
     expect(decode({ compactedEnd: undefined })).toEqual({ ...RECORD, compactedEnd: RECORD.cleaned });
   });

@@ -1,6 +1,6 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
 import type { NodeId } from '../../../raft/index.ts';
-import { isCordoned, remergedConfigs, siblingIn } from '../metadata/index.ts';
+import { isCordoned, isTransient, remergedConfigs, siblingIn, TRANSIENT } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
@@ -46,6 +46,7 @@ function impliedRecords(
   if (change.kind === 'declare-queue') return queueRecords(image, change.queue, context);
   // Only conditional and automatic deletes have `partitions`. They did not count the delayed messages, so those stay.
   if (change.kind === 'delete-queue') return topicRemoval(image, change.topic, partitions !== undefined);
+  if (change.kind === 'bind') return keepTube(image, change.binding.topic ?? '');
   if (change.kind === 'delete-vhost')
     return [
       ...inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic)),
@@ -68,6 +69,12 @@ export function queueConfigsAtLevel(image: MetadataImage, level: number): readon
 /** Undefined for a temporary queue, even if a topic has its name. */
 function topicIdOf(image: MetadataImage, topic: string): string | undefined {
   return image.routing.queues.get(topic)?.home ? undefined : image.topicsByName.get(topic)?.id;
+}
+
+function keepTube(image: MetadataImage, name: string): readonly MetadataRecord[] {
+  const topic = image.topicsByName.get(name);
+  if (topic === undefined || !isTransient(topic)) return [];
+  return [{ kind: 'config-removed', scope: { kind: 'topic', topicId: topic.id }, key: TRANSIENT }];
 }
 
 function topicRemoval(image: MetadataImage, topic: string, keepsDelayed = false): readonly MetadataRecord[] {

@@ -22,6 +22,8 @@ import {
   tidyConfigValue,
   topicConfigDefinition,
   topicReplicationFactor,
+  TRANSIENT,
+  withIdBase,
 } from '../metadata/index.ts';
 import type { MetadataImage, Replication, Topic, MetadataRecord } from '../metadata/index.ts';
 import { isStreamTopic } from '../metadata/routing/index.ts';
@@ -115,7 +117,8 @@ function createTopic(
   if ('reason' in assignments) return assignments;
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
-  const topicId = importing?.topicId ?? (isQueue ? queueId(progress, context.random) : randomId(context.random));
+  const topicId =
+    importing?.topicId ?? (isQueue ? queueId(progress, configs, context.random) : randomId(context.random));
   progress.topicIds.add(topicId);
   progress.queueNumbers.add(queueNumber(topicId));
   progress.records.push({
@@ -141,11 +144,11 @@ function isRepeatedImport(existing: Topic, { importing, partitions }: NewTopic):
 }
 
 /** An id whose queue number is unused, unless nearly all numbers are taken. */
-function queueId({ totals, queueNumbers }: Progress, random: Random): string {
+function queueId({ totals, queueNumbers }: Progress, configs: readonly TopicConfig[], random: Random): string {
   const isTaken = (number: number): boolean => totals.hasQueueNumber(number) || queueNumbers.has(number);
   let id = randomId(random);
   for (let draws = 1; draws < QUEUE_ID_DRAWS_MAX && isTaken(queueNumber(id)); draws += 1) id = randomId(random);
-  return id;
+  return configs.some(({ key, value }) => key === TRANSIENT && value === 'true') ? withIdBase(id) : id;
 }
 
 type TopicConfig = NewTopic['configs'][number];

@@ -16,6 +16,8 @@ export interface ChangeRouting {
   readonly instance?: string;
   /** Deleting a queue: refuse if it has more partitions than were sealed. Older controllers ignore it. */
   readonly partitions?: number;
+  /** Deleting a queue: refuse if it has lost `queue.transient`, which it never gets back. From feature level 5. */
+  readonly ifTransient?: true;
   /** Deleting a temporary queue: keep it if its node has returned. Older controllers ignore it. */
   readonly ifUnreachable?: boolean;
 }

@@ -1,7 +1,7 @@
 /** Whether the routing table accepts a change, by RabbitMQ's rules. Nodes use this too, to answer a redeclaration themselves. */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { queueMode, topicConfig } from '../metadata/index.ts';
+import { isTransient, queueMode, topicConfig } from '../metadata/index.ts';
 import type { MetadataImage, Topic } from '../metadata/index.ts';
 import * as routing from '../metadata/routing/index.ts';
 import type {
@@ -202,6 +202,8 @@ function judgeQueueDeletion(image: MetadataImage, topic: string, command: Change
   if (instance === undefined || queueInstance(image, topic) !== instance) return 'unchanged';
   const home = image.routing.queues.get(topic)?.home;
   if (home) return ifUnreachable === true && isReachable(image, home) ? 'unchanged' : 'apply';
+  if (command.ifTransient === true && !isTransient(image.topicsById.get(instance)))
+    return refuse('conflict', `topic ${topic} became an ordinary queue during its deletion`);
   return (image.topicsById.get(instance)?.partitions.length ?? 0) > partitions
     ? refuse('conflict', `topic ${topic} got new partitions during its deletion`)
     : 'apply';

@@ -146,7 +146,7 @@ export {
   topicOfQueueName,
   vhostTopicPrefix,
 } from './queue-name.ts';
-export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
+export { idBase, QUEUE_NUMBERS, queueNumber, withIdBase } from './queue-number.ts';
 export { haveSameOrigin, successorId } from './topic-origin.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';

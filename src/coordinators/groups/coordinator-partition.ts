@@ -51,6 +51,7 @@ export interface CoordinatorPartitionOptions {
   readonly rebalances?: RebalanceHistory;
   readonly topics: () => TopicsView;
   readonly featureLevel?: () => number;
+  readonly mayBeRocketMq?: (group: string, topic: string) => boolean;
 }
 
 export class CoordinatorPartition {
@@ -357,8 +358,13 @@ export class CoordinatorPartition {
 
   /** Deletes what has outlived its retention. */
   expireOffsets(): void {
-    const { clock, settings } = this.options;
-    const around = { image: this.image, wallNow: clock.wallNow(), retentionMs: settings.offsetsRetentionMs };
+    const { clock, settings, mayBeRocketMq } = this.options;
+    const around = {
+      image: this.image,
+      mayBeRocketMq,
+      wallNow: clock.wallNow(),
+      retentionMs: settings.offsetsRetentionMs,
+    };
     const expired = findExpired(this.#groups.values(), this.consumers.groups(), this.options.codec, around);
     if (this.tombstone(expired.names, () => undefined) !== 0) return;
     for (const id of expired.groups) {

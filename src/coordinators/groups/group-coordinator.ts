@@ -18,6 +18,7 @@ import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 import { CoordinatorPartition } from './coordinator-partition.ts';
+import { suggestsRocketMq } from './offsets/offset-expiry.ts';
 import { RebalanceHistory } from './rebalance-history.ts';
 import type { CoordinatorSettings } from './settings.ts';
 import { topicsView } from './consumer/topics-view.ts';
@@ -102,7 +103,8 @@ export class GroupCoordinator {
     const [codec, topics] = [this.#codec, () => topicsView(image())];
     const around = { settings, clock, random: forked, sink, codec, patterns, topics };
     const featureLevel = (): number => image().featureLevel;
-    return new CoordinatorPartition({ log, ...around, featureLevel, rebalances: this.rebalances });
+    const mayBeRocketMq = (group: string, topic: string): boolean => suggestsRocketMq(image(), group, topic);
+    return new CoordinatorPartition({ log, ...around, featureLevel, mayBeRocketMq, rebalances: this.rebalances });
   }
 
   /** This node does not lead the partition any more, or not in `term`. Does nothing when a later term has begun already. */

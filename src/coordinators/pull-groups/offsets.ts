@@ -7,6 +7,7 @@
 import { millis } from '../../../raft/index.ts';
 import { offsetCommit, offsetFetch, RESET_MARK, ROCKETMQ_MARK } from '../groups/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { LogSink, Timer } from '../../platform/ports/index.ts';
 import { OK, ok, queueError } from '../../queue/service/index.ts';
@@ -16,7 +17,7 @@ import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 import type { Reset, ResetCursor } from './reset-cursor.ts';
 
 const COLLECT_MS = millis(1000);
-/** Clients repeat unchanged offsets every 5 s. Writing them this often keeps an earlier release from expiring them. */
+/** Clients repeat unchanged offsets every 5 s. Writing them this often keeps unmarked ones from expiring. */
 const REFRESH_MS = 30_000;
 export const CONTEXT = { version: 7, clientId: 'rocketmq', clientHost: '' };
 const RETRIABLE: readonly number[] = [
@@ -73,9 +74,11 @@ function pendingReset(node: GroupNode, queue: GroupQueue): Reset | null {
   return { id: `${stored.committedAt}/${stored.offset}`, offset: stored.offset };
 }
 
+const markOf = (node: GroupNode): string => (node.image().featureLevel >= FeatureLevel.V5 ? ROCKETMQ_MARK : '');
+
 function isCurrent(node: GroupNode, commit: Commit): boolean {
   const stored = storedOffset(node, commit);
-  if (stored?.offset !== commit.offset || stored.metadata !== ROCKETMQ_MARK) return false;
+  if (stored?.offset !== commit.offset || stored.metadata !== markOf(node)) return false;
   return node.options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
 }
 
@@ -100,7 +103,7 @@ async function commitHere(node: GroupNode, commits: readonly Commit[]): Promise<
     return reset?.id === commit.reset ? null : reset;
   });
   const changed = commits.filter((commit, index) => refusals[index] === null && !isCurrent(node, commit));
-  const stored = await store(node, changed, ROCKETMQ_MARK);
+  const stored = await store(node, changed, markOf(node));
   return stored.kind === 'error' ? stored : ok(refusals.some((reset) => reset !== null) ? refusals : null);
 }
 

@@ -3,7 +3,7 @@
  * Every node derives the same id without coordination. Ids stay below 2^53: half of a queue's ids belong to its first partition, and
  * the other partitions share the rest.
  */
-import { QUEUE_NUMBERS, queueMode, queueNumber, TopicChanges } from '../../cluster/metadata/index.ts';
+import { idBase, QUEUE_NUMBERS, queueMode, queueNumber, TopicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { MessageId, Source } from '../../queue/service/index.ts';
 
@@ -26,18 +26,19 @@ export class JobIds {
     this.#image = image;
   }
 
-  /** Null if the queue does not exist or cannot be a tube. */
+  /** What `jobId` takes: the queue's number, with its `idBase` above it. Null if the queue does not exist or cannot be a tube. */
   numberOf(topic: string): number | null {
     this.#index();
     const number = this.#numbers.get(topic);
-    return number !== undefined && this.#topics.get(number)?.length === 1 ? number : null;
+    return number !== undefined && this.#topics.get(number % QUEUE_NUMBERS)?.length === 1 ? number : null;
   }
 
   placeOf(id: number): JobPlace | null {
     this.#index();
     const [topic, other] = (Number.isSafeInteger(id) && id > 0 ? this.#topics.get((id - 1) % QUEUE_NUMBERS) : []) ?? [];
     if (topic === undefined || other !== undefined) return null;
-    const slot = Math.floor((id - 1) / QUEUE_NUMBERS);
+    const slot = (id - 1 - (this.#numbers.get(topic) ?? 0)) / QUEUE_NUMBERS;
+    if (slot < 0) return null;
     if (slot < FIRST_PARTITION_OFFSETS) return { source: { topic }, partition: 0, offset: slot };
     const shared = slot - FIRST_PARTITION_OFFSETS;
     const partition = 1 + (shared % OTHER_PARTITIONS);
@@ -58,7 +59,7 @@ export class JobIds {
     const others = this.#topics.get(number)?.filter((name) => name !== topic.name) ?? [];
     if (!exists && others.length === 0) this.#topics.delete(number);
     else this.#topics.set(number, exists ? [...others, topic.name] : others);
-    if (exists) this.#numbers.set(topic.name, number);
+    if (exists) this.#numbers.set(topic.name, idBase(topic.id) * QUEUE_NUMBERS + number);
     else this.#numbers.delete(topic.name);
   }
 }

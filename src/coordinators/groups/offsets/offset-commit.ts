@@ -8,6 +8,7 @@ import { ERROR_CODES, isFar } from '../../../kafka-wire/index.ts';
 import type { OffsetCommitRequest, OffsetCommitResponse } from '../../../kafka-wire/index.ts';
 import { admitOffsets } from './commit-admission.ts';
 import type { CommitAdmission } from './commit-admission.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { CommittedOffset } from '../coordinator-record.ts';
 import { offsetRecord } from '../coordinator-record.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
@@ -56,6 +57,7 @@ function commitRecords(
       // A RocketMQ group stays one when an operator's tool moves it.
       const keepsMark =
         request.memberId === '' &&
+        (partition.options.featureLevel?.() ?? 0) >= FeatureLevel.V5 &&
         isRocketMqOffset(partition.image.offset(request.groupId, resolved.name, asked.partitionIndex));
       const value: CommittedOffset = {
         offset: asked.committedOffset,

@@ -10,13 +10,15 @@
  *   expiry chosen by the client (OffsetCommit v2 to v4): then, under the same conditions
  *   offsets of RocketMQ consumers: never, as on RocketMQ
  */
+import { queueMode } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { WireCodec } from '../../../kafka-wire/index.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group-state.ts';
 import type { CoordinatorImage, NamedOffset, RecordName } from '../coordinator-image.ts';
 import type { Group } from '../classic/group-state.ts';
 import { consumerSubscription, groupSubscription } from '../classic/subscription.ts';
 
-/** The metadata of an offset that a RocketMQ consumer has committed. */
+/** The metadata of an offset that a RocketMQ consumer has committed. Written from feature level 5 on. */
 export const ROCKETMQ_MARK = 'rocketmq';
 /** The metadata of an offset that was reset, until a RocketMQ consumer has followed. Written from feature level 3 on. */
 export const RESET_MARK = 'rocketmq-reset';
@@ -25,7 +27,15 @@ export function isRocketMqOffset(stored: { readonly metadata: string } | null): 
   return stored?.metadata === ROCKETMQ_MARK || stored?.metadata === RESET_MARK;
 }
 
+/** Offsets from below feature level 5 have no mark. RocketMQ's clients create their topics with subscriptions. */
+export function suggestsRocketMq(image: MetadataImage, group: string, topic: string): boolean {
+  if (image.groupConfigs.get(group)?.get('rocketmq.group') === 'true') return true;
+  const found = image.topicsByName.get(topic);
+  return found !== undefined && queueMode(found) === 'subscriptions';
+}
+
 export interface ExpiryContext {
+  readonly mayBeRocketMq?: ((group: string, topic: string) => boolean) | undefined;
   readonly image: CoordinatorImage;
   /** Milliseconds since 1970. */
   readonly wallNow: number;
@@ -46,6 +56,8 @@ interface Rule {
   readonly since: (stored: NamedOffset) => number;
   /** Nobody is in it, or about to be. */
   readonly idle: boolean;
+  /** No Kafka consumer has ever joined it. */
+  readonly hasOnlyOffsets?: boolean;
 }
 
 /** Null: nothing of the group expires. */
@@ -54,7 +66,7 @@ function classicRule(group: Group, codec: WireCodec): Rule | null {
   if (group.state.kind === 'empty') {
     const since = ({ committedAt }: NamedOffset): number =>
       group.protocolType === null ? committedAt : Math.max(group.stateSince, committedAt);
-    return { id, reads: new Set(), since, idle: group.pendingIds.size === 0 };
+    return { id, reads: new Set(), since, idle: group.pendingIds.size === 0, hasOnlyOffsets: !group.protocolType };
   }
   if (group.state.kind !== 'stable') return null;
   const subscription = groupSubscription(group, codec);
@@ -69,11 +81,14 @@ function consumerRule(group: ConsumerGroup): Rule {
   return { id: group.id, reads, since, idle: group.members.size === 0 };
 }
 
-function isExpired(rule: Rule, stored: NamedOffset, { image, wallNow, retentionMs }: ExpiryContext): boolean {
+function isExpired(rule: Rule, stored: NamedOffset, context: ExpiryContext): boolean {
+  const { image, wallNow, retentionMs, mayBeRocketMq } = context;
   // A transaction that is open may renew it.
   if (image.pending.has(rule.id, stored.topic, stored.partition)) return false;
   if (rule.reads.has(stored.topic)) return false;
   if (isRocketMqOffset(stored)) return false;
+  const isBare = stored.metadata === '' && stored.leaderTerm === null && stored.expiresAt === null;
+  if (isBare && rule.hasOnlyOffsets === true && mayBeRocketMq?.(rule.id, stored.topic) === true) return false;
   return stored.expiresAt === null ? wallNow - rule.since(stored) >= retentionMs : wallNow >= stored.expiresAt;
 }
 

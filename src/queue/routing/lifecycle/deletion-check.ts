@@ -15,6 +15,8 @@ export interface Seal {
   /** Ready messages: of this partition, or on partition 0 of the whole queue. */
   readonly messages: number;
   readonly partitions: number;
+  /** The decision holds only while the queue has `queue.transient`. */
+  readonly ifTransient?: true;
 }
 
 export interface Check {

@@ -24,6 +24,8 @@ import type { RoutingResult } from '../result.ts';
 import type { TableWriter } from '../table/table-writer.ts';
 
 type RefuseUse = (subscription: Subscription) => QueueError | null;
+/** Only for a queue with one partition. */
+type Terms = Pick<Seal, 'ifTransient'>;
 
 /** Without an attempt, the partition is only checked. */
 type PrepareRequest = Conditions & { readonly attempt?: string };
@@ -68,7 +70,7 @@ export class QueueDeletions {
       // A leader of an older version cannot seal. The caller has checked the conditions a moment ago.
       if (decided.kind === 'error' && decided.code !== 'unsupported' && decided.code !== 'not-found') return decided;
       const seal = decided.kind === 'ok' ? decided.value : null;
-      const deleted = await this.#apply(name, id, seal?.partitions ?? topic.partitions.length);
+      const deleted = await this.#apply(name, id, seal ?? { partitions: topic.partitions.length });
       if (deleted.kind === 'ok') return ok(seal?.messages ?? null);
       if (deleted.code !== 'conflict' || seal === null) return deleted;
       await sleep(this.#context.ports.clock, RETRY_MS);
@@ -76,17 +78,24 @@ export class QueueDeletions {
   }
 
   /** For auto-delete and `x-expires`, at the leader of partition 0. `refuseUse` says whether the deletion is still due. */
-  async deleteUnused(partition: Partition, refuseUse: RefuseUse): Promise<RoutingResult<unknown>> {
+  async deleteUnused(partition: Partition, refuseUse: RefuseUse, terms: Terms = {}): Promise<RoutingResult<unknown>> {
     const leader = this.#context.engine.leader(partition);
     if (leader === null) return LEADERSHIP_LOST;
     const check = { ifEmpty: false, refuseUse, waitMs: AUTOMATIC_WAIT_MS };
-    const decided = await this.#coordinate(leader, { ifEmpty: false, ifUnused: true }, check);
+    const decided = await this.#coordinate(leader, { ifEmpty: false, ifUnused: true }, check, terms);
     if (decided.kind === 'error') return decided;
-    return this.#apply(partition.id.topic, partition.id.topicId, decided.value.partitions);
+    return this.#apply(partition.id.topic, partition.id.topicId, decided.value);
   }
 
-  #apply(topic: string, instance: string, partitions: number): Promise<RoutingResult<boolean>> {
-    return this.#writer.apply({ kind: 'delete-queue', topic }, { instance, partitions });
+  #apply(
+    topic: string,
+    instance: string,
+    { partitions, ifTransient }: Terms & Pick<Seal, 'partitions'>,
+  ): Promise<RoutingResult<boolean>> {
+    return this.#writer.apply(
+      { kind: 'delete-queue', topic },
+      { instance, partitions, ...(ifTransient && { ifTransient }) },
+    );
   }
 
   #checkOf({ ifEmpty, ifUnused }: Conditions, waitMs: number): Check {
@@ -98,11 +107,16 @@ export class QueueDeletions {
     return this.#coordinate(leader, conditions, this.#checkOf(conditions, FORWARDING_WAIT_MS));
   }
 
-  async #coordinate(leader: QueueLeader, conditions: Conditions, check: Check): Promise<Result<Seal>> {
+  async #coordinate(
+    leader: QueueLeader,
+    conditions: Conditions,
+    check: Check,
+    terms: Terms = {},
+  ): Promise<Result<Seal>> {
     const { topicId } = leader.partition.id;
     const partitions = this.#context.image().topicsById.get(topicId)?.partitions.length ?? 1;
     const attempt = `${this.#context.incarnation}.${(this.#attempts += 1)}`;
-    if (partitions === 1) return this.#checkAndSeal(leader, check, { attempt, messages: 0, partitions });
+    if (partitions === 1) return this.#checkAndSeal(leader, check, { attempt, messages: 0, partitions, ...terms });
     const prepareOthers = async (request: PrepareRequest, waitMs: number): Promise<Result<number>> => {
       const others = Array.from({ length: partitions - 1 }, (_, index) => ({ topicId, partition: index + 1 }));
       const results = await Promise.all(others.map((each) => this.#prepare(each, request, waitMs + RESPONSE_MS)));
@@ -178,11 +192,11 @@ export class QueueDeletions {
       if (leader.closed || queues.leaders.closed) return;
       const sealed = await this.#committedSeal(leader);
       if (sealed.kind === 'error') continue;
-      const { attempt, partitions } = sealed.value;
+      const { attempt } = sealed.value;
       const result = await (index === 0
-        ? this.#apply(topic, topicId, partitions)
+        ? this.#apply(topic, topicId, sealed.value)
         : this.#awaitAbort({ topicId, partition: 0 }, attempt));
-      // The controller refuses only if the topic has grown, and then it refuses every copy of the command.
+      // The controller refuses only if the topic has grown or is no longer transient, and then it refuses every copy of the command.
       const isAborted =
         result.kind === 'error' ? result.code === (index === 0 ? 'conflict' : 'unsupported') : index !== 0;
       if (isAborted && this.#setSeal(leader, null)) return;

@@ -32,8 +32,8 @@ interface HalfUse {
 
 function isVacant(subscription: Subscription): boolean {
   if (subscription.closed) return false;
-  const { counts, consumers } = subscription.stats();
-  return consumers === 0 && Object.values(counts).every((count) => count === 0);
+  const { counts, consumers, pausedMs } = subscription.stats();
+  return consumers === 0 && pausedMs === 0 && Object.values(counts).every((count) => count === 0);
 }
 
 export class UnusedQueues {
@@ -124,7 +124,12 @@ export class UnusedQueues {
 
   /** After a failure, the next check tries again. A backup that holds the partition must still find it. */
   async #delete({ partition }: Subscription, isDue: () => boolean): Promise<void> {
-    const deleted = await this.#deletions.deleteUnused(partition, () => (isDue() && !partition.isHeld ? null : IN_USE));
+    const terms = this.#context.engine.transient.has(partition.id.topicId) ? ({ ifTransient: true } as const) : {};
+    const deleted = await this.#deletions.deleteUnused(
+      partition,
+      () => (isDue() && !partition.isHeld ? null : IN_USE),
+      terms,
+    );
     if (deleted.kind === 'ok')
       this.#context.ports.log.log('info', 'unused queue deleted', { topic: partition.id.topic });
   }
