@@ -127,6 +127,8 @@ export class LevelCompactor {
   async #pass(): Promise<void> {
     const startedAt = this.#clock.now();
     this.#freed = { deleted: 0, overwritten: 0 };
+    // One large value must not make every later deletion count as large.
+    this.#largestValue = Math.max(CHANGE_BYTES, this.#largestValue / 2);
     let from = '';
     for (const to of sliceEnds(this.#tables())) {
       const free = await orDiskError(this.#disk.freeBytes(this.#path));

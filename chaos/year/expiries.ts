@@ -41,6 +41,10 @@ export class Expiries {
     for (const each of this.#expected) each[kind] += days;
   }
 
+  hasOverdue(): boolean {
+    return [...this.#expected].some(({ days, gone, exists }) => days >= gone && exists());
+  }
+
   check(): void {
     for (const each of this.#expected) {
       const { what, days, outageDays, kept, gone } = each;

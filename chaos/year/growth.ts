@@ -15,6 +15,10 @@ const JOURNAL_FACTOR = 2;
 /** For each node. Offsets and ids get longer. */
 const SLACK = { entries: 1, files: 1, bytes: 512 };
 
+/** Each stored image holds the last 1,000 cluster events, and a year has fewer. */
+const EVENT_BYTES = 48;
+const IMAGES: Readonly<Record<string, number>> = { 'logs/@metadata': 1, 'logs/@history': 3 };
+
 type Unit = keyof typeof SLACK;
 
 export class Growth {
@@ -28,10 +32,11 @@ export class Growth {
 
   get series(): readonly SizeSeries[] {
     const nodes = this.#cluster.numbers().length;
+    const eventBytes = EVENT_BYTES * (this.#cluster.image()?.events.length ?? 0);
     return [...this.#series.values()].map(({ name, unit, values }) => {
       const steady =
         (name === 'journal/' ? JOURNAL_FACTOR : FACTOR) * Math.max(...values.slice(0, 2 * MONTH)) + nodes * SLACK[unit];
-      return { name, unit, values, limit: Math.ceil(steady) };
+      return { name, unit, values, limit: Math.ceil(steady) + nodes * (IMAGES[name] ?? 0) * eventBytes };
     });
   }
 

@@ -37,8 +37,8 @@ const SETTINGS = [
 ];
 const SIZES = { metadataSegment: 8192, coordinatorRewrite: 2048, checkpoint: 262_144 };
 const REOPEN_AFTER_BATCHES = 100;
-/** `queue.failover.grace.ms`, which skipping a day does not shorten. */
-const GRACE_MS = 5000;
+/** Skipping a day does not end the grace periods after leader changes, so the last day of a lifetime may take this long. */
+const LAST_DAY_MS = 20_000;
 const OUTAGE_DAYS = 10;
 /** For a client's work of one day. It may have to connect again after a restart. */
 const WORK_MS = 10_000;
@@ -162,7 +162,6 @@ class YearRun {
       cluster.launch(node);
       await this.#settle();
     }
-    await cluster.run(GRACE_MS);
   }
 
   async #outage(): Promise<void> {
@@ -180,6 +179,7 @@ class YearRun {
     const [cluster, site] = [this.#cluster, this.#site];
     site.skip(1, 'days');
     await cluster.run(this.#shape.milliseconds);
+    for (let ms = 0; ms < LAST_DAY_MS && site.expiries.hasOverdue(); ms += 200) await cluster.run(200);
     await this.#settle();
     this.growth.sample();
     site.expiries.check();
