@@ -31,8 +31,13 @@ if (!(third >= 5 && ids >= 1)) throw new RangeError('--minutes and --ids must be
 const probes = mkdtempSync(join(tmpdir(), 'flotilla-soak-'));
 const cluster = await startRealCluster({
   protocols: ['amqp', 'stomp', 'openwire', 'beanstalk', 'rocketmq'],
-  // What ends by size must reach that size in the first third.
-  settings: { flush: 'os', 'metadata.snapshot.bytes': 65_536, 'checkpoint.bytes': 8 << 20 },
+  // Within the first third, what ends by size must reach that size, and every partition must have opened its files.
+  settings: {
+    flush: 'os',
+    'metadata.snapshot.bytes': 65_536,
+    'checkpoint.bytes': 8 << 20,
+    'offsets.topic.num.partitions': 3,
+  },
   program: withHeapProbe(resolve(values.program ?? flotillaProgram()), probes),
 });
 const samples: ReadonlyMap<string, number>[] = [];
