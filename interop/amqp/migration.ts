@@ -1,5 +1,6 @@
 /**
- * `npm run task -- migrate:rabbitmq AMQP_URL MANAGEMENT_URL [--messages 2000]`: follows docs/operate/rabbitmq-migration.md with a running RabbitMQ.
+ * `npm run task -- migrate:rabbitmq AMQP_URL MANAGEMENT_URL [--messages 2000]`: follows
+ * docs/operate/rabbitmq-migration.md with a running RabbitMQ.
  *
  * It imports RabbitMQ's own export, compares what each user may do on both servers, and drains queues with RabbitMQ's shovel while a
  * publisher goes on and a node is killed. RabbitMQ must run on this machine with its management and shovel plugins. The URLs carry an

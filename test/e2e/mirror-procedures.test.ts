@@ -1,4 +1,7 @@
-/** Runs the procedures of docs/operate/mirroring.md as written, under transactions, and compares the topics with the producers' own record. */
+/**
+ * Runs the procedures of docs/operate/mirroring.md as written, under transactions, and compares the topics with the
+ * producers' own record.
+ */
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -89,7 +89,10 @@ export const queueSettle = {
       ...POSITION,
       token: 'int64',
       action: 'int8',
-      /** The delay of a retry or postponement, or the lock of a renewal; -1 means the default. A return has 0 if its handler had started. */
+      /**
+       * The delay of a retry or postponement, or the lock of a renewal; -1 means the default. A return has 0 if its
+       * handler had started.
+       */
       durationMs: 'int64',
       /** The result of an ack, the progress of a renewal, or an error as JSON. */
       report: 'bytes? 0+ tag 0 = null',
