@@ -194,3 +194,17 @@ it('keeps the results of jobs that finish while the clock steps back', async () 
   const jobs = await cluster.wait(Promise.all(sent.map(({ id }) => queues[0].get(id))));
   expect(jobs.filter((job) => job?.result == null)).toEqual([]);
 });
+
+it('serves most of the time while its clock keeps stepping', async () => {
+  const cluster = await start();
+  for (const node of [2, 3]) cluster.kill(node);
+  const { clock } = cluster.node(1).node.options.ports;
+  const held: boolean[] = [];
+  for (let step = 1; step <= 120; step += 1) {
+    cluster.machine(1).clock.setWallSkew(step * 1000);
+    held.push(clock.settling() !== null);
+    await cluster.run(500);
+  }
+  expect(held.filter(Boolean).length).toBeLessThan(40);
+  expect(held.slice(60)).toContain(true);
+});

@@ -51,6 +51,9 @@ const STEP_WAIT = millis(3000);
 const STEP_RETRY = millis(20);
 /** After a step back, the old time only makes TTLs and delays longer, which is not worth a long stall. */
 const STEP_BACK_WAIT = millis(250);
+/** A clock that keeps stepping must not stop the node: no hold starts once the holds of a period have used its budget. */
+const HOLD_PERIOD_MS = 30_000;
+const HOLD_BUDGET_MS = 6000;
 const OWN_CLOCK: Estimate = { correction: 0, isAgreed: true };
 
 interface Sample {
@@ -79,6 +82,8 @@ export class ClusterClock implements Clock {
   #waitUntil = Infinity;
   #timer: Timer | null = null;
   #retry: Timer | null = null;
+  #holdPeriod = { end: -Infinity, heldMs: 0 };
+  #heldSince = 0;
   #unsettled: { readonly promise: Promise<void>; readonly resolve: () => void; readonly timer: Timer } | null = null;
 
   constructor(local: Clock) {
@@ -196,6 +201,10 @@ export class ClusterClock implements Clock {
 
   #unsettle(): void {
     if (this.#unsettled !== null) return;
+    const now = this.local.now();
+    if (now >= this.#holdPeriod.end) this.#holdPeriod = { end: now + HOLD_PERIOD_MS, heldMs: 0 };
+    if (this.#holdPeriod.heldMs >= HOLD_BUDGET_MS) return;
+    this.#heldSince = now;
     let resolve = (): void => undefined;
     const promise = new Promise<void>((settle) => (resolve = settle));
     const wait = this.#estimate.correction > 0 ? STEP_BACK_WAIT : STEP_WAIT;
@@ -203,6 +212,7 @@ export class ClusterClock implements Clock {
   }
 
   #settle(): void {
+    if (this.#unsettled !== null) this.#holdPeriod.heldMs += this.local.now() - this.#heldSince;
     this.#unsettled?.timer.cancel();
     this.#unsettled?.resolve();
     this.#unsettled = null;
