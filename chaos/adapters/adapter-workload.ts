@@ -80,8 +80,8 @@ export class AdapterWorkload {
 
   #isStalledSince(since: number): boolean {
     const { cluster, patience } = this.#stage;
-    if (cluster.world.now() - this.health.leaderChangedAt < WORKER_GRACE_MS) return false;
-    return Math.min(cluster.world.now() - since, this.health.servingMs) > patience * STALLED_MS;
+    const graceMs = cluster.world.now() - this.health.leaderChangedAt < WORKER_GRACE_MS ? WORKER_GRACE_MS : 0;
+    return Math.min(cluster.world.now() - since, this.health.servingMs) > patience * STALLED_MS + graceMs;
   }
 
   async #drain(): Promise<readonly string[]> {

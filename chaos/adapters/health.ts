@@ -16,6 +16,11 @@ const AFTERMATH_MS = 8000;
 const DEMOTING_FAULT_MS = 3500;
 /** A demotion ends 10 s after its fault (docs/operate/operations.md), and the last report of the fault is valid for 4 s. */
 const DEMOTION_AFTERMATH_MS = 14_000;
+/** A recurring fault counts as present for up to 30 s after its last episode, and its last report for 4 s more. */
+const RECURRENCE_MS = 34_000;
+/** The healthy time that ends a demotion. It doubles with each relapse. */
+const PROBATION_MS = 10_000;
+const PROBATION_MAX_MS = 160_000;
 
 interface Span {
   readonly from: number;
@@ -42,6 +47,8 @@ export class Health implements FaultHistory {
   /** Separate spans with a link or disk fault. */
   #impairments = 0;
   #wasHealed = true;
+  #demoted: readonly number[] = [];
+  #demotions = 0;
   #isStopped = false;
 
   /** @param decisions grows during the run */
@@ -103,13 +110,19 @@ export class Health implements FaultHistory {
     if (!isHealed && cluster.numbers().length >= 3) this.#impairedMs += LOOK_MS;
     if (!isHealed && this.#wasHealed) this.#impairments += 1;
     this.#wasHealed = isHealed;
+    const brokers = cluster.image()?.brokers;
+    if (brokers === undefined) return;
+    const demoted = [...brokers.values()].filter(({ demotion }) => demotion !== undefined).map(({ node }) => node);
+    if (demoted.some((node) => !this.#demoted.includes(node))) this.#demotions += 1;
+    this.#demoted = demoted;
   }
 
   /** After a fault that has recurred, a demotion outlasts the usual aftermath. Progress is required all the same. */
   #isOnProbation(): boolean {
     if (this.#impairments < 2 || (this.#disturbed.at(-1)?.until ?? 0) > this.#cluster.world.now() + LOOK_MS)
       return false;
-    return [...(this.#cluster.image()?.brokers.values() ?? [])].some(({ demotion }) => demotion !== undefined);
+    const limitMs = RECURRENCE_MS + Math.min(PROBATION_MS * 2 ** (this.#demotions - 1), PROBATION_MAX_MS);
+    return this.#demoted.length > 0 && this.servingMs <= this.#patience * limitMs;
   }
 
   #readDecisions(): void {

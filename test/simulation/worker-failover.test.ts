@@ -62,6 +62,19 @@ it.each([
   }),
 );
 
+it.each([1, 2])('a delivery that is tied to a connection returns 5 s after node %i fails', (node) =>
+  tell({}, async (stage) => {
+    const { cluster, lostAfter } = await open(stage);
+    let isHeld = false;
+    const holder = { sources: [JOBS], prefetch: 1, onDeliveries: () => (isHeld = true), onEnd() {} };
+    cluster.node(node).node.queues.internal.consume(holder);
+    await cluster.until(() => isHeld, 1000, 'a delivery');
+    await cluster.run(100);
+    cluster.kill(node);
+    expect(await lostAfter(40_000)).toBe(5);
+  }),
+);
+
 it('a leader waits for a worker whose relay has failed, also beyond its lock', () =>
   tell({}, async (stage) => {
     const { cluster, receive, lostAfter } = await open(stage);
