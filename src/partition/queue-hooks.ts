@@ -18,6 +18,8 @@ export interface QueueHooks {
   onHoles(): void;
   /** Whether the index, or one of its subscriptions, has to read this range next. */
   waitsAt(range: { readonly base: number; readonly end: number }): boolean;
+  /** Commits again what outlives retention, as far as the index has it: a gap below `end` will rebuild the index. False: not now. */
+  repeatState(end: number): Promise<boolean>;
   /** The log has a gap here, which may be newer than the index. */
   onGap(range: { readonly base: number; readonly end: number }): void;
   /** Records were replaced by others. */

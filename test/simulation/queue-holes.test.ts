@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Producer } from '../../src/client/index.ts';
 import { HEADERS } from '../../src/message/index.ts';
+import type { ReplicaLog } from '../../storage/index.ts';
 import { accept, flip, leaderOf, ONE, spoil, storedBatches, UNCACHED } from './gap-rig.ts';
 import { withClient } from './job-rig.ts';
 
@@ -97,6 +98,66 @@ it.each(['its index', 'a new subscription'])("lets a fanout's retention pass a h
     expect(await letters(subscription)).toBe('d');
   }),
 );
+
+it('gives up no expired hole of a fanout while a replica is away', () =>
+  withClient(UNCACHED, async ({ stage, cluster, client, run }) => {
+    const fanout = await run(client.fanout('q'));
+    await run(fanout.subscribe('g'));
+    const { offset } = await run(fanout.send('a'.padEnd(20_000)));
+    const leader = cluster.leader('q', 0);
+    await cluster.wait(cluster.stop((leader % 3) + 1));
+    await spoil(stage, 'q', [offset]);
+    const partition = cluster.replica(leader, 'q', 0);
+    partition.queueHooks.onRewritten();
+    await cluster.run(5000);
+    const { integrity } = partition.replica.log;
+    const narrow = vi.spyOn(integrity, 'narrow');
+    await run(leaderOf(stage, 'q').losses.expire(partition, Number.MAX_SAFE_INTEGER));
+    expect(narrow).toHaveBeenCalled();
+    expect(integrity.holes).toHaveLength(1);
+  }));
+
+it('keeps a hole if retention is raised while the replicas are asked', () =>
+  withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, partition }) => {
+    await spoil(stage, 'q', [at.b]);
+    partition().queueHooks.onRewritten();
+    await cluster.run(5000);
+    const { integrity }: ReplicaLog = partition().replica.log;
+    const narrow = vi.spyOn(integrity, 'narrow').mockImplementationOnce(async () => {
+      await stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '-1' }]);
+    });
+    await run(leaderOf(stage, 'q').losses.expire(partition(), Number.MAX_SAFE_INTEGER));
+    expect(narrow).toHaveBeenCalled();
+    expect(integrity.holes).toHaveLength(1);
+  }));
+
+it('keeps the schedules, ids and progress that the index has from an expired hole', () =>
+  withClient(OPTIONS, async ({ stage, cluster, client, run, drain }) => {
+    const fanout = await run(client.fanout('q', { config: { 'retention.ms': '60000' } }));
+    const old = await run(fanout.subscribe('g'));
+    await run(fanout.schedule('yearly', '@yearly', 'tick'));
+    await run(fanout.send('a'.padEnd(20_000), { dedupeId: 'a' }));
+    await drain(old);
+    const { log } = cluster.replica(1, 'q', 0).replica;
+    await run(log.roll());
+    await spoil(
+      stage,
+      'q',
+      storedBatches(stage, 1, 'q').map(({ baseOffset }) => baseOffset),
+    );
+    await cluster.run(45_000);
+    await run(fanout.send('finished'));
+    expect(await drain(old)).toEqual(['finished']);
+    await run(fanout.send('waiting'));
+    const late = fanout.subscribe('h', { from: 'earliest' });
+    await cluster.until(() => log.logStart > 0, 60_000, 'retention has passed the hole');
+    await run(fanout.send('duplicate', { dedupeId: 'a' }));
+    expect([await run(fanout.schedules()), await drain(old), await drain(await run(late))]).toMatchObject([
+      [{ name: 'yearly' }],
+      ['waiting'],
+      ['finished', 'waiting'],
+    ]);
+  }));
 
 it.each(['queue', 'fanout'])('a %s deletes a lost message that waits for its duplicate check', (kind) =>
   withMessages(kind, {}, {}, async ({ stage, cluster, run, sender, receiver, partition, letters, ...rig }) => {

@@ -41,6 +41,9 @@ interface Request extends Place, LossOptions {
   readonly expiredEnd?: number;
 }
 
+/** The last step before gaps up to `end` are accepted. False keeps the holes. */
+type Confirm = (end: number) => Promise<boolean>;
+
 const place = { topicId: isName, index: isWhole };
 const isGap = hasFields({ base: isWhole, end: isWhole, term: isWhole });
 const RECOVER = defineMethod<Request, LossOutcome>('loss.recover', {
@@ -119,13 +122,16 @@ export class GapRecovery {
   async expire(partition: Partition, wallNow: number): Promise<void> {
     const { id, settings, replica, queueHooks } = partition;
     if (partition.leading === null || settings.queue !== 'subscriptions' || partition.isHeld) return;
-    const expiredEnd = replica.log.retentionTarget(wallNow, partition.highWatermark) ?? 0;
+    const target = (): number => replica.log.retentionTarget(wallNow, partition.highWatermark) ?? 0;
+    const expiredEnd = target();
     const isStopped = replica.log.integrity.holes.some(
       (hole) => hole.end <= expiredEnd && queueHooks?.waitsAt(hole) === true,
     );
     if (!isStopped || this.#running.has(partition)) return;
     const { topicId, topic, index } = id;
-    const outcome = await this.#serve({ topicId, index, skipsVerify: true, unasked: [], expiredEnd });
+    const confirm: Confirm = async (end) =>
+      (await queueHooks?.repeatState(end)) === true && !partition.isHeld && end <= target();
+    const outcome = await this.#serve({ topicId, index, skipsVerify: true, unasked: [], expiredEnd }, confirm);
     if (outcome.kind === 'refused')
       this.#ports.sink.log('warn', 'retention cannot pass damage yet', {
         topic,
@@ -139,13 +145,13 @@ export class GapRecovery {
     return partition?.failed === null ? partition : null;
   }
 
-  async #serve(request: Request): Promise<LossOutcome> {
+  async #serve(request: Request, confirm?: Confirm): Promise<LossOutcome> {
     const partition = this.#online(request);
     if (partition?.leading == null) return changed();
     if (this.#running.has(partition)) return refused(503, 'a recovery of this partition is running: retry later');
     this.#running.add(partition);
     try {
-      return await this.#recover(partition, partition.leading.term, request);
+      return await this.#recover(partition, partition.leading.term, request, confirm);
     } catch (error) {
       const failure = failureOf(error);
       if (failure === null) throw error;
@@ -155,7 +161,7 @@ export class GapRecovery {
     }
   }
 
-  async #recover(partition: Partition, term: number, request: Request): Promise<LossOutcome> {
+  async #recover(partition: Partition, term: number, request: Request, confirm?: Confirm): Promise<LossOutcome> {
     const { image, gaps, self } = this.#ports;
     const topic = image().topicsById.get(request.topicId);
     const replicas = topic?.partitions[request.index]?.replicas ?? [];
@@ -175,6 +181,7 @@ export class GapRecovery {
     if (plan === null) return changed();
     const loss = describeLoss(self.node, partition, damage, plan);
     if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
+    if ((await confirm?.(plan.gaps.at(-1)?.end ?? 0)) === false || partition.leading?.term !== term) return changed();
     return this.#giveUp(partition, term, followers, plan, loss, request);
   }
 

@@ -222,6 +222,11 @@ export class QueuePartition implements QueueHooks {
     return [state.applied, ...cursors].some((at) => base <= at && at < end);
   }
 
+  repeatState(end: number): Promise<boolean> {
+    if (this.state !== null && this.state.applied < end) return Promise.resolve(true);
+    return this.#reclaimer?.repeatState(end) ?? Promise.resolve(false);
+  }
+
   onGap({ base, end }: GapRange): void {
     this.#gaps.set(base, end);
     if (this.#loaded !== null && !this.#hasReplayed(this.#loaded.state, base, end)) this.onRewritten();

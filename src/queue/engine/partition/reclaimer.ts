@@ -61,6 +61,21 @@ export class Reclaimer {
     this.#timer?.cancel();
   }
 
+  /** See `QueueHooks.repeatState`. */
+  async repeatState(end: number): Promise<boolean> {
+    const leader = this.#leader;
+    const { dedupe, state, partition } = leader;
+    while (dedupe !== null && (await this.#guard(() => dedupe.repeat(end))));
+    const isRepeated = this.#guard(
+      () =>
+        (dedupe?.neededFrom() ?? end) >= end &&
+        state.applied === partition.logEnd &&
+        leader.flush() &&
+        this.#repeatEntries(),
+    );
+    return isRepeated === true && leader.commit();
+  }
+
   #checkAfter(delayMs: number, timing?: 'aligned-long'): void {
     this.#timer?.cancel();
     const check = (): void => {
@@ -210,16 +225,12 @@ export class Reclaimer {
     return null;
   }
 
-  /** Repeats the state that belongs to no message, and moves the log start once that is committed and so synced. */
-  async #advance(end: number): Promise<boolean> {
+  #repeatEntries(): boolean {
     const leader = this.#leader;
-    const { partition } = leader;
-    if (end <= partition.logStart) return false;
-    if (!leader.isCurrent) this.onActivity();
-    if (!leader.isCurrent || !leader.flush() || !leader.repeatProducers(end)) return false;
     const own = [...leader.notes].map(([key, value]) => ({ kind: 'note' as const, id: PARTITION_ID, key, value }));
     if (own.length > 0 && !leader.append(own)) return false;
-    for (const { id, group, start, state, notes } of leader.state.subscriptions.values()) {
+    for (const { id, group, start, state, notes, cursor } of leader.state.subscriptions.values()) {
+      if (cursor !== null) continue;
       const entries: ControlEntry[] = [
         { kind: 'subscribe', id, group, start },
         { kind: 'totals', id, totals: state.totals },
@@ -227,6 +238,17 @@ export class Reclaimer {
       ];
       if (!leader.append(entries)) return false;
     }
+    return true;
+  }
+
+  /** Repeats the state that belongs to no message, and moves the log start once that is committed and so synced. */
+  async #advance(end: number): Promise<boolean> {
+    const leader = this.#leader;
+    const { partition } = leader;
+    if (end <= partition.logStart) return false;
+    if (!leader.isCurrent) this.onActivity();
+    if (!leader.isCurrent || !leader.flush() || !leader.repeatProducers(end)) return false;
+    if (!this.#repeatEntries()) return false;
     const ids = [...leader.state.subscriptions.keys()];
     if (!(await leader.commit()) || leader.closed) return false;
     // A subscription that was created or reset meanwhile reads from the old log start.
