@@ -75,6 +75,8 @@ export async function readWholeLog(replica: Replica): Promise<WholeLog> {
     const producer = isImportedProducer(header.producerId) ? null : producerOf(header, its);
     batches.push({ base, end: next, term, sum: crc32c(its), crc: header.crc, isEmpty: isEmptyBatch(its), producer });
   });
+  // A read skips what is trimmed meanwhile.
+  if (replica.log.logStart !== start) return readWholeLog(replica);
   return { start, end, highWatermark: replica.highWatermark, batches };
 }
 
