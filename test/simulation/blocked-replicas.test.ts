@@ -51,6 +51,8 @@ describe.each([{ flush: 'always' }, { flush: 'os' }, { replication: 'quorum' }])
       const writer = stage.writer({ topic: 't', everyMs: 20 }).start();
       await cluster.until(() => writer.acked > 10, 5000, 'records are acknowledged');
       const mend = deny(stage, ALL);
+      // Below the minimum ISR, only such a write makes the last replica meet the error.
+      if (fate === 'running') stage.writer({ topic: 't', everyMs: 100, acks: 1 }).start();
       if (fate !== 'killed before') await cluster.run(1500);
       if (fate !== 'running') for (const node of ALL) cluster.kill(node);
       cluster.startDead();

@@ -169,6 +169,8 @@ describe('doctor', () => {
       expect(added(await check())).toEqual(['settings warning']);
       await progress;
       cluster.machine(2).clock.setWallSkew(5000);
+      // The node holds requests until it knows that only its own clock has stepped.
+      await cluster.run(4000);
       expect(added(await check())).toEqual(['clock-skew warning', 'consumers warning', 'settings warning']);
       cluster.kill(3);
       await cluster.run(3000);

@@ -65,7 +65,7 @@ describe('a topic with replication=quorum', () => {
     });
   });
 
-  it('is led on by a node that the controller alone has lost for a while, and metadata names it again', async () => {
+  it.each([0, 500])('is led on by a node that the controller alone has lost, %i ms after its fencing', async (ms) => {
     await tell({ nodes: 5, voters: 1 }, async (stage) => {
       const { cluster } = stage;
       await stage.topic('q', { ...QUORUM, partitions: null, replicationFactor: null, assignments: [[3, 4, 5]] });
@@ -74,9 +74,12 @@ describe('a topic with replication=quorum', () => {
       const leader = cluster.leader('q', 0) ?? 0;
       cluster.world.network.partition([cluster.machine(1)], [cluster.machine(leader)]);
       await cluster.until(() => cluster.leader('q', 0) === null, 5000, 'nobody known to lead');
-      await cluster.run(500);
+      await cluster.run(ms);
+      expect(cluster.replica(leader, 'q', 0).replica.leads).toBe(true);
       cluster.world.network.heal();
-      await cluster.until(() => cluster.leader('q', 0) === leader, 3000, 'the same leader');
+      await cluster.until(() => cluster.leader('q', 0) !== null, 3000, 'metadata names a leader');
+      // A node hands over after 3 s without a controller, and the time to reconnect counts too.
+      expect(ms === 0 ? [leader] : [3, 4, 5]).toContain(cluster.leader('q', 0));
       await stage.end();
     });
   });

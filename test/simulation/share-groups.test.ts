@@ -322,8 +322,8 @@ describe('after failures', () => {
     cluster.pause(replicas[0]);
     await cluster.until(() => ![replicas[0], null].includes(cluster.leader('t', 0)));
     expect(shown(await fresh.take(1))).toEqual(['a#1']);
-    // The old leader hears the client before it hears of its successor.
-    for (const node of replicas.slice(1)) cluster.delay(node, replicas[0], 1000);
+    // The old leader hears the client before it hears of its successor. A new connection's handshake must still succeed.
+    for (const node of replicas.slice(1)) cluster.delay(node, replicas[0], 300);
     cluster.resume(replicas[0]);
     expect(await stale.acknowledge(held)).toBe('NOT_LEADER_OR_FOLLOWER');
     expect(await fresh.positions()).toEqual([[0, 1]]);
