@@ -1,7 +1,7 @@
 /**
  * The fault budget of the `rot` profile: one good copy of each batch. That copy must be synced, confirmed by its log,
- * and on a replica that stays whether a
- * move under way completes or is cancelled. No node can notice damage between its last check and the removal of another copy.
+ * and on a replica that stays whether a move under way completes or is cancelled. No node can notice damage between its
+ * last check and the removal of another copy.
  */
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { segmentBaseOf } from '../../storage/segment/segment-name.ts';

@@ -120,7 +120,7 @@ export class Checkpointer {
     const done = new Map<DiskLog, LogCapture>();
     let isWhole = true;
     await forEachConcurrently(captures, this.#syncsInFlight, async ({ log, captured }) => {
-      const capture = await settled(log, captured);
+      const capture = await settled(log, captured, this.#options.formatVersion());
       if (capture !== null) done.set(log, capture);
       else if (isLive(log)) isWhole = false;
     });
@@ -171,10 +171,15 @@ export class Checkpointer {
 }
 
 /** The capture with its segments synced; of a log that fails meanwhile, the record that says so. */
-async function settled(log: DiskLog, captured: Promise<LogCapture | null>): Promise<LogCapture | null> {
+async function settled(
+  log: DiskLog,
+  captured: Promise<LogCapture | null>,
+  formatVersion: number,
+): Promise<LogCapture | null> {
   const capture = await captured;
   if (capture === null || log.health.halted) return capture === null ? null : log.capture();
   try {
+    if (log.set.hasGaps) await log.set.saveChecksums(formatVersion);
     await log.set.sync();
     await log.set.saveIndexes(false);
     const terms = writtenTerms(capture.record.facts);

@@ -55,7 +55,12 @@ export async function salvage(
     throw new DiskError('io', directory, 'the vote of this quorum replica is unknown: move it to another node');
   // Without the journal's records, only an operator may trust the batches after the checkpoint.
   const endMax = isComplete || acceptsLoss ? (plan.scan?.limit ?? Infinity) : plan.facts.logEnd;
-  const rules = { endMax, termMax: reached?.hardState.term ?? Infinity, acceptsLoss };
+  const rules = {
+    endMax,
+    termMax: reached?.hardState.term ?? Infinity,
+    acceptsLoss,
+    formatVersion: environment.formatVersion,
+  };
   const left = startsEmpty ? NOTHING : await salvageFiles(ports, directory, record, plan, rules);
   const rescued = !isComplete || plan.batches !== null ? await findRescued(ports.disk, directory, record.log) : null;
   const journal = rescued === null ? [] : [await wholeFile(environment, rescued)];

@@ -8,6 +8,7 @@
  * of neighbours that went into it, as all files do that no record names (`recover-files.ts`).
  */
 import type { DirectoryEntry, Disk } from '../disk.ts';
+import { checksumsPath } from '../segment/batch-checksums.ts';
 import { removeIfThere } from '../segment/segment-index.ts';
 import { CLEANED_SUFFIX, segmentBaseOf, segmentFileName } from '../segment/segment-name.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
@@ -29,6 +30,8 @@ export async function finishCleaning(
     .filter((name) => name.endsWith(CLEANED_SUFFIX) && !isSystemEntry(name));
   // Where there is nothing to move, a process may have died between the rename and its sync.
   if (names.length === 0 && moving.length === 0) return;
+  for (const { base } of kept)
+    if (moving.includes(base)) await moveCleanedChecksums(disk, checksumsPath(directory, base));
   for (const name of names) {
     const base = segmentBaseOf(name.slice(0, -CLEANED_SUFFIX.length));
     const segment = kept.find((other) => other.base === base);
@@ -42,4 +45,8 @@ export async function finishCleaning(
     await disk.rename(path, `${directory}/${segmentFileName(segment.base, 'log')}`);
   }
   await disk.syncDirectory(directory);
+}
+
+export async function moveCleanedChecksums(disk: Disk, path: string): Promise<void> {
+  if (await disk.exists(`${path}${CLEANED_SUFFIX}`)) await disk.rename(`${path}${CLEANED_SUFFIX}`, path);
 }

@@ -29,6 +29,7 @@ import type { BatchVisitor } from '../segment/segment-walk.ts';
 import { DamageError } from '../segment/damage.ts';
 import type { Steps } from '../steps.ts';
 import type { WorkBudget } from '../work-budget.ts';
+import { moveCleanedChecksums } from './cleaned-files.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { cleanBatch, seeKeys } from './cleaning.ts';
 import { moved } from './file-moves.ts';
@@ -46,6 +47,7 @@ const UNSYNCED_BYTES = 4 * WRITE_BYTES;
 
 export interface Compactable {
   readonly set: SegmentSet;
+  readonly formatVersion: number;
   readonly budget: WorkBudget;
   /** Resolves when all that the log has taken on is in the files; to null when it ended before. */
   settled(): Promise<unknown>;
@@ -241,8 +243,13 @@ async function changes(pass: Pass, segment: Segment, clean: (batch: Buffer) => S
   return isChanged;
 }
 
-export function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
-  return removeIfThere(set.ports.disk, `${cleaned.path}${CLEANED_SUFFIX}`);
+export async function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
+  await removeIfThere(set.ports.disk, `${cleaned.path}${CLEANED_SUFFIX}`);
+  await set.removeChecksums(cleaned, CLEANED_SUFFIX);
+}
+
+export async function saveCleanedChecksums({ set, formatVersion }: Compactable, cleaned: Segment): Promise<void> {
+  await cleaned.checksums.save(set.ports.disk, formatVersion, CLEANED_SUFFIX);
 }
 
 /**
@@ -262,8 +269,12 @@ export async function swap({ log, end }: Pick<Pass, 'log' | 'end'>, group: Group
     files.forget(segment.path);
     await removeIndex(disk, segment);
   }
+  if (set.hasGaps) await moveCleanedChecksums(disk, cleaned.checksums.path);
   await disk.rename(`${cleaned.path}${CLEANED_SUFFIX}`, cleaned.path);
-  for (const segment of group.slice(1)) await removeIfThere(disk, segment.path);
+  for (const segment of group.slice(1)) {
+    await set.removeChecksums(segment);
+    await removeIfThere(disk, segment.path);
+  }
   await disk.syncDirectory(set.directory);
   set.replace(group, cleaned);
   await log.store({ ...log.record(), moving: [] });
@@ -311,6 +322,7 @@ async function fillCleaned(
     const writing: Writing = { file, cleaned, synced: 0, clean };
     for (const segment of group) await appendCleaned(pass, segment, writing);
     await file.datasync();
+    await saveCleanedChecksums(pass.log, cleaned);
   } finally {
     await file.close();
   }
@@ -327,7 +339,6 @@ interface Writing {
 
 async function appendCleaned(pass: Pass, segment: Segment, writing: Writing): Promise<void> {
   const { file, cleaned, clean } = writing;
-  const { indexIntervalBytes } = pass.log.set.shape;
   for (let from = 0; from < segment.bytes;) {
     const pieces: Buffer[] = [];
     const at = cleaned.bytes;
@@ -338,7 +349,7 @@ async function appendCleaned(pass: Pass, segment: Segment, writing: Writing): Pr
       if (left === null) return true;
       const { crc, maxTimestamp } = readBatchHeader(left);
       const end = header.baseOffset + header.lastOffsetDelta + 1;
-      cleaned.note({ base: header.baseOffset, end, bytes: left.length, crc, maxTimestamp }, indexIntervalBytes);
+      pass.log.set.note(cleaned, { base: header.baseOffset, end, bytes: left.length, crc, maxTimestamp });
       // The walker uses its buffer again.
       pieces.push(Buffer.from(left));
       return cleaned.bytes - at < WRITE_BYTES;
@@ -347,6 +358,7 @@ async function appendCleaned(pass: Pass, segment: Segment, writing: Writing): Pr
     if (pieces.length > 0) await file.write(pieces, at);
     if (cleaned.bytes - writing.synced < UNSYNCED_BYTES) continue;
     await file.datasync();
+    await saveCleanedChecksums(pass.log, cleaned);
     writing.synced = cleaned.bytes;
   }
 }

@@ -118,6 +118,7 @@ export class LogCleaner {
     this.#isCut = false;
     return {
       set,
+      formatVersion: this.#environment.formatVersion,
       budget: WorkBudget.of(this.#environment.clock),
       settled: () => pipeline.barrier(() => undefined),
       record: () => this.#log.record,

@@ -259,6 +259,7 @@ async function scan(
 /** Its indexes too: the next segment of that name would be searched by them. */
 async function removeFiles(set: SegmentSet, segment: Segment): Promise<void> {
   set.directoryDirty = true;
+  await set.removeChecksums(segment);
   await removeIfThere(set.ports.disk, segment.path);
   await removeIndex(set.ports.disk, segment);
 }
@@ -297,7 +298,7 @@ async function scanFile(
     const follows = set.hasGaps ? header.base >= end : header.base === end;
     if (!follows || header.end - 1 - segment.base > RELATIVE_MAX || !believe(positionOf(header))) return false;
     end = header.end;
-    segment.note(header, set.shape.indexIntervalBytes);
+    set.note(segment, header);
     return true;
   });
   segment.dirty = true;

@@ -41,7 +41,7 @@ export async function extendOverHoles(
     visit: (header, _position, hole) => {
       if (!accept(header, hole)) return false;
       if (hole !== null) segment.noteHole(hole);
-      segment.note(header, set.shape.indexIntervalBytes);
+      set.note(segment, header);
       return header.end < endMax;
     },
   });

@@ -81,7 +81,7 @@ async function extend(set: SegmentSet, segment: Segment, { end, crcs }: Referenc
       throw new DamageError(segment.path, from, `batch ${header.base} is not the one that the journal refers to`);
     const wrongTerm = misnamed(header, facts);
     if (wrongTerm !== null) throw new DamageError(segment.path, position, wrongTerm);
-    segment.note(header, set.shape.indexIntervalBytes);
+    set.note(segment, header);
     return header.end < end;
   });
   if (walked.kind === 'bad') throw new DamageError(segment.path, walked.position, walked.reason);

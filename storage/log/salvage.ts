@@ -37,6 +37,7 @@ export interface SalvageRules {
   readonly termMax: number;
   /** An operator accepts loss: search damage for later batches, guess the terms of holes, and keep the known end. */
   readonly acceptsLoss: boolean;
+  readonly formatVersion: number;
 }
 
 /** The bytes `[from, to)` of a file. */
@@ -113,6 +114,7 @@ export async function salvageFiles(
   }
   if (rules.acceptsLoss && record.reached !== undefined) placement.extendTo(record.reached.position);
   set.directoryDirty = true;
+  await set.saveChecksums(rules.formatVersion);
   await set.sync();
   return { facts: placement.facts, segments: withMissing(set.summaries(), placement.facts), unplaced };
 }

@@ -1,13 +1,14 @@
 /**
  * Intact batches inside a segment's holes: between two destroyed headers, or in the remains of a hole mark.
  *
- * They may be a misplaced block of another log, so they are used only with proof (`witnesses.ts`).
+ * They may be a misplaced block of another log, so they are used only with proof: the segment's checksums, or `witnesses.ts`.
  */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { Donor, OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -32,6 +33,8 @@ export class BuriedBatches implements PieceSource {
   readonly #contradicted: FoundBatch[] = [];
   /** All batches that the search met, damaged ones too, by the byte after them. */
   readonly #byEnd = new Map<number, FoundBatch>();
+  /** Those that the segment's checksums list, with the end of the batch that was before them. */
+  readonly #listed = new Map<FoundBatch, number>();
 
   private constructor({ log }: RepairedLog, segment: Segment) {
     this.#log = log;
@@ -48,10 +51,13 @@ export class BuriedBatches implements PieceSource {
   async #judge(target: RepairedLog, window: FileWindow, donors: readonly Donor[]): Promise<void> {
     const segment = this.#segment;
     const witnesses: readonly Donor[] = [(request) => donate(target, request), ...donors];
-    const isNeeded = ({ header }: FoundBatch): boolean =>
+    const isMissing = ({ header }: FoundBatch): boolean =>
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
-    const chains = [...chainsOf(await this.#search(window), true), ...this.#contradicted.map((batch) => [batch])];
+    const placed = await this.#search(window);
+    if (target.log.set.hasGaps) await this.#takeListed([...placed, ...this.#contradicted].filter(isMissing));
+    const isNeeded = (batch: FoundBatch): boolean => isMissing(batch) && !this.#listed.has(batch);
+    const chains = [...chainsOf(placed, true), ...this.#contradicted.map((batch) => [batch])];
     const traced: FoundBatch[] = [];
     for (const chain of chains) {
       if (!chain.some(isNeeded)) continue;
@@ -62,9 +68,9 @@ export class BuriedBatches implements PieceSource {
       const needed = comparison?.usable.filter(isNeeded) ?? [];
       const hole = segment.holes.find(({ to }) => to > endsOf(chain)[0].position);
       if (needed.length === 0 || hole === undefined) continue;
-      const unconfirmed = { chain, linked: await this.#linked(window, chain, hole), hole };
-      const isProven =
-        comparison?.isConfirmed === true || (await isInPlace(target.log, window, unconfirmed, witnesses));
+      const isConfirmed = comparison?.isConfirmed === true;
+      const unconfirmed = { chain, linked: isConfirmed ? chain : await this.#linked(window, chain, hole), hole };
+      const isProven = isConfirmed || (await isInPlace(target.log, window, unconfirmed, witnesses));
       const proven = isProven ? needed : await tracedByDonors(target.log, unconfirmed, needed, witnesses);
       for (const batch of proven) (isProven ? this.#found : traced).push(batch);
       this.hasDoubtful ||= proven.length < needed.length;
@@ -74,9 +80,22 @@ export class BuriedBatches implements PieceSource {
     this.#found.sort((left, right) => left.header.base - right.header.base);
   }
 
+  async #takeListed(batches: readonly FoundBatch[]): Promise<void> {
+    if (batches.length === 0) return;
+    const keyOf = ({ base, crc }: Pick<BatchHeader, 'base' | 'crc'>): string => `${base}/${crc}`;
+    const byKey = new Map(batches.map((batch) => [keyOf(batch.header), batch]));
+    for await (const entries of this.#segment.checksums.read(this.#log.set.ports))
+      for (const entry of entries) {
+        const batch = byKey.get(keyOf(entry));
+        if (batch !== undefined) this.#listed.set(batch, entry.previousEnd);
+      }
+    for (const batch of this.#listed.keys()) this.#found.push(batch);
+  }
+
   async #linked(window: FileWindow, chain: readonly FoundBatch[], hole: SegmentHole): Promise<readonly FoundBatch[]> {
     const linked = [...chain];
-    for (let step = 0; step < NEIGHBOURS; step += 1) {
+    for (let step = 0, length = 0; step < NEIGHBOURS && linked.length > length; step += 1) {
+      length = linked.length;
       const [first, last] = endsOf(linked);
       const before = this.#byEnd.get(first.position);
       if (before?.header.end === first.header.base) linked.unshift(before);
@@ -92,10 +111,12 @@ export class BuriedBatches implements PieceSource {
     const window = await FileWindow.open(set.ports, this.#segment.path);
     try {
       let [at, previousTo] = [range.base, -1];
-      for (const { header, position } of this.#found) {
+      for (const batch of this.#found) {
+        const { header, position } = batch;
         if (header.base < at || header.end > range.end || header.end <= facts.logStart) continue;
         const [base, end] = [offset(header.base), offset(header.end)];
-        const isGap = set.hasGaps && position === previousTo;
+        // Another log may have the same two markers, with nothing between them.
+        const isGap = set.hasGaps && position === previousTo && (this.#listed.get(batch) ?? at) <= at;
         if (!isGap) yield* this.#missing(at, base);
         const again = await window.batchAt(position, window.size);
         if (typeof again === 'string') throw new DamageError(this.#segment.path, position, again);

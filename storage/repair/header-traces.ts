@@ -11,6 +11,8 @@ import type { RepairedLog } from './repaired-log.ts';
 
 /** Of the CRCs in a request, and of the traces in a response. */
 export const TRACES_MAX = 128;
+/** Searched for one request. */
+const SEARCH_BYTES_MAX = 64 * 1024 * 1024;
 
 /** `path` names the segment. A file that may be another log's proves nothing. */
 export async function findTraces(
@@ -24,9 +26,13 @@ export async function findTraces(
   const window = await FileWindow.open(set.ports, path);
   return window.use(async () => {
     const traces: HeaderTrace[] = [];
-    for (const hole of segment.holes)
-      for await (const trace of tracesIn(window, hole, wanted, facts))
+    let bytesLeft = SEARCH_BYTES_MAX;
+    for (const hole of segment.holes) {
+      const to = Math.min(hole.to, hole.from + bytesLeft);
+      bytesLeft -= to - hole.from;
+      for await (const trace of tracesIn(window, hole, to, wanted, facts))
         if (traces.push(trace) === TRACES_MAX) return traces;
+    }
     return traces;
   });
 }
@@ -34,12 +40,13 @@ export async function findTraces(
 async function* tracesIn(
   window: FileWindow,
   hole: SegmentHole,
+  limit: number,
   crcs: ReadonlySet<number>,
   terms: LogFacts,
 ): AsyncGenerator<HeaderTrace> {
   // Where the headers lead from the start of the hole. Either the span or the record count of one may be damaged.
   let next: { position: number; bases: readonly number[] } = { position: hole.from, bases: [hole.base] };
-  for await (const position of headerLookalikes(window, hole.from, hole.to)) {
+  for await (const position of headerLookalikes(window, hole.from, limit)) {
     const header = await headerAt(window, position);
     if (header === null) continue;
     const { base, end, count, crc } = header;

@@ -10,7 +10,7 @@ import type { Offset } from '../../raft/index.ts';
 import { emptyBatch, holeMark } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
-import { removeRest, swap } from '../log/compaction.ts';
+import { removeRest, saveCleanedChecksums, swap } from '../log/compaction.ts';
 import type { Compactable } from '../log/compaction.ts';
 import { termBefore } from '../log/log-state.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
@@ -104,7 +104,8 @@ export async function rewriteSegment(
   holes.requireUsable();
   const next = new Segment(set.directory, emptySummary(segment.base));
   try {
-    await readBack(target, next, await writeFile(target, next, batchesFor(target, segment, contents)));
+    await readBack(target, next, await writeFile(target, files, next, batchesFor(target, segment, contents)));
+    if (set.hasGaps && next.holes.length > 0) await keepChecksumsOfHoles(files, segment, next);
     await environment.ports.disk.syncDirectory(set.directory);
     // The record must name the segment as it is, and the log start below which batches were left out.
     holes.requireUsable();
@@ -175,12 +176,13 @@ async function* batchesFor(
 
 /** Resolves to the checksum of the whole file. */
 async function writeFile(
-  { log, holes }: RepairedLog,
+  { holes }: RepairedLog,
+  files: Compactable,
   next: Segment,
   batches: AsyncIterable<NewBatch>,
 ): Promise<number> {
-  const { ports, shape } = log.set;
-  const file = await ports.disk.open(`${next.path}${CLEANED_SUFFIX}`, 'create');
+  const { set } = files;
+  const file = await set.ports.disk.open(`${next.path}${CLEANED_SUFFIX}`, 'create');
   let [sum, written] = [0, 0];
   let unwritten: Buffer[] = [];
   const flush = async (): Promise<void> => {
@@ -188,13 +190,14 @@ async function writeFile(
     const bytes = Buffer.concat(unwritten);
     await file.write([bytes], written);
     await file.datasync();
+    await saveCleanedChecksums(files, next);
     [sum, written, unwritten] = [checksum(bytes, sum), next.bytes, []];
   };
   try {
     await file.truncate(0);
     for await (const { bytes, isMark } of batches) {
       const previousEnd = next.end;
-      next.note(readBatchHeader(bytes, 0), shape.indexIntervalBytes);
+      set.note(next, readBatchHeader(bytes, 0));
       if (isMark === true) next.noteHoleMark(previousEnd);
       unwritten.push(bytes);
       if (next.bytes - written >= WRITE_BYTES) await flush();
@@ -204,6 +207,15 @@ async function writeFile(
     await file.close();
   }
   return sum;
+}
+
+/** Their batches may be among the remains. */
+async function keepChecksumsOfHoles(files: Compactable, old: Segment, next: Segment): Promise<void> {
+  for await (const batches of old.checksums.read(files.set.ports)) {
+    for (const batch of batches)
+      if (next.holes.some(({ base, end }) => base <= batch.base && batch.base < end)) next.checksums.add(batch);
+    await saveCleanedChecksums(files, next);
+  }
 }
 
 async function readBack({ environment }: RepairedLog, next: Segment, expected: number): Promise<void> {

@@ -25,7 +25,7 @@ import { loadIndex, removeIfThere, removeIndex, saveIndex } from './segment-inde
 import type { IndexPorts } from './segment-index.ts';
 import { seekTime, walkFromOffset } from './segment-seek.ts';
 import { emptySummary, RELATIVE_MAX, Segment } from './segment.ts';
-import type { SegmentSummary } from './segment.ts';
+import type { NotedBatch, SegmentSummary } from './segment.ts';
 
 /** The settings that shape segments; read anew at each use. */
 export interface SegmentShape {
@@ -116,6 +116,13 @@ export class SegmentSet {
     const open = this.ports.files.tryUse(active.path);
     if (open === null) return this.#appendSlowly(batches, isUncached);
     return this.#write(active, open, batches, isUncached);
+  }
+
+  /** `Segment.note` for a segment that is, or will be, one of these. */
+  note(segment: Segment, batch: NotedBatch): void {
+    const previousEnd = segment.end;
+    segment.note(batch, this.shape.indexIntervalBytes);
+    if (this.hasGaps) segment.checksums.add({ base: batch.base, crc: batch.crc, previousEnd });
   }
 
   /** Recovery drops an empty last segment of `recorded`. New batches in the one before would put off its retention. */
@@ -214,6 +221,24 @@ export class SegmentSet {
     }
   }
 
+  /** The next sync makes new files durable. On a full disk, the entries wait for the next call. */
+  async saveChecksums(formatVersion: number): Promise<void> {
+    for (const segment of this.#segments.filter(({ checksums }) => checksums.hasUnsaved)) {
+      try {
+        await unlessRemoved(segment, async () => {
+          if (await segment.checksums.save(this.ports.disk, formatVersion)) this.directoryDirty = true;
+        });
+      } catch (error) {
+        if (!(error instanceof DiskError && error.kind === 'full')) throw error;
+      }
+      if (segment.removed) await this.removeChecksums(segment);
+    }
+  }
+
+  removeChecksums(segment: Segment, suffix = ''): Pending {
+    return this.hasGaps ? removeIfThere(this.ports.disk, `${segment.checksums.path}${suffix}`) : undefined;
+  }
+
   /** Takes a segment that recovery found behind the others. Its name may never have been synced by who made it. */
   adopt(segment: Segment): void {
     assert(segment.base >= this.end || this.#segments.length === 0, () => `${segment.path} lies below the end`);
@@ -304,10 +329,7 @@ export class SegmentSet {
         const source = asBuffer(batch.bytes);
         const previousEnd = segment.end;
         this.hasGaps ||= base > segment.end;
-        segment.note(
-          { base, end, bytes, crc: source.readUInt32BE(17), maxTimestamp: readInt64(source, 35) },
-          this.shape.indexIntervalBytes,
-        );
+        this.note(segment, { base, end, bytes, crc: source.readUInt32BE(17), maxTimestamp: readInt64(source, 35) });
         if (isHoleMark(source)) segment.noteHoleMark(previousEnd);
         open.boundaries?.add(end, segment.bytes);
       }
@@ -431,6 +453,7 @@ export class SegmentSet {
   async #remove(segment: Segment): Promise<void> {
     segment.removed = true;
     this.ports.files.forget(segment.path);
+    await this.removeChecksums(segment);
     await removeIfThere(this.ports.disk, segment.path);
     await this.#removeIndex(segment);
     const at = this.#segments.indexOf(segment);

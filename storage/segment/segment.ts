@@ -9,6 +9,7 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { BatchChecksums } from './batch-checksums.ts';
 import type { BatchHeader } from './batch-header.ts';
 import { OffsetIndex } from './offset-index.ts';
 import { segmentFileName } from './segment-name.ts';
@@ -49,6 +50,8 @@ export interface SegmentHole {
   readonly end: Offset;
   readonly reason: string;
 }
+
+export type NotedBatch = Pick<BatchHeader, 'base' | 'end' | 'bytes' | 'crc' | 'maxTimestamp'>;
 
 export const HOLE_MARK_REASON = 'no replica had an intact copy when this file was written';
 
@@ -99,6 +102,7 @@ export class Segment {
   /** Failed reads for which no hole was found. */
   unconfirmedErrors = 0;
   #sinceEntry = 0;
+  #checksums: BatchChecksums | null = null;
 
   constructor(directory: string, summary: SegmentSummary) {
     this.directory = directory;
@@ -117,8 +121,13 @@ export class Segment {
     this.isProven = !this.isFound;
   }
 
+  /** Used only in logs with gaps. */
+  get checksums(): BatchChecksums {
+    return (this.#checksums ??= new BatchChecksums(this.directory, this.base, !this.isFound));
+  }
+
   /** Takes note of a batch that was written (or found) at the segment's end. */
-  note(batch: Pick<BatchHeader, 'base' | 'end' | 'bytes' | 'crc' | 'maxTimestamp'>, indexIntervalBytes: number): void {
+  note(batch: NotedBatch, indexIntervalBytes: number): void {
     assert(batch.base >= this.end, () => `batch ${batch.base} begins below the segment's end ${this.end}`);
     const last = offset(batch.end - 1);
     const relative = last - this.base;

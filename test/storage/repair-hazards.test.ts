@@ -24,9 +24,18 @@ async function retry(copy: Copy, donors: () => readonly Donor[]): Promise<void> 
   for (let attempt = 0; attempt < 6; attempt += 1) await copy.run(copy.log.integrity.repair(donors()));
 }
 
-describe.each([false, true])("another log's batches inside a hole (compact: %s)", (compact) => {
+describe.each(['plain', 'compacted', 'compacted by 0.4.0'])("another log's batches inside a hole (%s)", (kind) => {
+  async function many(count: number, batches = BATCHES) {
+    const copies = await Copy.many(count, batches, { ...NO_INDEX, compact: kind !== 'plain' });
+    for (const copy of kind === 'compacted by 0.4.0' ? copies : []) {
+      await copy.verify();
+      await copy.run((copy.log as DiskLog).set.saveChecksums(4));
+    }
+    return copies;
+  }
+
   async function misplace(fill = 0, at = 250) {
-    const copies = await Copy.many(3, BATCHES, { ...NO_INDEX, compact });
+    const copies = await many(3);
     const foreign = [10, 12].map((base) => makeBatch(base, 1, { records: 2, bytes: 150, fill: 255 }).bytes);
     const block = Buffer.concat([Buffer.alloc(at, fill), ...foreign, Buffer.alloc(500 - at, fill)]);
     overwriteAtRest(copies[0].disk, pathOf(copies[0]), 800, block);
@@ -50,7 +59,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
   });
 
   it("differ from the log's own by their place", async () => {
-    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    const [copy, donor] = await many(2);
     for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100, 7));
     for (const index of [4, 5]) donor.flip(BATCHES[index]);
     await copy.heal([donor]);
@@ -58,7 +67,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
   });
 
   it("differ from the log's own by a peer's damaged copy", async () => {
-    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    const [copy, donor] = await many(2);
     for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
     for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
     await healAll([copy, donor]);
@@ -66,7 +75,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
   });
 
   it("differ from the log's own by the damaged batches that follow", async () => {
-    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    const [copy, donor] = await many(2);
     for (const index of [4, 8]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
     for (const index of [6, 7]) copy.flip(BATCHES[index]);
     overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.alloc(600));
@@ -75,7 +84,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
   });
 
   it("do not discredit the log's own batches right after them", async () => {
-    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact });
+    const [copy, donor] = await many(2);
     const foreign = makeBatch(0, 1, { records: 2, bytes: 200, fill: 255 }).bytes;
     overwriteAtRest(copy.disk, pathOf(copy), 600, Buffer.concat([Buffer.alloc(200), foreign]));
     overwriteAtRest(copy.disk, pathOf(copy), 1400, Buffer.alloc(100));
@@ -111,7 +120,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
     const marker = Buffer.from(BATCHES[6].bytes);
     writeBatchHeader(marker, { ...readBatchHeader(marker), control: true });
     const batches = BATCHES.with(6, { ...BATCHES[6], bytes: marker });
-    const [copy, donor] = await Copy.many(2, batches, { ...NO_INDEX, compact });
+    const [copy, donor] = await many(2, batches);
     const foreign = makeBatch(10, 1, { records: 2, bytes: 150, fill: 255 }).bytes;
     overwriteAtRest(
       copy.disk,
@@ -125,7 +134,7 @@ describe.each([false, true])("another log's batches inside a hole (compact: %s)"
   });
 
   it('stay where they are until their place can be checked', async () => {
-    const [copy, donor, late] = await Copy.many(3, BATCHES, { ...NO_INDEX, compact });
+    const [copy, donor, late] = await many(3);
     for (const index of [4, 7]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(300, 7));
     for (const index of [4, 6, 7]) donor.flip(BATCHES[index]);
     late.flip(BATCHES[6]);

@@ -1,0 +1,71 @@
+/** The last copy of a batch in a compacted log, amid damage and with no peer that can vouch for it. */
+import { describe, expect, it } from 'vitest';
+import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
+import { keyed, records } from './keyed-batches.ts';
+import { Copy, healAll } from './repair-rig.ts';
+
+const PAIRS = ['a=1', 'b=1', 'c=1', 'only=1', 'd=1', 'e=1', 'a=2', 'b=2', 'c=2', 'd=2', 'e=2', 'f=1', 'g=1'];
+const BATCHES = PAIRS.map((pair, index) => keyed(index, pair));
+const SETTINGS = { compact: true, indexIntervalBytes: 1e6, segmentBytesMax: 800 };
+const compact = (copy: Copy) => copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
+const filesOf = (copy: Copy) => copy.disk.paths().filter((path) => path.includes('.checksums'));
+
+function destroy(copy: Copy, ...indexes: number[]): void {
+  for (const index of indexes) {
+    const { path, at } = copy.find(BATCHES[index]);
+    overwriteAtRest(copy.disk, path, at, Buffer.alloc(BATCHES[index].bytes.length, 7));
+  }
+}
+
+describe('a buried batch', () => {
+  it.each(['at once', 'after a restart', 'after a kill'])('is served %s', async (when) => {
+    const [copy, donor] = await Copy.many(2, BATCHES, SETTINGS);
+    await compact(donor);
+    if (when === 'after a restart') await copy.restart();
+    if (when === 'after a kill') {
+      copy.kill();
+      await copy.start();
+    }
+    await copy.verify();
+    destroy(copy, 1, 2, 4, 5);
+    destroy(donor, 3);
+    await healAll([copy, donor]);
+    expect(copy.holes.filter(([base, end]) => base <= 3 && end > 3)).toEqual([]);
+  });
+
+  it("is served from the cleaner's file", async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, SETTINGS);
+    await compact(copy);
+    await copy.restart();
+    destroy(copy, 6, 8);
+    destroy(donor, 6, 7, 8);
+    await healAll([copy, donor]);
+    expect(copy.holes).toEqual([
+      [6, 7],
+      [8, 9],
+    ]);
+  });
+
+  it('is not moved next to another one by a block that skips what lay between them', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, SETTINGS);
+    await copy.restart();
+    const { path, at } = copy.find(BATCHES[1]);
+    destroy(copy, 1, 2, 3, 4, 5);
+    overwriteAtRest(copy.disk, path, at + 30, Buffer.concat([BATCHES[2].bytes, BATCHES[4].bytes]));
+    destroy(donor, 1, 2, 3, 4, 5);
+    await healAll([copy, donor]);
+    expect(copy.holes).toContainEqual([3, 4]);
+  });
+});
+
+it('has one file per segment, which shrinks and goes with it', async () => {
+  const [copy] = await Copy.many(1, BATCHES, SETTINGS);
+  await compact(copy);
+  await copy.restart();
+  const bytes = filesOf(copy).reduce((sum, path) => sum + copy.disk.cachedBytes(path).length, 0);
+  expect(bytes).toBe(12 * (await records(copy, copy.log)).length);
+  await copy.persist(copy.log, { logStart: 12 });
+  await copy.restart();
+  expect(copy.segments).toHaveLength(1);
+  expect(filesOf(copy)).toEqual(copy.segments.map((path) => path.replace(/log$/, 'checksums')));
+});
