@@ -15,5 +15,5 @@ it('the tour runs in a fresh clone', async () => {
   cpSync(root, clone, { recursive: true, filter: (path) => !ignored.test(path.slice(root.length + 1)) });
   symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'));
   const steps = await followPage(readFileSync(join(clone, 'README.md'), 'utf8'), clone, await freeBasePort(3));
-  expect(steps).toEqual(expect.arrayContaining(['npm start', 'node orders.mjs', 'node emails.mjs', 'node sim.mjs']));
+  expect(steps).toEqual(expect.arrayContaining(['npm start', 'npx flotilla explain cluster', 'node orders.mjs']));
 });
