@@ -20,6 +20,8 @@ export interface Clock {
   readonly isProvisional?: boolean;
   /** Non-null while `wallNow` may be about to jump, as after a sleep. A new request should wait for it, which takes seconds at most. */
   settling?(): Promise<void> | null;
+  /** The jump that `wallNow` makes if the other machines confirm a step of this one's clock. 0 once they have judged it. */
+  readonly pendingStepMs?: number;
   /** The part of `wallNow` by which a test has advanced every machine's clock. It needs no agreement. */
   readonly advancedMs?: number;
   /**

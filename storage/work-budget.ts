@@ -51,14 +51,20 @@ export class WorkBudget {
     return this.exhausted() || (length > 0 && this.#clock.now() - since >= SLICE_MS / length);
   }
 
-  /** Calls back when it is its turn and a slice has time left. Call only after {@link exhausted} or {@link exceedsShare} returned true. */
+  /** Calls back when it is its turn and a slice has time left. */
   later(callback: () => void): void {
-    this.#waiting.push({ wake: callback, takesSlice: false });
+    this.#wait(callback, false);
   }
 
   /** {@link later} for async functions. They continue in a microtask, so nobody else is woken in the same turn. */
   nextSlice(): Promise<void> {
-    return new Promise((wake) => void this.#waiting.push({ wake, takesSlice: true }));
+    return new Promise((wake) => this.#wait(wake, true));
+  }
+
+  #wait(wake: () => void, takesSlice: boolean): void {
+    this.#waiting.push({ wake, takesSlice });
+    // Only the end of a slice wakes the queue.
+    if (this.#sliceStart === null) this.exhausted();
   }
 
   /** Runs a job within the budget. Returns the result itself when the job took one step and there was time for it. */

@@ -11,6 +11,8 @@ const NAME = 'timed';
 const RECORDS = 'timed-records';
 /** By then every node uses the new time. */
 const WAIT_MS = 2500;
+/** Healthy nodes agree on a step in a few round trips. */
+const RESPONSE_MS = 1000;
 
 export class TimedJobs {
   readonly #stage: Stage;
@@ -44,12 +46,16 @@ export class TimedJobs {
   }
 
   async #check(): Promise<void> {
+    const { world } = this.#stage.cluster;
+    const since = world.now();
     const queue = await this.#client.queue(NAME);
     const [expiring, delayed, record] = await Promise.all([
       queue.send('expiring', { ttl: '1h' }),
       queue.send('delayed', { delay: '1h' }),
       orClientError(this.#client.produce(RECORDS, 'record')),
     ]);
+    const tookMs = Math.round(world.now() - since);
+    if (tookMs > RESPONSE_MS) violated('D15', `requests were held for ${tookMs} ms`);
     if (record instanceof ClientError) violated('D15', `a record with the new time was refused: ${record.message}`);
     await this.#user.sleep(WAIT_MS);
     const ran = new Set<string | null>();

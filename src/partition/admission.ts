@@ -77,12 +77,17 @@ export interface Admitted {
 /** First Produce version that may carry zstd. */
 const ZSTD_SINCE = 7;
 
-/** Checks one batch for appending and stamps its time; base offset and term are the replica's to write. */
+/**
+ * Checks one batch for appending and stamps its time; base offset and term are the replica's to write.
+ *
+ * @param stepMs the clock's pending step. Timestamps are valid by the time before or after it, because a refusal is final.
+ */
 export function admitBatch(
   bytes: Buffer,
   rules: AdmissionRules,
   origin: BatchOrigin,
   wallNow: number,
+  stepMs = 0,
 ): Admitted | PartitionRefusal {
   if (origin.internal) {
     if (bytes.length > BATCH_BYTES_LIMIT) return tooLarge(bytes, BATCH_BYTES_LIMIT);
@@ -91,8 +96,8 @@ export function admitBatch(
     return { kind: 'admitted', batch: bytes, offsets: header.lastOffsetDelta + 1, producer, logAppendTime: null };
   }
   if (origin.admission !== undefined) return origin.admission;
-  if (rules.compression !== undefined) return finish(admitClientBatch(bytes, rules, origin.version, wallNow));
-  return stamp(checkProduce(bytes, produceRules(rules, origin.version, wallNow)), rules, wallNow);
+  if (rules.compression !== undefined) return finish(admitClientBatch(bytes, rules, origin.version, wallNow, stepMs));
+  return stamp(checkProduce(bytes, produceRules(rules, origin.version, wallNow, stepMs)), rules, wallNow);
 }
 
 /** {@link admitBatch} in steps, for a batch in a Produce request of this `version`. */
@@ -101,8 +106,9 @@ export function* admitClientBatch(
   rules: AdmissionRules,
   version: number,
   wallNow: number,
+  stepMs = 0,
 ): Steps<Admitted | PartitionRefusal> {
-  const checked = yield* checkProduceSteps(bytes, produceRules(rules, version, wallNow));
+  const checked = yield* checkProduceSteps(bytes, produceRules(rules, version, wallNow, stepMs));
   const admitted = stamp(checked, rules, wallNow);
   if (checked.kind === 'refused' || admitted.kind !== 'admitted') return admitted;
   const { compression } = rules;
@@ -112,12 +118,12 @@ export function* admitClientBatch(
   return batch.length > rules.batchBytesMax ? tooLarge(batch, rules.batchBytesMax) : { ...admitted, batch };
 }
 
-function produceRules(rules: AdmissionRules, version: number, wallNow: number): ProduceRules {
+function produceRules(rules: AdmissionRules, version: number, wallNow: number, stepMs: number): ProduceRules {
   return {
     maxBytes: rules.batchBytesMax,
     timestamps: [
-      Math.max(wallNow - rules.timestampBeforeMax, -Number.MAX_SAFE_INTEGER),
-      Math.min(wallNow + rules.timestampAfterMax, Number.MAX_SAFE_INTEGER),
+      Math.max(wallNow + Math.min(0, stepMs) - rules.timestampBeforeMax, -Number.MAX_SAFE_INTEGER),
+      Math.min(wallNow + Math.max(0, stepMs) + rules.timestampAfterMax, Number.MAX_SAFE_INTEGER),
     ],
     timestampType: rules.timestampType,
     keyRequired: rules.keyRequired,

@@ -58,6 +58,7 @@ export interface WrittenPartition {
 /** See `PartitionHooks`. */
 interface WritesHooks {
   readonly wallNow: () => number;
+  readonly pendingStepMs?: () => number | undefined;
   readonly mayTakeMore: () => boolean;
 }
 
@@ -178,7 +179,8 @@ export class PartitionWrites {
       return done(
         this.#refused.note(claimedProducer(bytes), { kind: 'storage', reason: 'the disk write queue is full' }),
       );
-    const admitted = admitBatch(bytes, this.#partition.settings.admission, origin, this.#hooks.wallNow());
+    const { wallNow, pendingStepMs } = this.#hooks;
+    const admitted = admitBatch(bytes, this.#partition.settings.admission, origin, wallNow(), pendingStepMs?.());
     if (admitted.kind !== 'admitted') return done(this.#refused.note(claimedProducer(bytes), admitted));
     // Marking every batch of a Kafka producer is cheaper than looking for asserted headers in it.
     if (this.#partition.settings.isStream === true && !origin.internal && origin.isVerified !== true)

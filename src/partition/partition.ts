@@ -51,6 +51,8 @@ export type Watcher = () => void;
 
 export interface PartitionHooks {
   readonly wallNow: () => number;
+  /** See `Clock`. */
+  readonly pendingStepMs?: () => number | undefined;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   /** For the age of producers; see `longNow`. Default: `now`. */

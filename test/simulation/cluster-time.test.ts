@@ -5,6 +5,7 @@ import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
 import { lastingCampaign } from '../../chaos/lasting/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { openClient } from '../../src/client/index.ts';
+import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 import { reportMethod } from '../../src/replication/legacy-rpc/index.ts';
 import { defineMethod } from '../../src/replication/rpc/index.ts';
@@ -208,3 +209,31 @@ it('serves most of the time while its clock keeps stepping', async () => {
   expect(held.filter(Boolean).length).toBeLessThan(40);
   expect(held.slice(60)).toContain(true);
 });
+
+it.each([DAY, -DAY])('resumes a held request on an idle node after a step of %i ms', async (step) => {
+  const cluster = await start();
+  const client = cluster.client('app');
+  const ask = () => client.on(1, API_TABLE.metadata.schema, { topics: [] });
+  await cluster.wait(client.refresh([]).then(ask));
+  await cluster.run(1500);
+  for (const node of cluster.numbers()) cluster.machine(node).clock.setWallSkew(step);
+  expect((await cluster.wait(ask(), 100)).brokers).toHaveLength(3);
+});
+
+it.each([DAY, -DAY])('accepts records with either time until the peers have judged a step of %i ms', (step) =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1]], configs: { 'message.timestamp.before.max.ms': '3600000' } });
+    const client = openClient(cluster.client('app'), () => undefined);
+    const now = Math.floor(cluster.machine(1).clock.wallNow());
+    const send = (offset: number) => cluster.wait(client.produce('t', 'record', { timestamp: now + offset }));
+    await send(0);
+    for (const node of [2, 3]) cluster.kill(node);
+    cluster.machine(1).clock.setWallSkew(step);
+    await cluster.run(5000);
+    for (const offset of [step, 0]) await send(offset);
+    cluster.startDead();
+    await cluster.run(5000);
+    await expect(send(step)).rejects.toMatchObject({ code: 'INVALID_TIMESTAMP' });
+  }),
+);

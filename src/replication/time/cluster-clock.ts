@@ -76,6 +76,8 @@ export class ClusterClock implements Clock {
   /** The machine's clock minus the monotonic clock at the last check. */
   #anchor: number;
   #hasStepped = false;
+  /** No round has judged the last step. Unlike the hold, this has no time limit. */
+  #isInDoubt = false;
   #isWarned = false;
   #isPolling = false;
   #roundDueAt = 0;
@@ -121,6 +123,10 @@ export class ClusterClock implements Clock {
   settling(): Promise<void> | null {
     if (Math.abs(this.#machineTime() - this.local.now() - this.#anchor) > TOLERANCE_MS) this.#checkForStep();
     return this.#unsettled?.promise ?? null;
+  }
+
+  get pendingStepMs(): number {
+    return this.#isInDoubt ? this.skewMs : 0;
   }
 
   /** This machine's clock minus the cluster time. */
@@ -192,7 +198,7 @@ export class ClusterClock implements Clock {
     const anchor = this.#machineTime() - this.local.now();
     if (Math.abs(anchor - this.#anchor) > TOLERANCE_MS) {
       this.#estimate = { ...this.#estimate, correction: this.#correctionAt(anchor) };
-      this.#hasStepped = true;
+      this.#hasStepped = this.#isInDoubt = true;
       this.#pollAfter(millis(0));
       if (this.#estimate.correction !== 0 && this.#timer !== null && this.#peers?.isSole() === false) this.#unsettle();
     }
@@ -272,7 +278,10 @@ export class ClusterClock implements Clock {
     const floor = (recordedTime?.() ?? 0) - this.local.wallNow();
     this.#estimate = isSole() ? OWN_CLOCK : nextEstimate(this.#estimate, self, readings, floor);
     // Readings from before a step say nothing about it.
-    if (!this.#hasStepped && settlesStep(this.#estimate, self, readings, asked)) this.#settle();
+    if (!this.#hasStepped && settlesStep(this.#estimate, self, readings, asked)) {
+      this.#isInDoubt = false;
+      this.#settle();
+    }
     const { correction } = this.#estimate;
     for (const { node, clock } of readings)
       if (this.#skews.has(node)) this.#skews.set(node, Math.round(nearestIn(clock, correction)) - correction);

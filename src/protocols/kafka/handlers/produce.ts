@@ -294,7 +294,7 @@ function produceOne(producing: Producing, topic: Topic | null, asked: Asked, set
   const rules = target.partition.settings.admission;
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
-  const steps = admitClientBatch(bytes, rules, version, broker.clock.wallNow());
+  const steps = admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs);
   const admission = WorkBudget.of(broker.clock).run(steps);
   if (!(admission instanceof Promise)) return append(target, admission);
   // The partition may have been moved or deleted in the meantime.
