@@ -130,6 +130,8 @@ export class ClusterNode implements NodeServices {
   readonly clients: ClientServer;
   readonly health: HealthMonitor;
   readonly serving: NodeServing;
+  /** Called when the node starts or stops sending its queue clients away. */
+  onAvailability: ((isAvailable: boolean) => void) | null = null;
   readonly server: KafkaServer;
   readonly #owner: GroupOwner;
   readonly #client: ControllerClient;
@@ -213,7 +215,7 @@ export class ClusterNode implements NodeServices {
     this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };
-    this.#updateGate = protocolGate(this.serving, this.protocols, sink);
+    this.#updateGate = protocolGate(this.serving, this.protocols, sink, (isOpen) => this.onAvailability?.(isOpen));
     this.health = new HealthMonitor(this, () => this.#onHealth());
     this.scrub = nodeScrubber(this);
     this.maintenance = new LogMaintenance(options, image, this);
@@ -410,6 +412,7 @@ export class ClusterNode implements NodeServices {
       sink: ports.log,
       hooks: {
         wallNow: () => ports.clock.wallNow(),
+        pendingStepMs: () => ports.clock.pendingStepMs,
         now: () => ports.clock.now(),
         longNow: () => longNow(ports.clock),
         sink: ports.log,

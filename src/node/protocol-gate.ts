@@ -8,12 +8,14 @@ export function protocolGate(
   serving: Serving,
   servers: Readonly<Record<string, ProtocolServer>>,
   log: LogSink,
+  onChange: (isOpen: boolean) => void,
 ): () => void {
   let wasOpen = true;
   return () => {
     const isOpen = serving.admission.queueClients !== 'disconnect';
     if (isOpen === wasOpen) return;
     wasOpen = isOpen;
+    onChange(isOpen);
     for (const [protocol, server] of Object.entries(servers)) {
       if (server.setAvailable === undefined) continue;
       if (!isOpen) log.log('warn', 'closing client connections while this node is fenced', { protocol });

@@ -113,6 +113,16 @@ describe('stop', () => {
   });
 });
 
+it('a machine is not ready while a worker is fenced or demoted', () => {
+  const { workers, ready, isReady, report } = start();
+  ready(0, 1, 2);
+  for (const isAvailable of [false, true]) {
+    workers[2].say('availability', { isAvailable });
+    expect(isReady()).toBe(isAvailable);
+  }
+  expect(report).toHaveBeenCalledOnce();
+});
+
 describe('connections', () => {
   const ports = (workers) => workers.map((worker) => worker.got('connection').map(({ port }) => port));
 
@@ -122,12 +132,12 @@ describe('connections', () => {
     ready(0, 1);
     for (const port of [1, 2, 1, 2]) {
       connect(port);
-      for (const index of [0, 1]) workers[index].say('confirmed', { isAvailable: true });
+      for (const index of [0, 1]) workers[index].say('confirmed');
     }
     expect(ports(workers)).toEqual([[1, 2], [1, 2], []]);
-    workers[0].say('confirmed', { isAvailable: false });
+    workers[0].say('availability', { isAvailable: false });
     connect(3);
-    workers[0].say('available');
+    workers[0].say('availability', { isAvailable: true });
     connect(4);
     expect(ports(workers)).toEqual([[1, 2, 4], [1, 2, 3], []]);
   });
@@ -136,7 +146,7 @@ describe('connections', () => {
     const { clock, workers, ready, connect } = start();
     ready(0, 1);
     for (let count = 0; count < 3; count += 1) connect();
-    workers[1].say('confirmed', { isAvailable: true });
+    workers[1].say('confirmed');
     expect(ports(workers)).toEqual([[1], [1], []]);
     await clock.advance(100);
     expect(ports(workers)).toEqual([[1], [1, 1], []]);

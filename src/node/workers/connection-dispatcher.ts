@@ -53,13 +53,12 @@ export class ConnectionDispatcher<Socket extends Closable> {
     sent?.timer.cancel();
     this.#overdue.delete(worker);
     this.#unconfirmed.delete(worker);
-    if (isAvailable) this.#available.add(worker);
-    else this.#available.delete(worker);
-    this.#dispatch();
+    this.setAvailable(worker, isAvailable);
   }
 
-  onAvailable(worker: number): void {
-    this.#available.add(worker);
+  setAvailable(worker: number, isAvailable: boolean): void {
+    if (isAvailable) this.#available.add(worker);
+    else this.#available.delete(worker);
     this.#dispatch();
   }
 

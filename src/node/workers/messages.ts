@@ -38,8 +38,8 @@ export type FromWorker =
   | Admission
   /** It has locked and recovered its directory, and bound its ports. */
   | { readonly kind: 'opened' }
-  /** `isAvailable`: it wants more connections. If not, it sends `available` when it does. */
-  | { readonly kind: 'confirmed'; readonly isAvailable: boolean }
-  | { readonly kind: 'available' }
+  | { readonly kind: 'confirmed' }
+  /** False while it is fenced or demoted, and so closes its clients' connections. */
+  | { readonly kind: 'availability'; readonly isAvailable: boolean }
   | { readonly kind: 'gather' }
   | { readonly kind: 'metrics'; readonly samples: readonly MetricSample[] };

@@ -55,7 +55,9 @@ class Worker<Socket> {
   readonly index: number;
   process: WorkerProcess<Socket> | null = null;
   isOpen = false;
+  /** It has finished starting. */
   isReady = false;
+  isAvailable = true;
   refusal: Refusal | null = null;
   restarts = 0;
   startedAt = 0;
@@ -160,21 +162,30 @@ export class Supervisor<Socket extends Closable> {
       case 'ready':
         worker.isReady = true;
         if (worker.index === 0) this.#firstReport = message;
-        if (isServing) this.connections.onAvailable(worker.index);
-        return this.#updateReadiness();
+        return this.#onState(worker);
       case 'admitted':
       case 'deferred':
       case 'not-admitted':
         return isServing ? this.#onAdmission(message) : undefined;
       case 'confirmed':
-        return this.connections.settle(worker.index, isServing && message.isAvailable);
-      case 'available':
-        return isServing ? this.connections.onAvailable(worker.index) : undefined;
+        return this.connections.settle(worker.index, this.#serves(worker));
+      case 'availability':
+        worker.isAvailable = message.isAvailable;
+        return this.#onState(worker);
       case 'gather':
         return this.#metrics.gather();
       case 'metrics':
         return this.#metrics.onAnswer(worker.index, message.samples);
     }
+  }
+
+  #serves({ isReady, isAvailable }: Worker<Socket>): boolean {
+    return this.#stopSignal === null && isReady && isAvailable;
+  }
+
+  #onState(worker: Worker<Socket>): void {
+    this.connections.setAvailable(worker.index, this.#serves(worker));
+    this.#updateReadiness();
   }
 
   #onAdmission(admission: Admission): void {
@@ -191,7 +202,9 @@ export class Supervisor<Socket extends Closable> {
   #updateReadiness(): void {
     const isExcused = (index: number): boolean => this.#isDeferred && this.#unstarted.includes(index);
     const isReady = this.#stopSignal === null && this.#workers.every((each) => each.isReady || isExcused(each.index));
-    this.#send(0, { kind: 'machine', isReady });
+    // Worker 0 adds its own state, with the reason.
+    const areAvailable = this.#workers.every(({ index, isAvailable }) => index === 0 || isAvailable);
+    this.#send(0, { kind: 'machine', isReady: isReady && areAvailable });
     if (!isReady || this.#wasReady || this.#firstReport === null) return;
     this.#wasReady = true;
     this.#options.log.log('info', 'workers ready', { workers: this.#workers.length - this.#unstarted.length });

@@ -11,7 +11,6 @@ import type { FromWorker, ToWorker, WorkerStart } from './messages.ts';
 import { admission } from './worker-checks.ts';
 
 const UNAVAILABLE = 69;
-const FENCED_POLL_MS = 200;
 const LEVEL_REMINDER_MS = 600_000;
 
 function send(message: FromWorker): void {
@@ -25,7 +24,6 @@ export class WorkerLink {
   isMachineReady = false;
   log: LogSink | null = null;
   readonly #acceptors = new Map<number, Parameters<typeof listenTcp>[2]>();
-  #node: ClusterNode | null = null;
   /** Confirming a connection as it arrives, not at the `confirm` behind it, saves a round trip. */
   #hasConfirmed = false;
   #ownMetrics: () => Promise<readonly MetricSample[]> = () => Promise.resolve([]);
@@ -48,7 +46,8 @@ export class WorkerLink {
   };
 
   onOpened(node: ClusterNode, ownMetrics: () => Promise<readonly MetricSample[]>): void {
-    this.#node = node;
+    node.onAvailability = (isAvailable): void => send({ kind: 'availability', isAvailable });
+    node.onAvailability(node.serving.admission.queueClients !== 'disconnect');
     this.#ownMetrics = ownMetrics;
     send({ kind: 'opened' });
   }
@@ -79,10 +78,10 @@ export class WorkerLink {
         if (acceptor === undefined) socket?.destroy();
         else if (socket !== undefined) acceptor.take(socket);
         this.#hasConfirmed = true;
-        return this.#confirm();
+        return send({ kind: 'confirmed' });
       }
       case 'confirm':
-        if (!this.#hasConfirmed) this.#confirm();
+        if (!this.#hasConfirmed) send({ kind: 'confirmed' });
         this.#hasConfirmed = false;
         return;
       case 'read-metrics':
@@ -93,19 +92,6 @@ export class WorkerLink {
       case 'machine':
         this.isMachineReady = message.isReady;
     }
-  }
-
-  /** A fenced worker closes its clients' connections, so it gets none until it serves again. */
-  #confirm(): void {
-    const isAvailable = (): boolean =>
-      this.#node !== null && this.#node.serving.admission.queueClients !== 'disconnect';
-    send({ kind: 'confirmed', isAvailable: isAvailable() });
-    if (isAvailable()) return;
-    const timer = setInterval(() => {
-      if (!isAvailable()) return;
-      clearInterval(timer);
-      send({ kind: 'available' });
-    }, FENCED_POLL_MS);
   }
 }
 
