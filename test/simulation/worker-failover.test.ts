@@ -48,6 +48,23 @@ it.each([
 );
 
 it.each([
+  ['a silent node', '6s', 60_000, true],
+  ['a silent node, with a job that ends meanwhile', '6s', 5000, true],
+  ['a cut from its node', '1s', 60_000, false],
+  ['a cut from its node, with a job that ends meanwhile', '1s', 2000, false],
+])('a worker renews a short lock elsewhere during %s', (_name, lock, jobMs, isPaused) =>
+  tell({}, async (stage) => {
+    const { cluster, kafka, queue, lostAfter } = await open(stage);
+    const signals = [];
+    queue.work(({ signal }) => (signals.push(signal), kafka.sleep(jobMs)), { concurrency: 2, lock });
+    await cluster.run(500);
+    if (isPaused) cluster.machine(1).pause();
+    else cluster.world.network.block(cluster.world.machine('app'), cluster.machine(1));
+    expect([await lostAfter(35_000), signals.map(({ aborted }) => aborted)]).toEqual([null, [false]]);
+  }),
+);
+
+it.each([
   ['a worker that does not return', {}, { consumerId: 'w.1' }, 30],
   ['a worker, with an explicit grace period', { 'queue.failover.grace.ms': '5000' }, { consumerId: 'w.1' }, 5],
   ['a receipt', {}, { lockMs: 12_000 }, 12],

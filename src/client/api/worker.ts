@@ -16,6 +16,7 @@ import type { Timer } from '../../platform/ports/index.ts';
 import type { BrokerLink } from '../broker-link.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
+import { BackupRenewals } from '../queue/backup-renewals.ts';
 import type { CommitAck } from '../queue/commit-call.ts';
 import { applyConfigs } from '../queue/declare.ts';
 import { pollMessages, settleMessages } from '../queue/queue-requests.ts';
@@ -95,6 +96,7 @@ export class QueueWorker extends BackgroundTask {
   readonly #handler: Handler<HeldMessage>;
   readonly #threads: ThreadPool | null = null;
   readonly #settler: Settler;
+  readonly #backup: BackupRenewals;
   readonly #holder: Holder;
   readonly #results: WorkerResults;
   readonly #prefetch: AdaptivePrefetch;
@@ -124,6 +126,7 @@ export class QueueWorker extends BackgroundTask {
       this.#handler = (message): Promise<unknown> => this.#runInThread(threads, message);
     }
     this.#settler = new Settler(this.kafka, plan.source);
+    this.#backup = new BackupRenewals(this.kafka, plan.source);
     this.#results = new WorkerResults(this.#settler, () => this.#now());
     this.#settler.results = this.#results;
     this.#holder = {
@@ -467,14 +470,25 @@ export class QueueWorker extends BackgroundTask {
     this.#renewal?.timer.cancel();
     const timer = this.kafka.ports.clock.setTimer(millis(intervalMs), () => {
       this.#renewal = null;
-      if (this.#leases.size === 0) return;
+      if (this.#leases.size + this.#settling === 0) return;
+      if (this.#leases.size === 0) this.#scheduleRenewal(lockMs);
       this.#sendDue(1);
       for (const { received } of this.#leases.values()) this.#scheduleRenewal(received.lockMs);
       // Confirmations may be waiting in the socket.
       const now = this.#now();
-      this.kafka.ports.clock.defer(() => this.#abortUnconfirmed(now));
+      this.kafka.ports.clock.defer(() => {
+        this.#abortUnconfirmed(now);
+        void this.#renewElsewhere(now - intervalMs / 2);
+      });
     });
     this.#renewal = { timer, intervalMs };
+  }
+
+  async #renewElsewhere(sentBy: number): Promise<void> {
+    const overdue = this.#settler.overdue(sentBy);
+    if (overdue === null) return;
+    const renewed = await this.#backup.renew(overdue);
+    for (const lease of this.#leases.values()) if (renewed.has(lease.received)) lease.lockedAt = this.#now();
   }
 
   /** A handler without a signal runs on anyway, so its worker keeps trying. */

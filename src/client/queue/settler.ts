@@ -5,7 +5,7 @@ import type { ErrorDetails } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { settleMessages } from './queue-requests.ts';
-import type { QueueSource, ResultsListener, Settlement, SettleResult } from './queue-requests.ts';
+import type { QueueSource, Receipt, ResultsListener, Settlement, SettleResult } from './queue-requests.ts';
 import { queueNode } from './queue-route.ts';
 
 /** `superseded`: a retry found the receipt stale, most likely because the first attempt was applied. */
@@ -27,6 +27,20 @@ export interface ConsumerSession {
   drop(): void;
 }
 
+/** Messages whose settlements or renewals wait for these nodes. */
+export interface Overdue {
+  readonly nodes: readonly number[];
+  readonly receipts: readonly Receipt[];
+}
+
+interface Batch {
+  readonly sentAt: number;
+  /** Those without a definite result. */
+  open: readonly PendingSettlement[];
+  /** Of the latest attempt. */
+  node: number | null;
+}
+
 const IN_FLIGHT_MAX = 4;
 
 export class Settler {
@@ -37,7 +51,7 @@ export class Settler {
   readonly #kafka: KafkaClient;
   readonly #source: QueueSource;
   readonly #waiting: PendingSettlement[] = [];
-  #inFlight = 0;
+  readonly #inFlight = new Set<Batch>();
   #isScheduled = false;
 
   constructor(kafka: KafkaClient, source: QueueSource) {
@@ -60,12 +74,22 @@ export class Settler {
     while (this.#waiting.length > 0) this.#sendNext();
   }
 
+  /** Null unless a request from `sentBy` or earlier is still open. Then all later ones wait too. */
+  overdue(sentBy: number): Overdue | null {
+    const batches = [...this.#inFlight];
+    const late = batches.filter(({ sentAt }) => sentAt <= sentBy);
+    if (late.length === 0) return null;
+    const pending = [...batches.flatMap(({ open }) => open), ...this.#waiting];
+    const receipts = [...new Set(pending.map(({ receipt }) => receipt))].slice(0, QUEUE_LIMITS.messages);
+    return { nodes: late.flatMap(({ node }) => node ?? []), receipts };
+  }
+
   #sendNext(): void {
     void this.#send(this.#waiting.splice(0, this.#countThatFits()));
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#waiting.length === 0 || this.#inFlight >= IN_FLIGHT_MAX) return;
+    if (this.#isScheduled || this.#waiting.length === 0 || this.#inFlight.size >= IN_FLIGHT_MAX) return;
     this.#isScheduled = true;
     this.#kafka.ports.clock.defer(() => {
       this.#isScheduled = false;
@@ -82,16 +106,15 @@ export class Settler {
     return over < 0 ? this.#waiting.length : over;
   }
 
-  async #send(batch: readonly PendingSettlement[]): Promise<void> {
-    let open = batch;
-    let last: number | null = null;
+  async #send(settlements: readonly PendingSettlement[]): Promise<void> {
+    const batch: Batch = { sentAt: this.#kafka.ports.clock.now(), open: settlements, node: null };
     const attempt = async (): Promise<void> => {
       const { session } = this;
-      const isRetry = last !== null;
-      last = session?.node ?? (await queueNode(this.#kafka, this.#source.topic, last));
-      const results = await this.#request(last, open, session);
+      const isRetry = batch.node !== null;
+      batch.node = session?.node ?? (await queueNode(this.#kafka, this.#source.topic, batch.node));
+      const results = await this.#request(batch.node, batch.open, session);
       const retriable = results.find((result) => result instanceof ClientError && result.retriable);
-      open = open.filter(({ done }, at) => {
+      batch.open = batch.open.filter(({ done }, at) => {
         const result = results[at] ?? 'stale';
         if (result instanceof ClientError && result.retriable) return true;
         done(isRetry && result === 'stale' ? 'superseded' : result);
@@ -99,14 +122,14 @@ export class Settler {
       });
       if (retriable instanceof ClientError) throw retriable;
     };
-    this.#inFlight += 1;
+    this.#inFlight.add(batch);
     try {
       await this.#kafka.retry(attempt);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      for (const { done } of open) done(error);
+      for (const { done } of batch.open) done(error);
     }
-    this.#inFlight -= 1;
+    this.#inFlight.delete(batch);
     this.#schedule();
   }
 
