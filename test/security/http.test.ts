@@ -110,6 +110,8 @@ it.each([false, true])(
   'every route, operation and resource matches the model (allow.everyone.if.no.acl.found=%s)',
   async (allowIfNoAcl) => {
     const { node, routes } = await start(['authorizer=true']);
+    // The simulated clock stands still below.
+    node.serving.lookFor = () => Promise.resolve();
     expect(routes.map(({ path }) => path).sort()).toEqual(Object.keys(REQUIRED).sort());
     const answer = serveRoutes(
       routes.map((route) => (REQUIRED[route.path] === null ? route : { ...route, respond: () => ({ status: 200 }) })),

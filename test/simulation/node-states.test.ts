@@ -4,10 +4,11 @@ import { User } from '../../chaos/adapters/index.ts';
 import { LISTINGS, LOOKUP_PROTOCOLS, LOOKUPS, overHttp, overWire } from '../../chaos/adapters/lookups/lookups.ts';
 import type { Lookup } from '../../chaos/adapters/lookups/lookups.ts';
 import type { SimCluster } from '../../chaos/cluster/index.ts';
-import { serveHttp, StompClient } from '../../chaos/wire/index.ts';
+import { RemotingClient, serveHttp, StompClient } from '../../chaos/wire/index.ts';
 import { findCoordinator } from '../../src/client/index.ts';
 import { API_TABLE, errorName } from '../../src/kafka-wire/index.ts';
 import { loadSchemaRegistry } from '../../src/node/lazy-schemas.ts';
+import { REQUEST, RESPONSE } from '../../src/protocols/rocketmq/remoting/codes.ts';
 import { ANONYMOUS, callerOf } from '../../src/security/index.ts';
 import { serveApi } from './http-api-rig.ts';
 import { tell } from './story.ts';
@@ -136,4 +137,33 @@ it('a coordinator that is cut off denies no group, and marks its HTTP responses'
       error: expect.stringContaining('reaches no majority'),
       responseHeaders: { 'flotilla-stale': 'isolated', 'retry-after': '1' },
     });
+  }));
+
+it.each([
+  [300, 'ok'],
+  [9000, '503'],
+])('HTTP does not deny a queue that was created in the first instant of a cut of %i ms', (cutMs, response) =>
+  tell({ serveHttp }, async (stage) => {
+    const { cluster } = stage;
+    const controller = cluster.controller();
+    const [node, other] = cluster.numbers().filter((each) => each !== controller);
+    await cut(cluster, node, [controller, other], 0);
+    cluster.world.after(cutMs, () => cluster.heal());
+    await cluster.wait(cluster.node(controller).node.queues.internal.declare('new'));
+    const question = { user: new User(stage, 'user'), node, name: 'new', timeoutMs: 8000 };
+    expect(await cluster.wait(LOOKUPS['HTTP queue'](question))).toBe(response);
+  }),
+);
+
+it('a stale node does not rewind the consumers of a retry topic that it does not know', () =>
+  tell({ settings: ['protocols=rocketmq'] }, async (stage) => {
+    const { cluster } = stage;
+    await cut(cluster, 1, [2, 3], 6000);
+    const client = await cluster.wait(new User(stage, 'user').connectOnce(() => new RemotingClient(), 'rocketmq', 1));
+    const queue = { consumerGroup: 'g', topic: '%RETRY%g', queueId: 0, sysFlag: 0, maxMsgNums: 1 };
+    const ask = async (code: number, offset: number) =>
+      (await cluster.wait(client.call(code, { ...queue, queueOffset: offset, commitOffset: offset }))).code;
+    for (const code of [REQUEST.pull, REQUEST.queryOffset, REQUEST.updateOffset, REQUEST.maxOffset])
+      expect(await ask(code, 5)).toBe(RESPONSE.serviceNotAvailable);
+    expect(await ask(REQUEST.pull, 0)).toBe(RESPONSE.noNewMessage);
   }));

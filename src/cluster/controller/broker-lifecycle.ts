@@ -139,6 +139,10 @@ export class BrokerLifecycle {
     this.#wakeWithin(this.#settings.eagerInterval);
   }
 
+  heartbeatSoon(): void {
+    this.#wakeWithin(this.#settings.eagerInterval);
+  }
+
   /** Leaves in order: resolves when the leaderships are elsewhere, or after `timeout` (then the cluster notices by itself). */
   async shutdown(timeout: Millis): Promise<'left' | 'timeout'> {
     if (!['fenced', 'serving', 'leaving'].includes(this.#state)) {

@@ -1,5 +1,6 @@
 /** Gathers the facts of a running node. Every read looks at the clock, because a cached state would survive a pause. */
 import type { Incarnation, Millis, NodeId } from '../../../raft/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 import { ADMISSION } from './admission.ts';
@@ -22,7 +23,12 @@ export interface RetriableRefusal {
 }
 
 export interface ServingSources {
-  readonly lifecycle: { readonly state: string; readonly heardAt: number; readonly metadataAt: number };
+  readonly lifecycle: {
+    readonly state: string;
+    readonly heardAt: number;
+    readonly metadataAt: number;
+    heartbeatSoon(): void;
+  };
   readonly health: { readonly facts: HealthFacts };
   image(): MetadataImage;
 }
@@ -37,6 +43,8 @@ export interface ServingOptions {
 
 /** The part that protocols and services read. */
 export type Serving = Omit<NodeServing, 'onImage' | 'onLifecycle' | 'leave'>;
+
+const CONFIRMATION_POLL_MS = 10;
 
 const unavailable = (message: string): RetriableRefusal => ({ kind: 'error', code: 'unavailable', message });
 
@@ -100,6 +108,16 @@ export class NodeServing {
 
   get listingRefusal(): RetriableRefusal | null {
     return this.isRegistered() ? null : this.absenceRefusal;
+  }
+
+  /** Waits until the node knows this topic, has all metadata from before the call, or is stale. That takes a session timeout at most. */
+  async lookFor(topic: string): Promise<void> {
+    const [{ lifecycle }, { clock }] = [this.#node, this.#options];
+    const since = clock.now();
+    while (!this.#node.image().topicsByName.has(topic) && lifecycle.metadataAt < since && this.staleness === null) {
+      lifecycle.heartbeatSoon();
+      await sleep(clock, CONFIRMATION_POLL_MS);
+    }
   }
 
   readonly isRegistered = (image: MetadataImage = this.#node.image()): boolean =>

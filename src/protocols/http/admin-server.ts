@@ -78,6 +78,8 @@ async function serveProtected(access: Access, request: TrackedRequest, match: Ma
   if (route.method !== 'GET' && route.unaudited !== true)
     audit.change(caller, nameOf(route), { path: pathOf(request.target) });
   const allows: RouteCall['allows'] = (operation, type, name) => authorizer.allows(caller, operation, type, name);
+  // Behind a load balancer, another node may have created it an instant ago, and no client retries a 404.
+  if (route.path.includes('/:topic')) await access.serving.lookFor(input.param('topic'));
   return guardStaleResponse(access.serving, {
     listsMetadata: route.listsMetadata === true,
     respond: () => route.respond({ ...input, request, caller, login, allows }),

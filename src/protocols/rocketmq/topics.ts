@@ -19,7 +19,6 @@ import {
   groupOfTopic,
   invalidGroup,
   invalidTopic,
-  isCreatedOnUse,
   isRetryTopic,
   nameOf,
   REPLY_TOPIC,
@@ -76,8 +75,7 @@ export class Topics {
     const refusal = invalidTopic(name) ?? this.denied(name, operation);
     if (refusal !== null) return refusal;
     const topic = this.#node.image().topicsByName.get(topicOf(name));
-    // Callers treat a missing retry topic as empty, and its consumers must keep working on a last survivor.
-    const stale = topic === undefined && !isCreatedOnUse(name) ? this.#node.serving.absenceRefusal : null;
+    const stale = topic === undefined ? this.#node.serving.absenceRefusal : null;
     if (topic === undefined || topic.internal) return stale ?? queueError('not-found', `topic ${name} does not exist`);
     return topic.partitions.length > QUEUES_MAX
       ? queueError('invalid', `topic ${name} has more than ${QUEUES_MAX} partitions`)

@@ -5,7 +5,7 @@ import { Authorizer } from '../../../src/security/index.ts';
 const port = { host: '127.0.0.1', advertised: { host: '127.0.0.1' }, protocol: 'PLAINTEXT', tls: null };
 const node = {
   security: { authorizer: new Authorizer({ authorizer: false }, () => null, null), audit: { change: () => undefined } },
-  serving: { absenceRefusal: null, listingRefusal: null },
+  serving: { absenceRefusal: null, listingRefusal: null, lookFor: () => Promise.resolve() },
   options: { config: { admin: port, listeners: [port], adminAllowedHosts: null }, ports: {} },
 };
 

@@ -38,11 +38,18 @@ interface MessageQueue extends PartitionRef {
   readonly topic: Topic;
 }
 
-/** Null for a retry or trace topic that no message has created yet. Reports the request's fault, so read the other fields first. */
-function queueOf(client: Client, request: Request, operation: Operation): Result<MessageQueue | null> {
+/**
+ * Null for a retry or trace topic that no message has created yet. Reports the request's fault, so read the other fields first.
+ *
+ * @param offset the client's position. At 0 it loses nothing if a stale node takes the topic for empty.
+ */
+function queueOf(client: Client, request: Request, operation: Operation, offset?: number): Result<MessageQueue | null> {
   const [name, partition] = [request.text('topic'), request.integer('queueId')];
   const topic = request.fault ?? client.topics.findLog(name, operation);
-  if (topic.kind === 'error') return topic.code === 'not-found' && isCreatedOnUse(name) ? ok(null) : topic;
+  if (topic.kind === 'error') {
+    const isEmpty = topic.code === 'not-found' || (topic.code === 'unavailable' && offset === 0);
+    return isEmpty && isCreatedOnUse(name) ? ok(null) : topic;
+  }
   const { id, partitions } = topic.value;
   return partitions[partition] === undefined
     ? queueError('invalid', `queueId is ${partition}, but the topic has ${partitions.length} queues`)
@@ -84,7 +91,7 @@ export const pull: Handler = async (broker, client, request) => {
   const committed = flags & PULL_FLAG.commit ? request.integer('commitOffset') : -1;
   let waitMs = flags & PULL_FLAG.suspend ? clamp(request.integer('suspendTimeoutMillis'), 0, WAIT_MAX_MS) : 0;
   const permitted = (): Result<MessageQueue | null> =>
-    request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
+    request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read', offset);
   let queue = permitted();
   if (queue.kind === 'ok' && queue.value === null && offset === 0 && waitMs > 0) {
     await client.park(
@@ -194,7 +201,7 @@ export const queryOffset: Handler = async (broker, client, request) => {
 
 export const updateOffset: Handler = async (broker, client, request) => {
   const [group, offset] = [request.text('consumerGroup'), request.integer('commitOffset')];
-  const queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
+  const queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read', offset);
   if (queue.kind === 'error') return queue;
   if (queue.value === null || offset < 0) return SUCCESS;
   const { topic, partition } = queue.value;

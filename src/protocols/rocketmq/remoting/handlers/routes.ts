@@ -52,7 +52,7 @@ export const route: Handler = async (broker, client, request) => {
     return routeOf(broker, DEFAULT_QUEUES, READ_WRITE | INHERIT);
   const topic = client.topics.find(name, 'describe');
   if (topic.kind === 'ok') return routeOf(broker, topic.value.partitions.length);
-  if (topic.code === 'not-found' && isCreatedOnUse(name)) return routeOf(broker, 1);
+  if ((topic.code === 'not-found' || topic.code === 'unavailable') && isCreatedOnUse(name)) return routeOf(broker, 1);
   return topic;
 };
 
