@@ -80,7 +80,7 @@ export class AdapterWorkload {
 
   #isStalledSince(since: number): boolean {
     const { cluster, patience } = this.#stage;
-    const graceMs = cluster.world.now() - this.health.leaderChangedAt < WORKER_GRACE_MS ? WORKER_GRACE_MS : 0;
+    const graceMs = cluster.world.now() - this.health.longGraceAt < WORKER_GRACE_MS ? WORKER_GRACE_MS : 0;
     return Math.min(cluster.world.now() - since, this.health.servingMs) > patience * STALLED_MS + graceMs;
   }
 

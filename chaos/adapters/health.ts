@@ -3,6 +3,8 @@
  * The strictest checks apply only to calm spans, and progress is required only while the cluster can serve.
  */
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
+import { unlessDamaged } from '../../src/queue/engine/index-store/index.ts';
+import { PartitionState } from '../../src/queue/engine/partition/partition-state.ts';
 import { inSyncBound } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { familyOf } from '../schedule/index.ts';
@@ -30,9 +32,18 @@ interface Span {
 const overlaps = (spans: readonly Span[], from: number, until: number): boolean =>
   spans.some((span) => span.from <= until && span.until >= from);
 
+/** Workers and receipts have negative owners. */
+function hasMobileHolder({ subscriptions }: PartitionState): boolean {
+  for (const { state } of subscriptions.values())
+    for (let run = state.first('acquired'); run !== null; run = state.first('acquired', 0, run.last + 1))
+      if (run.owner < 0) return true;
+  return false;
+}
+
 export class Health implements FaultHistory {
   clocksMoved = false;
-  leaderChangedAt = -Infinity;
+  /** When a leader last inherited a message whose holder outlives its connection. */
+  longGraceAt = -Infinity;
   readonly #cluster: SimCluster;
   readonly #decisions: readonly Decision[];
   readonly #patience: number;
@@ -44,7 +55,7 @@ export class Health implements FaultHistory {
   #servingSince = 0;
   #faultAt = 0;
   #impairedMs = 0;
-  /** Separate spans with a link or disk fault. */
+  /** Separate spans with a pause, or a link or disk fault. */
   #impairments = 0;
   #wasHealed = true;
   #demoted: readonly number[] = [];
@@ -108,8 +119,9 @@ export class Health implements FaultHistory {
     const isHealed =
       cluster.world.network.isHealed && cluster.numbers().every((node) => cluster.machine(node).disk.isHealed);
     if (!isHealed && cluster.numbers().length >= 3) this.#impairedMs += LOOK_MS;
-    if (!isHealed && this.#wasHealed) this.#impairments += 1;
-    this.#wasHealed = isHealed;
+    const isSound = isHealed && !cluster.numbers().some((node) => cluster.machine(node).paused);
+    if (!isSound && this.#wasHealed) this.#impairments += 1;
+    this.#wasHealed = isSound;
     const brokers = cluster.image()?.brokers;
     if (brokers === undefined) return;
     const demoted = [...brokers.values()].filter(({ demotion }) => demotion !== undefined).map(({ node }) => node);
@@ -155,9 +167,25 @@ export class Health implements FaultHistory {
     this.#leaderTerms = new Map(
       partitions.map(({ topicId, index, leaderTerm }) => [`${topicId}:${index}`, leaderTerm]),
     );
-    const hasChanged = [...this.#leaderTerms].some(([partition, term]) => (before.get(partition) ?? term) !== term);
-    if (hasChanged) this.leaderChangedAt = this.#cluster.world.now();
-    return hasChanged;
+    const changed = partitions.filter(
+      ({ topicId, index, leaderTerm }) => (before.get(`${topicId}:${index}`) ?? leaderTerm) !== leaderTerm,
+    );
+    if (changed.some(({ topicId, index }) => this.#hasMobileHolder(topicId, index)))
+      this.longGraceAt = this.#cluster.world.now();
+    return changed.length > 0;
+  }
+
+  #hasMobileHolder(topicId: string, index: number): boolean {
+    return this.#cluster.nodes().some(({ node }) => {
+      const partition = node.hosting.partition(topicId, index);
+      const queue = partition?.settings.queue ? node.queueEngine.inspect(partition) : null;
+      if (!(queue instanceof PartitionState)) return false;
+      // The node must find a damaged page by itself.
+      return unlessDamaged(
+        () => queue.pager.withoutCaching(() => hasMobileHolder(queue)),
+        () => false,
+      );
+    });
   }
 
   #isFull(node: number): boolean {

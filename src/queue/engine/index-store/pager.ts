@@ -145,10 +145,10 @@ export class Pager {
   }
 
   /** For checkers: what `read` reads leaves no trace in the cache. */
-  withoutCaching(read: () => void): void {
+  withoutCaching<Result>(read: () => Result): Result {
     this.#caches = false;
     try {
-      read();
+      return read();
     } finally {
       this.#caches = true;
     }
