@@ -37,6 +37,10 @@ function stutter(downMs: number, upMs: number, begin: readonly Deed[], end: read
   ]).flat();
 }
 
+function pauses(node: number, downMs: number, upMs: number): Deeds {
+  return stutter(downMs, upMs, [{ kind: 'pause', node }], [{ kind: 'resume', node }]);
+}
+
 /** The clocks never get behind those of the clients, whose records would be refused. */
 function ofSteps(hours: readonly number[]): SimulatedFault {
   return {
@@ -108,15 +112,21 @@ export const SIMULATED_FAULTS = {
     movesMax: 3,
     needsLongJobs: true,
   },
-  // Nobody can tell it from overload, so it is not demoted, and its own clients pause with it.
   'stuttering-node': {
-    deeds: ({ victim: node, random }) =>
-      stutter(
-        2600 + random.below(600),
-        1500 + random.below(1000),
-        [{ kind: 'pause', node }],
-        [{ kind: 'resume', node }],
-      ),
+    deeds: ({ victim, random }) => pauses(victim, 2600 + random.below(600), 1500 + random.below(1000)),
+    // A client that connects to it during a pause still waits for that pause.
+    servedAfterMs: null,
+    judgedAfterMs: DISK_MS,
+    named: ({ victim }) => new RegExp(`node ${victim} is demoted`),
+    movesMax: 3,
+    departuresMax: DEPARTURES_MAX,
+  },
+  // This looks like overload, so the node that pauses most stays in service.
+  'stuttering-nodes': {
+    deeds: ({ victim, others, random }) => [
+      ...pauses(victim, 2600 + random.below(600), 1500 + random.below(1000)),
+      ...others.flatMap((node) => pauses(node, 800, STUTTER_MS)),
+    ],
     servedAfterMs: null,
     judgedAfterMs: DISK_MS,
     movesMax: 3,

@@ -5554,6 +5554,9 @@ export namespace flotilla {
             /** Demotion peers. */
             peers: number[];
 
+            /** Demotion pausing. */
+            pausing: boolean;
+
             /**
              * Encodes the specified Demotion message. Does not implicitly {@link flotilla.metadata.Demotion.verify|verify} messages.
              * @param message Demotion message or plain object to encode
@@ -5583,6 +5586,9 @@ export namespace flotilla {
 
                 /** Demotion peers */
                 peers?: (number[]|null);
+
+                /** Demotion pausing */
+                pausing?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -8201,6 +8201,7 @@ export const flotilla = $root.flotilla = (() => {
             };
             Demotion.prototype.diskSlow = false;
             Demotion.prototype.peers = $util.emptyArray;
+            Demotion.prototype.pausing = false;
             Demotion.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -8212,6 +8213,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 1, wireType 0 =*/8).bool(message.diskSlow);
                 if (message.peers != null && message.peers.length)
                     writer.uint32(/* id 2, wireType 2 =*/18).uint32s(message.peers);
+                if (message.pausing != null && $Object.hasOwnProperty.call(message, "pausing") && message.pausing !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.pausing);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8265,6 +8268,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.peers && message.peers.length))
                                 message.peers = [];
                             message.peers.push(reader.uint32());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.pausing = value;
+                            else
+                                delete message.pausing;
                             continue;
                         }
                     }

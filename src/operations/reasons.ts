@@ -8,6 +8,7 @@ export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   'node-unfenced': 'The node is serving again.',
   'controlled-shutdown': 'The node handed over its partitions before stopping.',
   'disk-stalled': 'The leader completed no write for disk.stall.timeout.ms. Check its disk.',
+  'node-pausing': 'The node was demoted because its process keeps pausing. Check its CPU limit, memory and swap.',
   'disk-slow': 'The node was demoted because its disk is much slower than the others.',
   'link-broken': 'The node was demoted because a link to a peer carries no data. Check firewalls and the MTU.',
   'disk-full': 'The leader was low on disk space. Free space on that node.',

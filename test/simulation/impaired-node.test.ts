@@ -339,3 +339,22 @@ it.each(['produce', 'fetch'])('a deposed leader that still names itself closes t
     await expect(cluster.wait(client.on(leader, API_TABLE[name].schema, bodies[name]))).rejects.toThrow(/closed/);
   }),
 );
+
+it.each([
+  { name: 'is demoted until it runs steadily', paused: [1], pauseMs: 1600, expected: [1] },
+  { name: 'for long stays demoted between its pauses', paused: [1], pauseMs: 8000, expected: [1] },
+  { name: 'together with another is not demoted', paused: [1, 2], pauseMs: 1600, expected: [] },
+])('a node that keeps pausing $name', ({ paused, pauseMs, expected }) =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    for (let round = 1; round <= 10; round += 1) {
+      for (const node of paused) cluster.machine(node).pause();
+      await cluster.run(pauseMs);
+      if (round > 8) expect(demoted(stage)).toEqual(expected);
+      for (const node of paused) cluster.machine(node).resume();
+      await cluster.run(1200);
+    }
+    expect((await get(stage, 3, '/v1/status')).text.includes('keeps pausing')).toBe(expected.length > 0);
+    await cluster.until(() => demoted(stage).length === 0, 15_000, 'the demotion ends');
+  }),
+);

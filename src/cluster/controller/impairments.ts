@@ -1,8 +1,9 @@
 /**
- * Chooses the odd one out from what the nodes report about their links and disks. Only nodes of one failure domain are demoted at a time.
+ * Chooses the odd one out from what the nodes report about their links, disks and pauses. Only nodes of one failure domain are demoted at a time.
  * Every voter collects the reports, so a new controller has them at once. See docs/internals/failure-detection.md.
  */
 import type { Incarnation, NodeId } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { countMachines, DOMAINS_MIN, FailureDomains, machineOf } from '../metadata/index.ts';
 import type { Demotion, MetadataImage } from '../metadata/index.ts';
 
@@ -13,6 +14,8 @@ export interface HealthReport {
   readonly broken: readonly NodeId[];
   /** `outlier`: it has been slow for long, and the disks of the other failure domains are fast. */
   readonly disk: 'ok' | 'slow' | 'outlier';
+  /** Present while its process keeps pausing. `outlier`: those of the other failure domains run steadily. */
+  readonly pauses?: 'recurring' | 'outlier';
 }
 
 export type Link = readonly [NodeId, NodeId];
@@ -63,7 +66,7 @@ export class Impairments {
   }
 
   onReport(node: NodeId, report: HealthReport, now: number): void {
-    if (report.silent.length === 0 && report.disk === 'ok') this.#reports.delete(node);
+    if (report.silent.length === 0 && report.disk === 'ok' && report.pauses === undefined) this.#reports.delete(node);
     else this.#reports.set(node, { ...report, at: now });
   }
 
@@ -105,7 +108,7 @@ export class Impairments {
     }
     const shared = this.#forSharedLinks(image, now);
     if (this.#reports.size === 0 || countMachines(image) < DOMAINS_MIN) return null;
-    return this.#forLinks(image) ?? shared ?? this.#forDisks(image);
+    return this.#forLinks(image) ?? shared ?? this.#forOutliers(image);
   }
 
   #review(image: MetadataImage, node: NodeId, demotion: Demotion, now: number): DemotionChange | null {
@@ -113,7 +116,8 @@ export class Impairments {
     this.#demoted.set(node, state);
     const peers = peersOf(this.links(image, 'broken'), node);
     const isSlow = demotion.reason === 'disk-slow' && (this.#reports.get(node)?.disk ?? 'ok') !== 'ok';
-    if (isSlow || peers.length > 0) state.faultyAt = now;
+    const isPausing = demotion.reason === 'node-pausing' && this.#reports.get(node)?.pauses !== undefined;
+    if (isSlow || isPausing || peers.length > 0) state.faultyAt = now;
     if (peers.some((peer) => !demotion.peers.includes(peer)))
       return { node, demotion: { reason: 'link-broken', peers } };
     const incarnation = image.brokers.get(node)?.incarnation;
@@ -176,15 +180,21 @@ export class Impairments {
     ];
   }
 
-  #forDisks(image: MetadataImage): DemotionChange | null {
+  #forOutliers(image: MetadataImage): DemotionChange | null {
     const node = this.#outliers(image).find((each) => this.#mayDemote(image, each));
-    return node === undefined ? null : { node, demotion: { reason: 'disk-slow', peers: [] } };
+    if (node === undefined) return null;
+    // Pauses also make the disk probes slow.
+    return { node, demotion: { reason: this.#pausesAlone(image, node) ? 'node-pausing' : 'disk-slow', peers: [] } };
   }
 
-  /** Nodes with a slow disk that are not demoted yet. */
-  #outliers({ brokers }: MetadataImage): readonly NodeId[] {
-    const nodes = [...this.#reports].filter(([, { disk }]) => disk === 'outlier').map(([node]) => node);
-    return nodes.filter((node) => brokers.has(node) && !this.#demoted.has(node));
+  #pausesAlone({ featureLevel }: MetadataImage, node: NodeId): boolean {
+    return featureLevel >= FeatureLevel.V5 && this.#reports.get(node)?.pauses === 'outlier';
+  }
+
+  /** Nodes with a slow disk or with pauses that are not demoted yet. */
+  #outliers(image: MetadataImage): readonly NodeId[] {
+    const nodes = [...this.#reports].filter(([node, { disk }]) => disk === 'outlier' || this.#pausesAlone(image, node));
+    return nodes.map(([node]) => node).filter((node) => image.brokers.has(node) && !this.#demoted.has(node));
   }
 
   #mayDemote(image: MetadataImage, node: NodeId): boolean {

@@ -26,6 +26,7 @@ const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 /** Whether the controller may append `record` while the cluster is at `level`. */
 export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean {
   const { kind } = record;
+  if (kind === 'broker-demoted' && record.demotion?.reason === 'node-pausing') return level >= FeatureLevel.V5;
   if (kind === 'broker-demoted' || kind === 'overrides-set' || 'hasUncheckedLogs' in record)
     return level >= FeatureLevel.V4;
   if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')

@@ -20,11 +20,11 @@ type Node = Cluster['nodes'][number];
 export const VERDICT_TONES = { healthy: 'ok', degraded: 'warn', unavailable: 'bad' } as const;
 /** Records behind at which a link is drawn as slow; a few are always in flight. */
 const SLOW_LAG = 10_000;
+const DEMOTIONS = { 'link-broken': 'broken link', 'disk-slow': 'slow disk', 'node-pausing': 'keeps pausing' };
 
 function stateOf({ live, fenced, leaving, demotion }: Node): readonly [string, Tone] {
   // Behind a broken link, it may not respond to the node that serves this page.
-  if (demotion !== null)
-    return [demotion.reason === 'disk-slow' ? 'demoted: slow disk' : 'demoted: broken link', 'bad'];
+  if (demotion !== null) return [`demoted: ${DEMOTIONS[demotion.reason]}`, 'bad'];
   if (live === null) return fenced ? ['down', 'bad'] : ['not responding', 'warn'];
   if (live.failure !== null) return ['cannot write', 'bad'];
   return fenced ? ['fenced', 'warn'] : leaving ? ['stopping', 'warn'] : ['up', 'ok'];

@@ -1,5 +1,5 @@
 /**
- * Looks at the node's links, disk and session four times per session timeout. A healthy node sends nothing. One that sees
+ * Looks at the node's links, disk, pauses and session four times per session timeout. A healthy node sends nothing. One that sees
  * trouble reports it to the voters, and learns from their responses whether it is the odd one out.
  * See docs/internals/failure-detection.md.
  */
@@ -14,6 +14,7 @@ import type { NodeHealth, NodeServices } from '../../protocols/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { LinkWatch } from './link-watch.ts';
+import { PauseWatch } from './pause-watch.ts';
 import { StuckClients } from './stuck-clients.ts';
 
 interface PeerView {
@@ -21,6 +22,8 @@ interface PeerView {
   readonly hears: readonly NodeId[];
   /** Its slowest recent disk probe, if the caller's disk is slow. */
   readonly syncMs: number | null;
+  /** Its own process has run without delays. Present if the caller's keeps pausing. */
+  readonly isSteady?: boolean;
   /** It has a controller, which has fenced or demoted the caller. */
   readonly isCallerOut: boolean;
 }
@@ -61,6 +64,7 @@ export class HealthMonitor implements NodeHealth {
   readonly #sessionMs: number;
   readonly #links: LinkWatch;
   readonly #disk: DiskWatch;
+  readonly #pauses: PauseWatch;
   readonly #views = new Map<NodeId, PeerView & { readonly askedAt: number; readonly at: number }>();
   #stuck: StuckClients | null = null;
   #wasTroubled = false;
@@ -75,6 +79,7 @@ export class HealthMonitor implements NodeHealth {
     this.#sessionMs = config.timing.brokerSession;
     this.#links = new LinkWatch(this.#sessionMs);
     this.#disk = new DiskWatch(config, ports, store);
+    this.#pauses = new PauseWatch(this.#sessionMs, TICK * this.#sessionMs);
     node.rpc.serve(REPORT_HEALTH, (report, from) => this.#onReport(from.node, report));
   }
 
@@ -95,13 +100,17 @@ export class HealthMonitor implements NodeHealth {
     if (this.#node.lifecycle.answeredAt === -Infinity && silent.length === 0 && !this.#wasTroubled) return;
     this.#disk.tick(image.brokers.get(this.#self)?.demotion?.reason === 'disk-slow');
     const now = this.#node.options.ports.clock.now();
+    if (this.#node.serving.hasStarted) this.#pauses.tick(now);
+    const isPausing = this.#pauses.keepsPausing(now);
     const unheard = peers.filter((peer) => this.#wasUnheardAt(peer, now));
     const hasBadLink = silent.length > 0 || unheard.length > 0 || this.#links.flapping(now).length > 0;
     const hasController = this.#isWithin(this.#node.lifecycle.answeredAt, SILENT);
-    const isTroubled = hasBadLink || !hasController || this.#disk.isSlow || this.#node.lifecycle.isDemoted;
+    const isTroubled = hasBadLink || isPausing || !hasController || this.#disk.isSlow || this.#node.lifecycle.isDemoted;
     // One more tick withdraws the report.
     if (!isTroubled && !this.#wasTroubled) return;
     this.#wasTroubled = isTroubled;
+    // Before the views from before a long pause are dropped.
+    const pauses = isPausing && { pauses: this.#pauseState(image) };
     for (const [peer, { at }] of this.#views) if (!this.#isWithin(at, VIEW_VALID)) this.#views.delete(peer);
     const links = this.#links.tick({
       now,
@@ -110,7 +119,7 @@ export class HealthMonitor implements NodeHealth {
       isAlive: (peer) => this.#isAlive(peer),
       isCut: (peer) => this.#isCut(peer),
     });
-    this.#report(image, { ...links, disk: this.#diskState(image) });
+    this.#report(image, { ...links, ...pauses, disk: this.#diskState(image) });
     // Without a controller, nobody tells it about peers that it hears but cannot connect to.
     const unreachable = hasController
       ? silent
@@ -164,6 +173,13 @@ export class HealthMonitor implements NodeHealth {
     return domains.count(others.keys()) >= 2 && this.#disk.isOutlier(slowestMs) ? 'outlier' : 'slow';
   }
 
+  #pauseState(image: MetadataImage): NonNullable<HealthReport['pauses']> {
+    const domains = new FailureDomains(image);
+    const others = new Map([...this.#views].filter(([peer]) => domains.of(peer) !== domains.of(this.#self)));
+    const areSteady = [...others.values()].every(({ isSteady }) => isSteady === true);
+    return areSteady && domains.count(others.keys()) >= 2 ? 'outlier' : 'recurring';
+  }
+
   #report({ brokers }: MetadataImage, report: HealthReport): void {
     const { rpc, options } = this.#node;
     this.#note(this.#self, report);
@@ -195,6 +211,7 @@ export class HealthMonitor implements NodeHealth {
     return {
       hears: [...brokers.keys()].filter((peer) => this.#hears(peer)),
       syncMs: report.disk === 'ok' ? null : this.#disk.measure(),
+      ...(report.pauses !== undefined && { isSteady: this.#pauses.isSteady(this.#node.options.ports.clock.now()) }),
       isCallerOut: this.#node.serving.hasSession && (caller?.fenced === true || caller?.demotion !== undefined),
     };
   }

@@ -49,7 +49,10 @@ export interface BrokerStatus {
   /** Present while it serves and has yet to check the files of its idle logs. */
   readonly checkingLogs?: true;
   /** Present while the controller keeps work away from it. `peers` are the other ends of its broken links. */
-  readonly demotion?: { readonly reason: 'link-broken' | 'disk-slow'; readonly peers: readonly number[] };
+  readonly demotion?: {
+    readonly reason: 'link-broken' | 'disk-slow' | 'node-pausing';
+    readonly peers: readonly number[];
+  };
   readonly kafka: string;
   readonly peer: string;
   /** `host:port` of the admin server. */

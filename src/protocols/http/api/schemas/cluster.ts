@@ -56,7 +56,7 @@ export const Cluster = Type.Object({
       fenced: Type.Boolean(),
       leaving: Type.Boolean(),
       demotion: nullable(
-        Type.Object({ reason: oneOf(['link-broken', 'disk-slow']), peers: Nodes }),
+        Type.Object({ reason: oneOf(['link-broken', 'disk-slow', 'node-pausing']), peers: Nodes }),
         'Why the node is demoted. `peers` are the other ends of its broken links.',
       ),
       kafka: Type.String(),
