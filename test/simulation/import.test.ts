@@ -55,6 +55,17 @@ it('keeps pipelined runs with gaps through a failover and a restart of all nodes
   }
 });
 
+it('waits for a node to place a topic on', async () => {
+  const cluster = await start(1);
+  const admin = new ImportAdmin(cluster.client('restore'), 'r');
+  const broker = cluster.image().brokers.get(1);
+  Object.assign(broker, { leaving: true });
+  cluster.world.after(300, () => Object.assign(broker, { leaving: false }));
+  expect(await cluster.wait(admin.create([{ name: 't', partitions: 1 }]))).toHaveLength(1);
+  const wide = admin.create([{ name: 'u', partitions: 1, replicationFactor: 2 }]);
+  await expect(cluster.wait(wide)).rejects.toMatchObject({ code: 'INVALID_REPLICATION_FACTOR' });
+});
+
 it('imports a quorum topic only from feature level 5', async () => {
   const cluster = await start(1, ['feature.level.initial=4']);
   const admin = new ImportAdmin(cluster.client('restore'), 'r');

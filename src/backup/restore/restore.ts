@@ -101,7 +101,7 @@ async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (te
   await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async ({ groupId }) => {
     await findCoordinator(client, 'group', groupId);
   });
-  await createTopics(admin, options.manifest, prepared).catch(explainMissingNodes);
+  await createTopics(admin, options.manifest, prepared);
   const readers = coordinators.groups.map(({ groupId }) => groupId);
   // The counter also moves the metadata clock past that of every forwarded batch in the backup, so all topics must exist by now.
   await send(
@@ -167,13 +167,6 @@ async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, targ
         termAbove: lastTerm + target.metadataEnd + ID_MARGINS.term,
       })),
     );
-}
-
-/** Just after a restart of all nodes, the controller has none to place a topic on. Kafka's error code for that is not retriable. */
-function explainMissingNodes(error: unknown): never {
-  const isRefused = error instanceof ClientError && error.code === 'INVALID_REPLICATION_FACTOR';
-  if (!isRefused || !error.message.includes(', 0 available')) throw error;
-  throw new BackupError('temporary', error.message, 'run the same command again when the nodes are back');
 }
 
 /** A queue's name may differ from an existing one only in `.` and `_`. The two must be created one by one, the queue last. */

@@ -213,7 +213,8 @@ function assign(
   if (replicationFactor < 1)
     return refusal('invalid-replication-factor', `Replication factor must be larger than 0, not ${replicationFactor}`);
   const tooMany = refuseCount(partitions, progress, context);
-  return tooMany ?? place(image, progress.load, [], partitions, replicationFactor, context.random);
+  const isRestored = topic.importing?.owner.kind === 'restore';
+  return tooMany ?? place(image, progress.load, [], partitions, replicationFactor, context.random, isRestored);
 }
 
 /** Voters count before they have registered: the first topics are made while a cluster comes up. */

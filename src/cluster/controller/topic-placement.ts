@@ -29,7 +29,7 @@ export function addLoad(load: Load, assignments: Assignments, sign: 1 | -1 = 1):
   }
 }
 
-/** Places `partitions` new ones beside the topic's `existing` ones. */
+/** Places `partitions` new ones beside the topic's `existing` ones. `isRetried`: the caller waits while no node serves. */
 export function place(
   image: MetadataImage,
   load: Load,
@@ -37,6 +37,7 @@ export function place(
   partitions: number,
   replicationFactor: number,
   random: Random,
+  isRetried = false,
 ): Assignments | Refusal {
   const brokers = candidates(image, replicationFactor);
   const machines = machinesAmong(image, brokers);
@@ -48,7 +49,7 @@ export function place(
         ? `machines (${machines}; workers of one machine count once)`
         : `brokers (${counts})`;
     const message = `Unable to replicate the partition ${replicationFactor} time(s): too few ${lack}`;
-    return refusal('invalid-replication-factor', message);
+    return refusal(isRetried && serving === 0 ? 'not-leader' : 'invalid-replication-factor', message);
   }
   const own: Load = new Map();
   addLoad(
