@@ -61,27 +61,12 @@ it.each([4, 5])('a rebuilt replica that crashes right after it joined the ISR st
   tell(atLevel(level), async (stage) => {
     const { cluster } = stage;
     await rebuildAndLead(stage);
-    // Below level 5, the log stays lossy until the checkpoint that began when it joined.
-    if (level < 5) await cluster.run(100);
     cluster.kill(3);
     cluster.startDead();
     await untilActive(stage);
     await stage.end();
   }),
 );
-
-it('below level 5, a crash before that checkpoint needs an operator but loses nothing', () =>
-  tell(atLevel(4), async (stage) => {
-    const { cluster } = stage;
-    await rebuildAndLead(stage);
-    cluster.kill(3);
-    cluster.startDead();
-    await cluster.untilReady();
-    expect(cluster.record('t', 0).leader).toBeNull();
-    await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
-    await untilActive(stage);
-    await stage.end();
-  }));
 
 it('a half-rebuilt voter keeps its term, and elects nobody who lacks what it acknowledged', () =>
   tell({ ...CLUSTER, settings: [...SMALL.settings, 'election.compare.wait.ms=100'] }, async (stage) => {

@@ -51,14 +51,18 @@ export function decideRegisterBroker(
   const ends = new Map(found.map((each) => [`${each.topicId}:${each.partition}`, each]));
   const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> => {
     const log = ends.get(`${partition.topicId}:${partition.index}`);
-    // Below level 5, a rebuild can only mark its log as lossy.
-    const mayBeRebuilding =
-      log?.lossy === true && image.featureLevel < FeatureLevel.V5 && partition.replicas.length > 1;
-    return eligibilityOf(partition, command.node, mayBeRebuilding ? { ...log, rebuilding: true } : log, own);
+    const isMarked = log?.lossy === true && image.featureLevel < FeatureLevel.V5 && partition.replicas.length > 1;
+    return eligibilityOf(partition, command.node, isMarked ? asRebuild(partition, command.node, log) : log, own);
   };
   const registered: MetadataRecord = { kind: 'broker-registered', ...life };
   const changes = changesWithout(image, [registered], [command.node], context, leavesBehind);
   return { records: [registered, ...changes], answer: done(null) };
+}
+
+/** Below level 5, a rebuild can only mark its log as lossy. A crash can bring that mark back after the replica has joined the ISR. */
+function asRebuild(partition: Partition, node: NodeId, log: LogReport): LogReport {
+  const hasJoined = eligibleReplicas(partition).includes(node) && !isOfflineReplica(partition, node);
+  return { ...log, rebuilding: true, lossy: !(log.rebuilding === true && hasJoined) };
 }
 
 /** What a node's report of its log means for elections. `own`: its data directory is the one that the metadata knows. */

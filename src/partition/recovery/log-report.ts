@@ -8,6 +8,8 @@ export function offlineReport(lossy: boolean): LogReport {
   return { lastTerm: term(0), end: offset(0), lossy, failed: true };
 }
 
-export function positionReport({ logEnd, lossy, rebuildTo }: ReplicaLog, lastTerm: Term): LogReport {
-  return { lastTerm, end: logEnd, lossy, failed: false, ...(rebuildTo !== undefined && { rebuilding: true }) };
+export function positionReport({ logEnd, lossy, rebuildTo, settings }: ReplicaLog, lastTerm: Term): LogReport {
+  // No crash makes such a log lossy, so the controller already knows of the loss behind the mark.
+  const isRebuilding = rebuildTo !== undefined || (lossy && settings.flush === 'always');
+  return { lastTerm, end: logEnd, lossy, failed: false, ...(isRebuilding && { rebuilding: true }) };
 }
