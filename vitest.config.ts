@@ -83,7 +83,7 @@ const tarball = ['test/package/**/*.test.ts'];
 const campaigns = [
   'test/simulation/campaign.test.ts',
   'test/simulation/rollback.test.ts',
-  'test/simulation/{blocked-replicas,rebuild}.test.ts',
+  'test/simulation/{blocked-replicas,offline-voters,rebuild}.test.ts',
   'test/simulation/restore-salvage.test.ts',
   'test/simulation/{impaired-node,compaction,forwarding-backlogs,repair,repair-full-disk,group-migration}.test.ts',
   'test/chaos/machine/check-machine.test.ts',

@@ -21,7 +21,7 @@ import type { PreVote, PreVoteReply, Vote, VoteReply } from './message.ts';
 import { draftSequence, isTermDurable, send, sendInTerm, sendWhenDurable } from './output.ts';
 import { majorityValue, tally, type Tally } from './quorum.ts';
 import { addProgress, advanceAll } from './replication.ts';
-import { isCompared, maySupport, noteComplete, notePreVote } from './restart-guard.ts';
+import { isCompared, mayReportShortLog, maySupport, noteComplete, notePreVote } from './restart-guard.ts';
 import {
   type CandidateRole,
   type CoreState,
@@ -183,6 +183,7 @@ export function onPreVote(state: CoreState, from: NodeId, message: PreVote): voi
  */
 function reportPosition(state: CoreState, to: NodeId, { log }: PreVote): void {
   if (state.guard === null || votersOf(state) === null || mayCampaign(state)) return;
+  if (isBelowFloor(state, log) && !mayReportShortLog(state)) return;
   if (!isUpToDate(lastPosition(state.log), log)) send(state, to, preVoteOf(state));
 }
 

@@ -12,7 +12,8 @@
  *
  * A voter whose replica is offline on a running node is not absent: its node reports a position for it (`offlinePosition`).
  */
-import { millis, type NodeId, type Offset, term as toTerm } from './ids.ts';
+import type { LogPosition } from './batch-position.ts';
+import { millis, type NodeId, type Offset } from './ids.ts';
 import { isUpToDate, lastPosition, termBefore } from './log-view.ts';
 import type { Append, PreVote } from './message.ts';
 import { majoritySize } from './quorum.ts';
@@ -72,17 +73,27 @@ export function notePreVote(state: CoreState, from: NodeId, preVote: PreVote): v
 }
 
 /**
- * The position report of a stopped voter, in answer to a pre-vote. A log that may have lost records can no longer supply them, so
- * it is compared only up to its high watermark. Null if the candidate is behind: the others then wait for this voter.
+ * Whether a voter that has lost records may report the rest as its position. Of three voters, both others then take part in the
+ * election. In a larger group, an absent one may have those records.
  */
-export function offlinePosition(state: CoreState, asked: PreVote, isIntact: boolean): PreVote | null {
-  const end = isIntact ? state.durableEnd : state.highWatermark;
-  const log =
-    end <= state.log.start
-      ? { end: state.log.start, term: state.log.startTerm }
-      : { end, term: termBefore(state.log, end) };
-  if (!isUpToDate(asked.log, log)) return null;
-  return { kind: 'pre-vote', term: toTerm(state.term + 1), candidate: state.config.self, log };
+export function mayReportShortLog(state: CoreState): boolean {
+  return (votersOf(state)?.length ?? 0) <= 3;
+}
+
+/**
+ * The log that a candidate must match for a stopped voter to count as compared: all that it may have acknowledged. `reached`
+ * replaces a log that could not be read. A voter that `isGone` can never supply records, so only its high watermark counts.
+ */
+export function offlinePosition(
+  state: CoreState,
+  reached: LogPosition | null | undefined,
+  isGone: boolean,
+): LogPosition | null {
+  const { log } = state;
+  const at = (end: Offset): LogPosition =>
+    end <= log.start ? { end: log.start, term: log.startTerm } : { end, term: termBefore(log, end) };
+  if (isGone && mayReportShortLog(state)) return at(state.highWatermark);
+  return reached === undefined ? at(state.durableEnd) : reached;
 }
 
 /** The log matches the leader's up to `verified`. A new leader's high watermark may lag, so its term start counts too. */

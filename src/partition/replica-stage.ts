@@ -45,8 +45,9 @@ export interface ReplicaState {
   /** Not null in the stages `blocked` and `failed`. */
   readonly outage: Outage | null;
   readonly isReopening: boolean;
-  /** Recent attempts to reopen its log, and the earliest time for the next one. */
+  /** Recent attempts to reopen its log, the time of the last one, and the end of its backoff. */
   readonly retries: number;
+  readonly triedAt: number;
   readonly retryAt: number;
 }
 
@@ -65,7 +66,14 @@ export type ReplicaEvent =
   | { readonly kind: 'reopen' | 'rebuild'; readonly now: number }
   | { readonly kind: 'removed' };
 
-export const OPENING: ReplicaState = { stage: 'opening', outage: null, isReopening: false, retries: 0, retryAt: 0 };
+export const OPENING: ReplicaState = {
+  stage: 'opening',
+  outage: null,
+  isReopening: false,
+  retries: 0,
+  triedAt: 0,
+  retryAt: 0,
+};
 
 const RETRY_MS_MIN = 1000;
 const REOPEN_MS_MAX = 8000;
@@ -97,7 +105,7 @@ export function nextState(state: ReplicaState, event: ReplicaEvent): ReplicaStat
     case 'rebuild': {
       const pauseMax = event.kind === 'reopen' ? REOPEN_MS_MAX : REBUILD_MS_MAX;
       const retryAt = event.now + Math.min(pauseMax, RETRY_MS_MIN * 2 ** state.retries);
-      return { ...state, isReopening: true, retries: state.retries + 1, retryAt };
+      return { ...state, isReopening: true, retries: state.retries + 1, triedAt: event.now, retryAt };
     }
     case 'removed':
       return { ...OPENING, stage: 'removed' };

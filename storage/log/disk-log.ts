@@ -30,8 +30,15 @@ import { WorkBudget } from '../work-budget.ts';
 import type { FileRegion } from '../zero-copy.ts';
 import { FileMoves } from './file-moves.ts';
 import type { FileMove } from './file-moves.ts';
-import { compactedAtMost, encodeGroupRecord, groupKey, rewrittenFrom, REBUILD_FORMAT } from './group-record.ts';
-import type { GroupRecord } from './group-record.ts';
+import {
+  compactedAtMost,
+  encodeGroupRecord,
+  groupKey,
+  reachedBy,
+  rewrittenFrom,
+  REBUILD_FORMAT,
+} from './group-record.ts';
+import type { GroupRecord, Reached } from './group-record.ts';
 import { effectiveSettings, recoveredOf } from './log-beginning.ts';
 import { captureOf } from './log-capture.ts';
 import type { LogCapture } from './log-capture.ts';
@@ -71,6 +78,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   #highWatermark: Offset;
   #lossy: boolean;
   rebuildTo: LogPosition | undefined;
+  readonly reached?: Reached | null;
   readonly health: LogHealth;
   #closed = false;
   #cuts = 0;
@@ -104,6 +112,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.health = new LogHealth(record.failure);
     this.#lossy = record.lossy;
     this.rebuildTo = record.rebuildTo;
+    if (record.failure !== null) this.reached = record.reached ?? (record.rescued ? null : reachedBy(facts));
     this.#highWatermark = offset(Math.max(Math.min(record.highWatermark, kept), facts.logStart));
     this.#tail = new Tail(facts.logEnd);
     this.#states = new SavedStates(record.log, record.states, kept);
@@ -186,6 +195,12 @@ export class DiskLog implements ReplicaLog, HostedLog {
 
   get lossy(): boolean {
     return this.#lossy;
+  }
+
+  get needsRebuild(): boolean {
+    const { failure, whole } = this.#record;
+    const isDamaged = failure?.kind === 'damaged' && (failure.position !== null || failure.path === this.set.directory);
+    return isDamaged || (failure !== null && !whole);
   }
 
   get failure(): LogFailure | null {

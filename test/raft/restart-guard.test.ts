@@ -115,3 +115,13 @@ describe('a restarted voter', () => {
     });
   });
 });
+
+it.each([
+  [[1, 2, 3], true],
+  [[1, 2, 3, 4, 5], false],
+])('a half-rebuilt voter of %j reports to a candidate that lacks what it had: %s', (nodes, reports) => {
+  const bench = restarted({ voters: voters(...nodes) });
+  bench.core.electionFloor = candidacy(1, 9).log;
+  const replies = sent(bench.receive(2, { kind: 'pre-vote', ...candidacy(2, 5) }));
+  expect(replies.some(({ message }) => message.kind === 'pre-vote')).toBe(reports);
+});

@@ -14,7 +14,7 @@ import type { Hosting, RecoveringReplica } from '../hosting.ts';
 import type { Partition } from '../partition.ts';
 import type { Outage } from '../replica-stage.ts';
 import { offlineReport, positionReport } from './log-report.ts';
-import { needsReport, recoveryStep } from './recovery-step.ts';
+import { needsReport, nextRetryAt, recoveryStep } from './recovery-step.ts';
 import type { Situation } from './recovery-step.ts';
 
 /** Before a report that did not help is repeated. */
@@ -120,7 +120,7 @@ export class FailedReplicas {
 
   #recover(partition: Partition, situation: Situation, outage: Outage): void {
     const { action, notBefore = 0, advice } = recoveryStep(situation, outage);
-    const delay = Math.max(notBefore, situation.state.retryAt) - situation.now;
+    const delay = Math.max(notBefore, nextRetryAt(situation)) - situation.now;
     const { hosting, sink } = this.#ports;
     const place = { topic: partition.id.topic, partition: partition.id.index };
     if (action === 'rebuild' && delay <= 0) sink.log('warn', 'rebuilding replica from its leader', place);

@@ -1,7 +1,9 @@
-/** Answers pre-votes for quorum replicas that are offline, so that a restarted voter need not wait for them. It never grants one. */
-import { offlinePosition } from '../../../raft/index.ts';
+/** Answers pre-votes for quorum replicas that are offline, so that nobody waits for one that has nothing more. It never grants one. */
+import { isUpToDate, offlinePosition, term as toTerm } from '../../../raft/index.ts';
 import type { GroupId, NodeId, PreVote } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { PeerTransport } from '../../replication/peer/index.ts';
 import type { Hosting } from '../hosting.ts';
 import type { Partition } from '../partition.ts';
@@ -9,6 +11,7 @@ import type { Partition } from '../partition.ts';
 export interface OfflineVotersPorts {
   readonly clock: Clock;
   readonly hosting: Pick<Hosting, 'recoveringReplica'>;
+  readonly image: () => MetadataImage;
   readonly transport: Pick<PeerTransport, 'send'>;
 }
 
@@ -22,18 +25,20 @@ export class OfflineVoters {
   }
 
   onPreVote(from: NodeId, group: GroupId, asked: PreVote): void {
-    const { clock, hosting, transport } = this.#ports;
+    const { clock, hosting, image, transport } = this.#ports;
     const replica = hosting.recoveringReplica(group);
     if (replica?.state.outage == null || replica.record.replication !== 'quorum') return;
     const { record, partition, state } = replica;
-    const { core } = partition.replica;
-    const isIntact = state.stage === 'blocked';
-    // It was blocked before its log could be read.
-    if (isIntact && replica.state.outage.term === null) return;
+    const { core, log } = partition.replica;
+    const term = toTerm(Math.max(core.term, log.reached?.hardState.term ?? 0));
     // The candidate must campaign above every term in which this voter may have led.
-    transport.send(from, group, { kind: 'pre-vote-reply', term: core.term, granted: false });
-    const report = offlinePosition(core, asked, isIntact);
-    if (report === null || clock.now() < (this.#reportedAt.get(partition) ?? -Infinity) + core.config.heartbeat) return;
+    transport.send(from, group, { kind: 'pre-vote-reply', term, granted: false });
+    const isGone =
+      state.outage?.cause === 'conflict' || (log.needsRebuild === true && image().featureLevel < FeatureLevel.V5);
+    const position = offlinePosition(core, log.reached && log.reached.position, isGone);
+    if (position === null || !isUpToDate(asked.log, position)) return;
+    if (clock.now() < (this.#reportedAt.get(partition) ?? -Infinity) + core.config.heartbeat) return;
+    const report: PreVote = { kind: 'pre-vote', term: toTerm(term + 1), candidate: core.config.self, log: position };
     this.#reportedAt.set(partition, clock.now());
     for (const node of record.replicas) if (node !== core.config.self.node) transport.send(node, group, report);
   }

@@ -8,7 +8,9 @@ import type { Outage, ReplicaState } from '../replica-stage.ts';
 /** A replica that stepped aside returns after this long even if nobody took over. */
 const STEP_ASIDE_MS_MAX = 10_000;
 /** The other voters may need a failed one for their election. It waits this long for a leader. */
-const LEADER_WAIT_MS = 10_000;
+const LEADER_WAIT_MS = 2000;
+/** The longest pause between its retries until there is one. */
+const LEADERLESS_RETRY_MS = 2000;
 
 const ADVICE = {
   blocked: 'correct the owner, permissions or mount of the file: the replica then returns by itself',
@@ -57,6 +59,11 @@ export function needsReport({ self, image, record, state }: Situation): boolean 
   // The position reported at registration must not outlive the log.
   if (!isShown && record.lossy.some(({ node }) => node === self)) return true;
   return outage.term !== null && leaderTerm <= outage.term;
+}
+
+export function nextRetryAt({ record, state }: Situation): number {
+  const mayBeAwaited = record.replication === 'quorum' && record.leader === null && record.replicas.length > 1;
+  return mayBeAwaited ? Math.min(state.retryAt, state.triedAt + LEADERLESS_RETRY_MS) : state.retryAt;
 }
 
 export function recoveryStep(situation: Situation, { cause, since }: Outage): RecoveryStep {
