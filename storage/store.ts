@@ -166,7 +166,7 @@ export interface Store {
   /** Calls `listener` when the holes of an open log change. */
   onHoles(listener: (group: GroupId) => void): void;
   /** Calls `listener` when records of a log were replaced by others. State that was derived from them must be rebuilt. */
-  onRewritten(listener: (group: GroupId) => void): void;
+  onRewritten(listener: (group: GroupId, from: number) => void): void;
   status(): StoreStatus;
   /** Measures the free space again within a second. Every write does so too. */
   watchSpace(): void;

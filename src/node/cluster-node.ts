@@ -51,6 +51,7 @@ import {
   nodeScrubber,
   partitionSettings,
   ProducerExchange,
+  QueueHoles,
   QuorumGroups,
   REQUEST_TIMEOUT,
   replicationLimits,
@@ -110,6 +111,7 @@ export class ClusterNode implements NodeServices {
   readonly failed: FailedReplicas;
   readonly repairs: LogRepairs;
   readonly losses: LossAcceptance;
+  readonly queueHoles: QueueHoles;
   readonly scrub: Scrubber;
   readonly #gaps: GapWriter;
   readonly backups: NodeBackups;
@@ -190,6 +192,7 @@ export class ClusterNode implements NodeServices {
     this.#gaps = new GapWriter({ ...around, beforeWrite: (partition) => this.coordinators.beforeGap(partition) });
     const recovery = new GapRecovery({ ...around, store, rpc: this.rpc, repairs: this.repairs, gaps: this.#gaps });
     this.losses = new LossAcceptance({ ...around, store, recovery, waiters: this.#waiters });
+    this.queueHoles = new QueueHoles({ ...around, recovery, rpc: this.rpc });
     this.#quorums = this.#makeQuorums(life);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
@@ -386,6 +389,7 @@ export class ClusterNode implements NodeServices {
       ...{ clock, log, cron, disk, keyValues },
       dataDirectory: this.options.config.dataDirectory,
       engine: this.queueEngine,
+      holes: this.queueHoles,
       queues: this.queues,
       commands: this.commands(),
       image: () => this.image(),

@@ -4,7 +4,7 @@ import type { GroupId, NodeId } from '../../raft/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
-import type { Hosting, LossAcceptance } from '../partition/index.ts';
+import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
@@ -20,7 +20,7 @@ interface RepairingNode {
   readonly rpc: Rpc;
   readonly transport: PeerTransport;
   readonly hosting: Hosting;
-  readonly losses: LossAcceptance;
+  readonly queueHoles: QueueHoles;
   image(): MetadataImage;
 }
 
@@ -37,18 +37,19 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     onUnfilled: (group, outcome) => {
       const partition = node.hosting.partition(...partitionOf(group));
       partition?.queueHooks?.onHoles();
-      if (partition !== null && repairs.lasting(group).isLost)
-        void node.losses.expire(partition, ports.clock.wallNow());
+      const { holes, isLost } = repairs.lasting(group);
+      if (partition !== null && holes.length > 0) void node.queueHoles.handOver(partition);
+      if (partition !== null && isLost) void node.queueHoles.expire(partition, ports.clock.wallNow());
       giveWay(group, outcome);
     },
   });
   store.onHoles((group) => repairs.onHoles(group));
   store.onHoles((group) => ports.clock.defer(() => node.hosting.partition(...partitionOf(group))?.producers.onHoles()));
   store.onHoles((group) => node.hosting.partition(...partitionOf(group))?.queueHooks?.onHoles());
-  store.onRewritten((group) => {
+  store.onRewritten((group, from) => {
     const partition = node.hosting.partition(...partitionOf(group));
     if (partition?.failed === null) partition.producers.rebuild();
-    partition?.queueHooks?.onRewritten();
+    partition?.queueHooks?.onRewritten(from);
   });
   return repairs;
 }

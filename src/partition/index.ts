@@ -51,3 +51,4 @@ export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';
 export type { TransactionSpan } from './recovery/transaction-spans.ts';
 export { whyOutOfSync } from './quorum-in-sync.ts';
+export { QueueHoles } from './recovery/queue-holes.ts';

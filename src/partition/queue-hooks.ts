@@ -16,14 +16,16 @@ export interface QueueHooks {
   onTruncated(): void;
   /** The log's holes have changed, or an attempt to fill them has failed. */
   onHoles(): void;
+  /** The index reflects the log below this offset. Null while it is being loaded. */
+  readonly indexedEnd: number | null;
   /** Whether the index, or one of its subscriptions, has to read this range next. */
   waitsAt(range: { readonly base: number; readonly end: number }): boolean;
   /** Commits again what outlives retention, as far as the index has it: a gap below `end` will rebuild the index. False: not now. */
   repeatState(end: number): Promise<boolean>;
   /** The log has a gap here, which may be newer than the index. */
   onGap(range: { readonly base: number; readonly end: number }): void;
-  /** Records were replaced by others. */
-  onRewritten(): void;
+  /** Records were replaced by others, none of them below `from`. */
+  onRewritten(from?: number): void;
   onLeadership(): void;
   /** The partition was closed or has failed. This is the last call. */
   onClosed(): void;

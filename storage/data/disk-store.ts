@@ -67,7 +67,7 @@ export interface DiskStoreParts {
 export interface StoreListeners {
   readonly failure: ((group: GroupId, failure: LogFailure) => void)[];
   readonly holes: ((group: GroupId) => void)[];
-  readonly rewritten: ((group: GroupId) => void)[];
+  readonly rewritten: ((group: GroupId, from: number) => void)[];
   readonly heldUp: ((group: GroupId | null, reason: string) => void)[];
 }
 
@@ -329,7 +329,7 @@ export class DiskStore implements Store {
     this.#parts.listeners.holes.push(listener);
   }
 
-  onRewritten(listener: (group: GroupId) => void): void {
+  onRewritten(listener: (group: GroupId, from: number) => void): void {
     this.#parts.listeners.rewritten.push(listener);
   }
 

@@ -53,7 +53,7 @@ export interface LogHostOptions {
   /** The disk is full: all logs refuse from now on. */
   readonly onFull: (failure: LogFailure) => void;
   readonly onHoles: (group: GroupId) => void;
-  readonly onRewritten: (group: GroupId) => void;
+  readonly onRewritten: (group: GroupId, from: number) => void;
   /** See `Store.onHeldUp`. */
   readonly onHeldUp: (group: GroupId | null, reason: string) => void;
 }
@@ -199,8 +199,8 @@ export class LogHost implements LogEnvironment {
     this.#options.onHoles(log.group);
   }
 
-  rewritten(log: HostedLog): void {
-    this.#options.onRewritten(log.group);
+  rewritten(log: HostedLog, from: number): void {
+    this.#options.onRewritten(log.group, from);
   }
 
   full(log: HostedLog): void {

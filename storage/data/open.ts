@@ -377,8 +377,8 @@ function tellers(
     onHoles: (group) => {
       for (const listener of listeners.holes) listener(group);
     },
-    onRewritten: (group) => {
-      for (const listener of listeners.rewritten) listener(group);
+    onRewritten: (group, from) => {
+      for (const listener of listeners.rewritten) listener(group, from);
     },
     onHeldUp: (group, reason) => {
       for (const listener of listeners.heldUp) listener(group, reason);

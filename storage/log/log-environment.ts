@@ -75,7 +75,7 @@ export interface LogEnvironment {
   failed(log: HostedLog, failure: LogFailure): void;
   /** See `Store.onHoles` and `Store.onRewritten`. */
   holesChanged(log: HostedLog): void;
-  rewritten(log: HostedLog): void;
+  rewritten(log: HostedLog, from: number): void;
   /** The disk has refused a write for want of space: call `log.retry()` when there is some. */
   full(log: HostedLog): void;
   /** Not null while the disk has less room than it must; the metadata log may use the reserve, so that topics can be deleted. */

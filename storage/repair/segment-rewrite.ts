@@ -135,7 +135,7 @@ export async function rewriteSegment(
   holes.requireUsable();
   if (!isDecided) throw new RepairAbandoned('the log was truncated or trimmed');
   environment.changed(log);
-  if (changedFrom !== null) environment.rewritten(log);
+  if (changedFrom !== null) environment.rewritten(log, changedFrom);
 }
 
 interface NewBatch {

@@ -17,6 +17,7 @@ const ADDED = [
   'history-list',
   'history-replay',
   'history-erase',
+  'history-unblock',
   'permits',
   ...['progress', 'stored', 'reset', 'list-groups', 'all-offsets', 'delete-group'].map((name) => `rocketmq-${name}`),
 ];

@@ -2,8 +2,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Producer } from '../../src/client/index.ts';
 import { HEADERS } from '../../src/message/index.ts';
+import { IndexStore } from '../../src/queue/engine/index-store/index.ts';
 import type { ReplicaLog } from '../../storage/index.ts';
-import { accept, flip, leaderOf, ONE, spoil, storedBatches, UNCACHED } from './gap-rig.ts';
+import { accept, flip, leaderOf, ONE, spoil, startAgain, storedBatches, UNCACHED } from './gap-rig.ts';
 import { withClient } from './job-rig.ts';
 
 const OPTIONS = { ...ONE, settings: [...ONE.settings, 'log.retention.check.interval.ms=1000'] };
@@ -108,11 +109,11 @@ it('gives up no expired hole of a fanout while a replica is away', () =>
     await cluster.wait(cluster.stop((leader % 3) + 1));
     await spoil(stage, 'q', [offset]);
     const partition = cluster.replica(leader, 'q', 0);
-    partition.queueHooks.onRewritten();
+    for (const node of cluster.numbers()) cluster.replica(node, 'q', 0)?.queueHooks.onRewritten();
     await cluster.run(5000);
     const { integrity } = partition.replica.log;
     const narrow = vi.spyOn(integrity, 'narrow');
-    await run(leaderOf(stage, 'q').losses.expire(partition, Number.MAX_SAFE_INTEGER));
+    await run(leaderOf(stage, 'q').queueHoles.expire(partition, Number.MAX_SAFE_INTEGER));
     expect(narrow).toHaveBeenCalled();
     expect(integrity.holes).toHaveLength(1);
   }));
@@ -126,7 +127,7 @@ it('keeps a hole if retention is raised while the replicas are asked', () =>
     const narrow = vi.spyOn(integrity, 'narrow').mockImplementationOnce(async () => {
       await stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '-1' }]);
     });
-    await run(leaderOf(stage, 'q').losses.expire(partition(), Number.MAX_SAFE_INTEGER));
+    await run(leaderOf(stage, 'q').queueHoles.expire(partition(), Number.MAX_SAFE_INTEGER));
     expect(narrow).toHaveBeenCalled();
     expect(integrity.holes).toHaveLength(1);
   }));
@@ -229,11 +230,96 @@ describe('an erasure names the damage, and succeeds after the recovery, if the h
       await spoil(stage, 'q', [storedBatches(stage, 1, 'q').find(({ size }) => size > 5000).baseOffset]);
       await expectAdvice({ ...rig, erase: () => run(queue.purge({ eraseHistory: true })) });
     }));
-
-  it('a batch that the index has to replay', () =>
-    withMessages('queue', {}, {}, async (rig) => {
-      await spoil(rig.stage, 'q', [rig.at.b]);
-      rig.partition().queueHooks.onRewritten();
-      await expectAdvice(rig);
-    }));
 });
+
+it('gives up the hole at which an index waits for a purge with an erasure, but for neither alone', () =>
+  withMessages('queue', {}, {}, async ({ stage, run, at, sender, partition, erase, letters }) => {
+    await spoil(stage, 'q', [at.b]);
+    partition().queueHooks.onRewritten();
+    await expect(run(sender.purge())).rejects.toThrow(ADVICE);
+    const erased = leaderOf(stage, 'q').operations.internal.run('eraseHistory', { topic: 'q' }, {});
+    expect((await run(erased)).message).toMatch(ADVICE);
+    expect(await erase()).toBe(2);
+    expect(partition().logStart).toBeGreaterThan(at.c);
+    await run(sender.send('d'));
+    expect(await letters(sender)).toBe('d');
+  }));
+
+it.each([false, true])('an erasure keeps the schedule of a queue that is reindexed (restart: %s)', (restart) =>
+  withMessages('queue', {}, {}, async ({ stage, cluster, run, sender, partition, erase }) => {
+    const { logEnd } = partition();
+    await run(sender.schedule('yearly', '@yearly', 'tick'));
+    await run(sender.send('d'.padEnd(20_000)));
+    await spoil(stage, 'q', [logEnd]);
+    await run(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'queue.order', value: 'key' }]));
+    if (restart) {
+      await cluster.wait(cluster.stop(1));
+      await startAgain(stage, 'q');
+    }
+    await (restart ? expect(erase()).rejects.toThrow(ADVICE) : expect(erase()).resolves.toBe(4));
+    expect([...partition().queueHooks.state.notes.keys()]).toContain('schedule/yearly');
+  }),
+);
+
+describe.each(['queue', 'fanout'])('a %s frees its log, and keeps a damaged schedule', (kind) => {
+  const withSchedule = (nodes, config, damage) =>
+    withClient({ ...OPTIONS, nodes }, async ({ stage, cluster, client, run }) => {
+      const sender = await run(client[kind]('q', { config }));
+      await run(sender.send('a'));
+      const partition = () => cluster.replica(cluster.leader('q', 0) ?? 1, 'q', 0);
+      const schedule = partition().logEnd;
+      await run(sender.schedule('yearly', '@yearly', 'tick'));
+      await damage(stage, schedule, async () => (await run(sender.send('b'.padEnd(20_000)))).offset);
+      const { logEnd } = partition();
+      if (kind === 'queue') await run(sender.purge({ eraseHistory: true }));
+      else await run(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '1000' }]));
+      await cluster.until(() => partition().logStart >= logEnd, 60_000, 'the holes are deleted');
+      await cluster.run(1000);
+      for (const node of cluster.numbers()) cluster.replica(node, 'q', 0).queueHooks.onRewritten();
+      expect(await run(sender.schedules())).toMatchObject([{ name: 'yearly' }]);
+    });
+
+  it.each(['isr', 'quorum'])("that only the last follower's index has (%s)", (replication) =>
+    withSchedule(3, { replication }, async (stage, schedule, send) => {
+      const { cluster } = stage;
+      await send();
+      await spoil(stage, 'q', [schedule]);
+      for (const node of cluster.record('q', 0).replicas.slice(0, 2))
+        cluster.replica(node, 'q', 0).queueHooks.onRewritten();
+    }),
+  );
+
+  it.each(['the same', 'a later'])('that its index read before it stopped in %s hole', (hole) =>
+    withSchedule(1, {}, async (stage, schedule, send) => {
+      if (hole === 'a later') await send();
+      await stage.cluster.run(3000);
+      const write = vi.spyOn(IndexStore.prototype, 'write').mockResolvedValue(false);
+      await spoil(stage, 'q', [schedule, await send()], true);
+      write.mockRestore();
+    }),
+  );
+});
+
+it('keeps an expired hole below level 5, where the follower that has indexed it cannot be preferred', () =>
+  withClient({ nodes: 3, settings: [...OPTIONS.settings, 'feature.level.initial=4'] }, async (rig) => {
+    const { stage, cluster, client, run } = rig;
+    const fanout = await run(client.fanout('q'));
+    await spoil(stage, 'q', [(await run(fanout.send('a'.padEnd(20_000)))).offset]);
+    const partition = cluster.replica(cluster.leader('q', 0), 'q', 0);
+    partition.queueHooks.onRewritten();
+    await cluster.run(2000);
+    await run(leaderOf(stage, 'q').queueHoles.expire(partition, Number.MAX_SAFE_INTEGER));
+    expect(partition.replica.log.integrity.holes).toHaveLength(1);
+  }));
+
+it('rebuilds no index for a new subscription while a later hole would stop it', () =>
+  withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, sender, partition }) => {
+    await spoil(stage, 'q', [at.a, at.c]);
+    const late = sender.subscribe('h', { from: 'earliest' });
+    const { log } = partition().replica;
+    const target = vi.spyOn(log, 'retentionTarget').mockReturnValue(at.b);
+    await cluster.run(8000);
+    expect(log.integrity.holes).toHaveLength(2);
+    target.mockReturnValue(at.c + 1);
+    await run(late);
+  }));

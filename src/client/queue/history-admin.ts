@@ -108,7 +108,7 @@ export class HistoryAdmin {
     const { schema } = API_TABLE.queueEraseHistory;
     const timeoutMs = this.#kafka.requestTimeoutMs + ERASE_WAIT_MS;
     await this.#call(schema, 'erase the history of', (node) =>
-      this.#kafka.on(node, schema, { ...this.#named, validateOnly }, timeoutMs),
+      this.#kafka.on(node, schema, { ...this.#named, validateOnly, beforePurge: validateOnly }, timeoutMs),
     );
   }
 

@@ -340,7 +340,14 @@ const COMMAND = union<JsonCommand>({
     partitions: nullable(list(object({ topic: text, partition: whole }))),
   }),
   'reassign-partitions': object({
-    partitions: list(object({ topic: text, partition: whole, replicas: nullable(list(whole)) })),
+    partitions: list(
+      object({
+        topic: text,
+        partition: whole,
+        replicas: nullable(list(whole)),
+        expected: optional(object({ topicId: text, version: whole })),
+      }),
+    ),
     allowReplicationFactorChange: flag,
   }),
   'raise-feature-level': object({ level: whole, validateOnly: flag }),

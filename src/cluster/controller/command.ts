@@ -47,7 +47,7 @@ export interface LogReport {
   readonly lossy: boolean;
   /** It cannot be used. Unless it is lossy too, it is only blocked. */
   readonly failed: boolean;
-  /** A rebuild has shortened it, and it does not know that it has caught up. From feature level 5. */
+  /** A rebuild has shortened it, and it does not know that it has caught up. Below feature level 5, `lossy` means only that. */
   readonly rebuilding?: true;
 }
 
@@ -278,6 +278,8 @@ export interface ReassignPartitions {
     readonly partition: number;
     /** Unchecked node ids. Null cancels the reassignment. */
     readonly replicas: readonly number[] | null;
+    /** From feature level 5: refuse it if the partition has changed. A node's own request must not undo an operator's. */
+    readonly expected?: { readonly topicId: string; readonly version: number };
   }[];
   readonly allowReplicationFactorChange: boolean;
 }

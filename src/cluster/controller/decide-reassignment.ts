@@ -59,6 +59,9 @@ export function decideReassignPartitions(
     if (topic === undefined || partition === undefined)
       return refuse(refusal('unknown-partition', `${nameOf(item)} does not exist`));
     if (twice.has(nameOf(item))) return refuse(refuseRepeated(nameOf(item)));
+    const { topicId, version } = item.expected ?? partition;
+    if (topicId !== topic.id || version !== partition.version)
+      return refuse(refusal('stale-version', `${nameOf(item)} has changed`));
     const target = targetOf(image, topic, partition, item, command.allowReplicationFactorChange);
     if ('reason' in target) return refuse(target);
     const current = partition.reassignment ?? { original: partition.replicas, target: partition.replicas };

@@ -57,6 +57,7 @@ export const queueEraseHistory = {
   key: 21_032,
   name: 'QueueEraseHistory',
   ...FIRST,
-  request: { topic: 'string', group: 'string', validateOnly: 'bool' },
+  versions: [0, 1],
+  request: { topic: 'string', group: 'string', validateOnly: 'bool', beforePurge: 'bool 1+ = false' },
   response: STATUS,
 } as const satisfies ApiSchema;

@@ -26,7 +26,7 @@ import type { GapPlan, LastBatch } from './gap-planner.ts';
 import type { GapWriter } from './gap-writer.ts';
 import { refused } from './loss-outcome.ts';
 import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
-import { areWithin, findInterrupted, planGaps } from './plan-gaps.ts';
+import { areWithin, findInterrupted, planFrom, planGaps } from './plan-gaps.ts';
 import { isUncommitted } from './unfilled-holes.ts';
 
 const STEP_BYTES = 8 << 20;
@@ -36,13 +36,18 @@ interface Place {
   readonly index: number;
 }
 
-interface Request extends Place, LossOptions {
-  /** Retention asks, not an operator: only the holes below this offset are given up. */
-  readonly expiredEnd?: number;
-}
+interface Request extends Place, LossOptions {}
 
-/** The last step before gaps up to `end` are accepted. False keeps the holes. */
-type Confirm = (end: number) => Promise<boolean>;
+/** Retention or an erasure asks, not an operator. */
+export interface Release {
+  readonly cause: 'expired' | 'erased';
+  /** Only the holes that end by `end` are given up, and only from `base` on. */
+  readonly base: number;
+  readonly end: number;
+  readonly skipsVerify: boolean;
+  /** The last step before the plan is accepted. False keeps the holes. */
+  readonly confirm: (plan: GapPlan) => Promise<boolean>;
+}
 
 const place = { topicId: isName, index: isWhole };
 const isGap = hasFields({ base: isWhole, end: isWhole, term: isWhole });
@@ -115,29 +120,11 @@ export class GapRecovery {
     return result.code === 'unsupported' ? noLoss(leader) : refused(503, `leader ${leader}: ${result.message}`);
   }
 
-  /**
-   * A topic with subscriptions moves its log start only when its index has read the whole log. So the leader gives up a hole that
-   * stops the index once retention would delete it. Call this while every replica answers that it lacks the holes.
-   */
-  async expire(partition: Partition, wallNow: number): Promise<void> {
-    const { id, settings, replica, queueHooks } = partition;
-    if (partition.leading === null || settings.queue !== 'subscriptions' || partition.isHeld) return;
-    const target = (): number => replica.log.retentionTarget(wallNow, partition.highWatermark) ?? 0;
-    const expiredEnd = target();
-    const isStopped = replica.log.integrity.holes.some(
-      (hole) => hole.end <= expiredEnd && queueHooks?.waitsAt(hole) === true,
-    );
-    if (!isStopped || this.#running.has(partition)) return;
-    const { topicId, topic, index } = id;
-    const confirm: Confirm = async (end) =>
-      (await queueHooks?.repeatState(end)) === true && !partition.isHeld && end <= target();
-    const outcome = await this.#serve({ topicId, index, skipsVerify: true, unasked: [], expiredEnd }, confirm);
-    if (outcome.kind === 'refused')
-      this.#ports.sink.log('warn', 'retention cannot pass damage yet', {
-        topic,
-        partition: index,
-        reason: outcome.error,
-      });
+  /** Null: a recovery is running. */
+  async release(partition: Partition, release: Release): Promise<LossOutcome | null> {
+    const { topicId, index } = partition.id;
+    if (this.#running.has(partition)) return null;
+    return this.#serve({ topicId, index, skipsVerify: release.skipsVerify, unasked: [] }, release);
   }
 
   #online({ topicId, index }: Place): Partition | null {
@@ -145,13 +132,13 @@ export class GapRecovery {
     return partition?.failed === null ? partition : null;
   }
 
-  async #serve(request: Request, confirm?: Confirm): Promise<LossOutcome> {
+  async #serve(request: Request, release?: Release): Promise<LossOutcome> {
     const partition = this.#online(request);
     if (partition?.leading == null) return changed();
     if (this.#running.has(partition)) return refused(503, 'a recovery of this partition is running: retry later');
     this.#running.add(partition);
     try {
-      return await this.#recover(partition, partition.leading.term, request, confirm);
+      return await this.#recover(partition, partition.leading.term, request, release);
     } catch (error) {
       const failure = failureOf(error);
       if (failure === null) throw error;
@@ -161,13 +148,13 @@ export class GapRecovery {
     }
   }
 
-  async #recover(partition: Partition, term: number, request: Request, confirm?: Confirm): Promise<LossOutcome> {
+  async #recover(partition: Partition, term: number, request: Request, release?: Release): Promise<LossOutcome> {
     const { image, gaps, self } = this.#ports;
     const topic = image().topicsById.get(request.topicId);
     const replicas = topic?.partitions[request.index]?.replicas ?? [];
     const unwritten = await gaps.write(partition, gapsOf(topic, request.index));
     if (unwritten !== null) return refused(500, `an accepted gap cannot be written: ${unwritten}`);
-    const damage = await this.#findDamage(partition, replicas, request);
+    const damage = await this.#findDamage(partition, replicas, request, release);
     if ('kind' in damage) return damage;
     if (partition.leading?.term !== term) return changed();
     if (damage.holes.length === 0) return noLoss(self.node);
@@ -177,12 +164,16 @@ export class GapRecovery {
     const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
     const foreign = partition.replica.log.compactedEnd === 0 ? [] : await this.#interruptedOn(followers, request);
     if (foreign === null || partition.leading?.term !== term) return changed();
-    const plan = await planGaps(partition, damage.holes, foreign, damage.unasked.length > 0);
-    if (plan === null) return changed();
+    const whole = await planGaps(partition, damage.holes, foreign, damage.unasked.length > 0);
+    if (whole === null) return changed();
+    const plan = planFrom(whole, release?.base ?? 0);
+    if (plan === null) return refused(409, 'a transaction was open at the damage: run `flotilla partition recover`');
     const loss = describeLoss(self.node, partition, damage, plan);
     if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
-    if ((await confirm?.(plan.gaps.at(-1)?.end ?? 0)) === false || partition.leading?.term !== term) return changed();
-    return this.#giveUp(partition, term, followers, plan, loss, request);
+    if ((await release?.confirm(plan)) === false)
+      return refused(503, 'an index may hold the last copy of the damaged range, or the range is still needed');
+    if (partition.leading?.term !== term) return changed();
+    return this.#giveUp(partition, term, followers, plan, loss, release);
   }
 
   /** A follower that has compacted less may have transactions that the leader no longer sees. */
@@ -196,6 +187,7 @@ export class GapRecovery {
     partition: Partition,
     replicas: readonly NodeId[],
     request: Request,
+    release?: Release,
   ): Promise<Damage | LossOutcome> {
     const { rpc, repairs, self } = this.#ports;
     const { group, log } = partition.replica;
@@ -224,7 +216,7 @@ export class GapRecovery {
         'a damaged batch is uncommitted, and the next leader will truncate it: nothing was given up, retry',
       );
     return {
-      holes: repair.holes.filter(({ end }) => end <= (request.expiredEnd ?? end)),
+      holes: repair.holes.filter(({ end }) => end <= (release?.end ?? end)),
       unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
     };
   }
@@ -235,7 +227,7 @@ export class GapRecovery {
     followers: readonly NodeId[],
     { gaps }: GapPlan,
     loss: LossAccepted,
-    { expiredEnd }: Request,
+    release?: Release,
   ): Promise<LossOutcome> {
     const { image, client, rpc, sink, store } = this.#ports;
     const { topicId, topic, index } = partition.id;
@@ -256,9 +248,9 @@ export class GapRecovery {
       if (answer.kind === 'refused')
         return refused(answer.refusal.reason === 'invalid-request' ? 409 : 503, answer.refusal.message);
     }
-    if (expiredEnd === undefined) this.accepted += 1;
+    if (release === undefined) this.accepted += 1;
     const offsets = loss.gaps.map(({ firstOffset, endOffset }) => `${firstOffset}-${endOffset - 1}`).join();
-    const message = expiredEnd === undefined ? 'data loss accepted by an operator' : 'expired damage given up';
+    const message = release === undefined ? 'data loss accepted by an operator' : `${release.cause} damage given up`;
     sink.log('error', message, { topic, partition: index, ...loss.lost, offsets });
     const error = await this.#ports.gaps.write(partition, gaps);
     if (error !== null)

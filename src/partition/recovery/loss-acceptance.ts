@@ -29,7 +29,7 @@ export interface LossAcceptancePorts {
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly sink: LogSink;
   readonly hosting: Pick<Hosting, 'partition' | 'salvage' | 'stageOf'>;
-  readonly recovery: Pick<GapRecovery, 'expire' | 'run' | 'accepted'>;
+  readonly recovery: Pick<GapRecovery, 'run' | 'accepted'>;
   readonly image: () => MetadataImage;
   readonly waiters: Pick<ImageWaiters, 'until'>;
   readonly store: Pick<Store, 'checkpoint'>;
@@ -54,11 +54,6 @@ export class LossAcceptance {
   /** Losses that an operator has accepted since the start of the node. */
   get salvaged(): number {
     return this.#salvaged + this.#ports.recovery.accepted;
-  }
-
-  /** See `GapRecovery.expire`. */
-  expire(partition: Partition, wallNow: number): Promise<void> {
-    return this.#ports.recovery.expire(partition, wallNow);
   }
 
   assess(topicName: string, index: number): Promise<Answer> {

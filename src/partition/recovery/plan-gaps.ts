@@ -30,6 +30,12 @@ export async function planGaps(
   );
 }
 
+/** The part of the plan from `base` on. Null if it needs a marker below that. */
+export function planFrom({ gaps, withheld }: GapPlan, base: number): GapPlan | null {
+  if (gaps.some((gap) => gap.base < base && gap.marker !== null)) return null;
+  return { withheld, gaps: gaps.flatMap((gap) => (gap.end <= base ? [] : { ...gap, base: Math.max(gap.base, base) })) };
+}
+
 export function findInterrupted(partition: Partition): Promise<readonly LastBatch[] | null> {
   return readAround(partition, partition.replica.log.integrity.holes, [], ({ interrupted }) => interrupted);
 }

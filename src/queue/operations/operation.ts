@@ -1,5 +1,6 @@
 /** The form of a queue operation. `run.ts` applies its fields in the order in which they are declared here. */
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import type { QueueHoles } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Action, Operation as AclOperation, RequestAccess } from '../../security/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
@@ -10,6 +11,7 @@ export interface OperationContext extends AdminContext, Pick<Ports, 'clock' | 'l
   readonly dataDirectory: string;
   readonly image: () => MetadataImage;
   readonly engine: QueueEngine;
+  readonly holes: Pick<QueueHoles, 'beforeErasure'>;
   readonly queues: NodeQueues;
 }
 

@@ -19,6 +19,14 @@ export function coversRange(gaps: readonly GapRange[], base: number, end: number
   return base >= end || gaps.some((gap) => gap.base <= base && end <= gap.end);
 }
 
+/** Whether a state has yet to read a gap that begins at `base`, or has read it as a gap. */
+export function isUnaffected(
+  state: { readonly end: number; readonly gaps: readonly GapRange[] },
+  base: number,
+): boolean {
+  return state.end <= base || coversRange(state.gaps, base, base + 1);
+}
+
 export function needsSalvage(
   gaps: readonly GapRange[],
   notes: ReadonlyMap<string, Uint8Array>,

@@ -32,9 +32,10 @@ import { PartitionState } from './partition-state.ts';
 import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './partition-state.ts';
 import { batchFit, delayedCount, refuseMessages, valueSizes } from './publish-check.ts';
 import { PublishGate } from './publish-gate.ts';
-import { coversRange, needsSalvage, salvagedNote } from './queue-gaps.ts';
+import { coversRange, isUnaffected, needsSalvage, salvagedNote } from './queue-gaps.ts';
 import type { GapRange } from './queue-gaps.ts';
 import { Reclaimer } from './reclaimer.ts';
+import { SCHEDULE_NOTE } from './schedule-notes.ts';
 import { endsUnsealed } from './seal.ts';
 
 const READ_BYTES = byteCount(512 << 10);
@@ -131,6 +132,10 @@ export class QueuePartition implements QueueHooks {
     return this.#loaded?.state ?? null;
   }
 
+  get indexedEnd(): number | null {
+    return this.state?.applied ?? null;
+  }
+
   whenLeader(): Promise<PartitionLeader | null> {
     if (this.#leader !== null || this.#partition.leading === null || this.#waitsAtHole())
       return Promise.resolve(this.#leader);
@@ -223,8 +228,10 @@ export class QueuePartition implements QueueHooks {
   }
 
   repeatState(end: number): Promise<boolean> {
-    if (this.state !== null && this.state.applied < end) return Promise.resolve(true);
-    return this.#reclaimer?.repeatState(end) ?? Promise.resolve(false);
+    if (this.#reclaimer !== null) return this.#reclaimer.repeatState(end);
+    const { state } = this;
+    const hasSchedules = [...(state?.notes.keys() ?? [])].some((key) => key.startsWith(SCHEDULE_NOTE));
+    return Promise.resolve(this.#waitsAtHole() && state?.dedupe === null && !hasSchedules);
   }
 
   onGap({ base, end }: GapRange): void {
@@ -232,7 +239,11 @@ export class QueuePartition implements QueueHooks {
     if (this.#loaded !== null && !this.#hasReplayed(this.#loaded.state, base, end)) this.onRewritten();
   }
 
-  onRewritten(): void {
+  onRewritten(from?: number): void {
+    const { state } = this;
+    // An index that never read the old records stays: it may be the last copy of an earlier hole. Only a read under way is outdated.
+    this.#truncations += 1;
+    if (from !== undefined && state !== null && isUnaffected(state, from)) return;
     this.#reload('records of the log were given up');
   }
 
@@ -499,7 +510,7 @@ export class QueuePartition implements QueueHooks {
 
   /** The leader starts once it has applied this record. */
   #salvage(state: PartitionState): void {
-    if (state.lagging() !== null) return;
+    if (state.lagging(this.#isInHole) !== null) return;
     const { salvage, clock } = this.#options;
     const bytes = buildQueueControl([...salvage(state), salvagedNote(state.gaps)], clock.wallNow());
     const { kind } = this.#partition.replica.propose([{ bytes, offsets: 1 }]);

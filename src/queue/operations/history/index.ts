@@ -176,6 +176,11 @@ export class HistoryService {
     return mapResult(await onPartitions({ topic }, (to) => this.#calls.erase(to, { group })), () => null);
   }
 
+  async unblock({ topic, group, context }: Call): Promise<Result> {
+    if (group !== QUEUE_GROUP || context.image().featureLevel < FeatureLevel.V5) return OK;
+    return mapResult(await onPartitions({ topic }, (to) => this.#calls.unblock(to, null)), () => null);
+  }
+
   async #ranges(topic: Topic, group: string): Promise<Result<readonly Range[]>> {
     const bounds = await onPartitions({ topic }, (to) => this.#calls.bounds(to, { group }));
     if (bounds.kind === 'error') return bounds;
@@ -221,11 +226,20 @@ export const replay: Operation<ReplayOptions, ReplayProgress, HistoryService> = 
   },
 };
 
+export interface EraseOptions {
+  readonly validateOnly?: boolean;
+  /** With `validateOnly`: a purge and the erasure follow, so lost messages that would stop them may be given up. */
+  readonly beforePurge?: boolean;
+}
+
 /** Makes the finished messages unreadable. */
-export const eraseHistory: Operation<{ readonly validateOnly?: boolean }, null, HistoryService> = {
+export const eraseHistory: Operation<EraseOptions, null, HistoryService> = {
   permission: { topic: 'delete', topicWithGroup: 'read', group: 'delete', withoutVhostGrants: true },
   level: LEVEL,
   service: HistoryService,
-  run: async (call, { validateOnly }, service) => (validateOnly === true ? OK : service.erase(call)),
+  async run(call, { validateOnly, beforePurge }, service) {
+    if (validateOnly !== true) return service.erase(call);
+    return beforePurge === true ? service.unblock(call) : OK;
+  },
   audit: { change: ({ validateOnly }) => (validateOnly === true ? null : 'erase the history of') },
 };

@@ -54,6 +54,8 @@ export interface HistoryCalls {
     { readonly replayed: number; readonly skipped: number; readonly next: number | null }
   >;
   readonly erase: Call<InGroup, null>;
+  /** From feature level 5. Resolves once no hole stops the index of a queue that is about to be purged and erased. */
+  readonly unblock: Call<null, null>;
 }
 
 const STILL_STORED = 'the history is erased, but its records are still in the log';
@@ -77,7 +79,7 @@ const REQUESTS = {
   'history-erase': hasFields(IN_GROUP),
 };
 
-export function defineHistoryCalls({ queues, engine, clock, image }: OperationContext): HistoryCalls {
+export function defineHistoryCalls({ queues, engine, holes, clock, image }: OperationContext): HistoryCalls {
   /** `serve` resolves to null if the subscription is no longer served. */
   const define = <Request extends InGroup, Response>(
     method: keyof typeof REQUESTS,
@@ -123,6 +125,12 @@ export function defineHistoryCalls({ queues, engine, clock, image }: OperationCo
       );
       if (outcome === null) return null;
       return outcome.kind === 'replayed' ? ok(outcome) : errorOfRefusal(outcome);
+    }),
+    unblock: queues.leaders.define('history-unblock', async (partition) => {
+      if (partition.settings.queue !== 'queue') return OK;
+      if ((await engine.whenLeader(partition))?.subscription(QUEUE_GROUP) != null) return OK;
+      const isPassing = engine.lastingDamage(partition).isLost && (await holes.beforeErasure(partition));
+      return blameDamage(engine, partition, LEADERSHIP_LOST, isPassing ? 'unavailable' : 'conflict');
     }),
     erase: define('history-erase', async (history, { group }, partition) => {
       const outcome = await history.erase(group);
