@@ -77,7 +77,7 @@ await runSuite({
     },
     'terraform/rabbitmq_topic_permissions': {
       outcome: [501, 501, 404, 404, 404],
-      reason: 'ACLs cannot restrict routing keys',
+      reason: 'routing keys are restricted only by ACLs',
     },
     'terraform/rabbitmq_queue plain': {
       outcome: [201, 204, ['plain', 'N/prod', true, false, {}], 204, 404],

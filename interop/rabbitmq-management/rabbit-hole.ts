@@ -28,7 +28,7 @@ await runSuite({
     },
   },
   differences: {
-    ...failing('ACLs cannot restrict routing keys', [
+    ...failing('routing keys are restricted only by ACLs', [
       'GET /topic-permissions > returns decoded response',
       'GET /users/{name}/topic-permissions > returns decoded response',
       'PUT /topic-permissions/{vhost}/{user} > updates topic permissions',

@@ -56,6 +56,7 @@ function aclCommands(acl: Command, on: On): void {
   const add = examples(common(change('add', 'add ACLs')), [
     'acl add --principal alice --operation write --topic orders',
     'acl add --principal bob --operation read --topic shop. --group shop. --prefixed',
+    'acl add --principal carol --operation read --topic exchange:amq.topic:prices',
   ]);
   on(add, async (context, _args, options) => (await load()).aclAdd(context, options));
   const remove = change('remove', 'remove the matching ACLs').option('--dry-run', 'only show what would be removed');

@@ -33,7 +33,7 @@ export { errorGroupKey } from './error-groups.ts';
 export type { ErrorText } from './error-groups.ts';
 export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';
 export type { Backoff } from './backoff.ts';
-export { FILTER_LIMITS } from './filter/filter.ts';
+export { FILTER_LIMITS, filterHeaders, selectorBytesMax } from './filter/filter.ts';
 export type { Filter, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';
 export { compileTagFilter } from './filter/tag-filter.ts';
@@ -48,6 +48,7 @@ export {
 } from './forward-id.ts';
 export type { ForwardId, ForwardSequence } from './forward-id.ts';
 export {
+  DERIVED_PROPERTIES,
   fromJmsPriority,
   isJmsField,
   JMS_DEFAULT_PRIORITY,
@@ -56,6 +57,7 @@ export {
   JMS_PROPERTY_PREFIX,
   jmsPropertyHeader,
   jmsTypeLabel,
+  KEY_PROPERTY,
   toJmsPriority,
 } from './jms-fields.ts';
 export { describeBatchFit, readBatchFit } from './batch-fit.ts';

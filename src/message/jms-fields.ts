@@ -34,6 +34,14 @@ export const JMS_DIALECT_FIELDS: ReadonlyMap<string, string> = new Map([
   ['JMSXGroupSeq', 'JMSXGroupSeq'],
 ]);
 
+/** Clients and filters see the record key under this name. */
+export const KEY_PROPERTY = 'flotilla-key';
+
+/** Properties that no header of their name holds. Consumers and filters see the first of these headers that is set. */
+export const DERIVED_PROPERTIES: ReadonlyMap<string, readonly string[]> = new Map([
+  ['dlqDeliveryFailureCause', [HEADERS.deadLetterError, HEADERS.deadLetterReason]],
+]);
+
 const FIELD_HEADERS: ReadonlySet<string> = new Set([
   'message-id',
   'correlation-id',

@@ -54,9 +54,14 @@ export class AclIndex {
     return result;
   }
 
+  /** The ACLs that allow or deny the caller this operation, on any resource. */
+  aclsOf(caller: Caller, operation: Operation, type: ResourceType): readonly Acl[] {
+    return applicable(this.#indexOf(type).byPrincipal, caller, operation);
+  }
+
   /** One resource name for each ACL that allows the operation, or denies it. Another ACL may still cover it. */
   namesOf(caller: Caller, operation: Operation, type: ResourceType, wanted: Acl['permission']): readonly string[] {
-    return applicable(this.#indexOf(type).byPrincipal, caller, operation)
+    return this.aclsOf(caller, operation, type)
       .filter(({ permission }) => permission === wanted)
       .map(({ name, pattern }) => (pattern === 'prefixed' ? `${name}\0` : name));
   }

@@ -1,9 +1,11 @@
 /** Decides whether a caller may perform an operation on a resource. Every protocol asks here. */
-import { describeAcl, VHOST_RESOURCE } from '../cluster/metadata/index.ts';
+import { describeAcl, parseExchangeResource, VHOST_RESOURCE } from '../cluster/metadata/index.ts';
 import type { Acl, Operation, ResourceType } from '../cluster/metadata/index.ts';
 import { AclIndex } from './acl-index.ts';
 import type { AclMatch } from './acl-index.ts';
 import type { AuditLog } from './audit-log.ts';
+import { indexKeyAcls } from './key-acls.ts';
+import type { KeyAcls } from './key-acls.ts';
 import type { Caller } from './principal.ts';
 import { coversVhost, operationOf, vhostQuestion } from './vhost-access.ts';
 import type { Action } from './vhost-access.ts';
@@ -34,6 +36,7 @@ interface Indexes {
   readonly all: AclIndex;
   /** Only the ACLs on virtual hosts, so that `*` and short prefixes do not match their names. Null if there are none. */
   readonly inVhosts: AclIndex | null;
+  readonly keys: ReadonlyMap<string, KeyAcls>;
 }
 
 const isDeny = (match: AclMatch): boolean => typeof match !== 'string' && match.permission === 'deny';
@@ -131,10 +134,25 @@ export class Authorizer {
     return { allowed: by === 'no-acls' && this.#settings.allowIfNoAcl, by };
   }
 
-  /** A deny on either name beats any allow. Otherwise an ACL on the stored name decides first. */
+  /** An ACL on an exchange covers all its routing keys. A deny on the exchange or on a key beats any allow. */
   #match(caller: Caller, action: Action, type: ResourceType, name: string): AclMatch | 'not-ready' {
     const indexes = this.#indexes();
     if (indexes === null) return 'not-ready';
+    const resource = type === 'topic' ? parseExchangeResource(name) : null;
+    const keys = resource === null ? undefined : indexes.keys.get(resource.exchange);
+    if (resource === null || (action !== 'read' && action !== 'write')) {
+      const named = this.#matchName(indexes, caller, action, type, name);
+      const isImplied = action === 'describe' && resource?.key === null && typeof named === 'string';
+      return isImplied ? (keys?.describeGrant(caller) ?? named) : named;
+    }
+    const whole = this.#matchName(indexes, caller, action, type, resource.exchange);
+    if (keys === undefined || isDeny(whole)) return whole;
+    const byKey = keys.match(caller, action, resource.key);
+    return typeof byKey !== 'string' || whole === 'no-acls' ? byKey : whole;
+  }
+
+  /** A deny on either name beats any allow. Otherwise an ACL on the stored name decides first. */
+  #matchName(indexes: Indexes, caller: Caller, action: Action, type: ResourceType, name: string): AclMatch {
     const direct = indexes.all.match(caller, operationOf(action), type, name);
     if (isDeny(direct) || indexes.inVhosts === null || type !== 'topic' || this.#isPlainTopic(name)) return direct;
     const question = vhostQuestion(action, name);
@@ -152,6 +170,7 @@ export class Authorizer {
         acls,
         all: new AclIndex(acls.values()),
         inVhosts: inVhosts.length > 0 ? new AclIndex(inVhosts) : null,
+        keys: indexKeyAcls(acls.values()),
       };
     }
     return this.#cached;

@@ -54,8 +54,8 @@ export class RequestAccess {
   }
 
   /** Audits nothing: for listings, and for the first of two alternatives. */
-  allows(operation: Operation, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
-    return this.#explain(operation, type, name).allowed;
+  allows(action: Action, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
+    return this.#explain(action, type, name).allowed;
   }
 
   /** Whether it is a permission on a virtual host that allows it. RabbitMQ's stricter rules then apply. */

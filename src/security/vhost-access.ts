@@ -4,7 +4,13 @@
  * They differ from those of topics. Write on a queue allows binding it, and not sending to it, which needs write on `amq.default`.
  * A purge needs read.
  */
-import { queueOfStoredName, VHOST_RESOURCE, vhostResource, vhostTopicPrefix } from '../cluster/metadata/index.ts';
+import {
+  EXCHANGE_RESOURCE,
+  queueOfStoredName,
+  VHOST_RESOURCE,
+  vhostResource,
+  vhostTopicPrefix,
+} from '../cluster/metadata/index.ts';
 import type { Acl, Operation } from '../cluster/metadata/index.ts';
 
 /**
@@ -18,7 +24,6 @@ export interface VhostQuestion {
   readonly name: string;
 }
 
-const EXCHANGE = 'exchange:';
 const DEFAULT_EXCHANGE = 'amq.default';
 
 /** What an ACL on the stored name must allow. */
@@ -30,8 +35,8 @@ export function operationOf(action: Action): Operation {
 
 /** Null if `resource` belongs to no virtual host. */
 export function vhostQuestion(action: Action, resource: string): VhostQuestion | null {
-  const isExchange = resource.startsWith(EXCHANGE);
-  const found = queueOfStoredName(isExchange ? resource.slice(EXCHANGE.length) : resource);
+  const isExchange = resource.startsWith(EXCHANGE_RESOURCE);
+  const found = queueOfStoredName(isExchange ? resource.slice(EXCHANGE_RESOURCE.length) : resource);
   if (found === null || action === 'create-topic') return null;
   const { vhost, name, isTruncated } = found;
   // Dead letters that go there by their own key could reach any Kafka topic.
@@ -48,6 +53,6 @@ export function coversVhost({ name, pattern }: Acl, vhost: string): boolean {
     name.startsWith(start) || (pattern === 'prefixed' && start.startsWith(name));
   if (name.startsWith(VHOST_RESOURCE)) return overlaps(vhostResource(vhost, ''));
   const prefix = vhostTopicPrefix(vhost);
-  if (prefix === '') return !/^(?:exchange:)?q--.+--/.test(name);
-  return name === '*' || overlaps(prefix) || overlaps(EXCHANGE + prefix);
+  if (prefix === '') return !/^(?:exchange:)?q--[^:]+--/.test(name);
+  return name === '*' || overlaps(prefix) || overlaps(EXCHANGE_RESOURCE + prefix);
 }

@@ -1,7 +1,7 @@
 /** Tag and SQL filters: truth tables, refusals with their positions, and LIKE against a regular expression. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { compileSqlFilter, compileTagFilter, textHeader } from '../../src/message/index.ts';
+import { compileSqlFilter, compileTagFilter, FILTER_LIMITS, textHeader } from '../../src/message/index.ts';
 
 const MESSAGE = { n: '10', s: "it's 5%", yes: 'TRUE', id: '9007199254740993', 'x-y': 'z', 'flotilla-tag': 'paid' };
 
@@ -40,6 +40,11 @@ describe('SQL', () => {
     ['TRUE OR TRUE AND FALSE', true],
     ['missing IS NULL AND N IS NULL AND n IS NOT NULL', true],
     ['missing = 1', null],
+    ["n = '1' OR s = '10' OR (n = '2') OR N = '10'", null],
+    ["n = '1' OR s = '10' OR n <> '10' OR NOT n = '10' OR n = '10' AND FALSE", false],
+    ["n = '1' OR missing = 'a' OR (n = '10')", true],
+    ["n = '1' OR n = 10.0", true],
+    ["missing = 'a' OR missing = 'b'", null],
     ['missing = missing', null],
     ["missing NOT IN ('a')", null],
     ["missing NOT LIKE 'a'", null],
@@ -75,6 +80,14 @@ describe('SQL', () => {
     ['a'.repeat(8193), 'the limit is 8192'],
   ])('refusal %#', (sql, reason) => {
     expect(compileSqlFilter(sql)).toEqual({ kind: 'invalid', reason: expect.stringContaining(reason) });
+  });
+
+  test('a long selector may list many values, but not compute more than a stored filter', () => {
+    const compile = (sql: string) => compileSqlFilter(sql, FILTER_LIMITS.selectorBytes);
+    const values = Array.from({ length: 4500 }, (_each, at) => `'${at}'`);
+    for (const sql of [values.map((each) => `(n=${each})`).join(' OR '), `n IN (${values.join()})`])
+      expect(['4499', '4500'].map((n) => matches(compile(sql), { n }))).toEqual([true, false]);
+    expect(compile(`n${'+1'.repeat(4100)} = 1`)).toMatchObject({ reason: expect.stringContaining('more than 8192') });
   });
 
   test('LIKE agrees with a regular expression, also beyond 32 states', () => {

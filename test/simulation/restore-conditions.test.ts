@@ -90,6 +90,18 @@ it('restores users and definitions alone, without reading a log', () =>
     expect([await committedRecords(target, 't'), await offsetsOf(target, 'g')]).toEqual([['0:new'], []]);
   }));
 
+it.each([4, 5])('restores an ACL on a routing key only where every node enforces it: level %i', (level) =>
+  tell(ONE, async (stage) => {
+    const deny = acl('read', 'topic', 'exchange:amq.topic:payroll', { permission: 'deny' });
+    await stage.wait(sendMetadata(clientOf(stage), [[{ kind: 'acl-added', acl: deny }]]));
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement({ nodes: 1, settings: [`feature.level.initial=${level}`] });
+    const restored = backup.restore(target);
+    await (level === 5 ? restored : expect(restored).rejects.toThrow('below feature level 5'));
+    expect([...target.cluster.image().security.acls.values()]).toEqual(level === 5 ? [deny] : []);
+  }),
+);
+
 it('backs up around a partition without a leader, and restores the rest', () =>
   tell({ ...ONE, nodes: 3 }, async (stage) => {
     const { cluster } = stage;

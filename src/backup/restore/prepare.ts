@@ -3,8 +3,8 @@ import { Buffer } from 'node:buffer';
 import { AdminClient, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
-import { isAllowedAtLevel, isQuorumTopic } from '../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { invalidKeyAcl, isAllowedAtLevel, isQuorumTopic } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, MetadataRecord } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import { FEATURE_NAME, FeatureLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
@@ -77,6 +77,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
   });
   await requireQuorumLevel(client, plan);
   const checked = definitions.checkedEntries(plan);
+  await requireKeyAclLevel(client, checked.flat());
   // A release that reports no settings would drop the fields that it does not know, instead of refusing them.
   if (target.settings.length === 0 && checked.flat().some((record) => !isAllowedAtLevel(record, FeatureLevel.V3)))
     throw new BackupError(
@@ -159,15 +160,29 @@ async function scan(
     );
 }
 
-async function requireQuorumLevel(client: KafkaClient, { topics }: RestorePlan): Promise<void> {
-  const names = topics.filter(isQuorumTopic).map(({ name }) => name);
-  if (names.length === 0) return;
+async function hasLevel5(client: KafkaClient): Promise<boolean> {
   const request = { clientSoftwareName: 'flotilla', clientSoftwareVersion: THIS_SOFTWARE.version };
   const { finalizedFeatures } = await client.retry(() => client.any(API_TABLE.apiVersions.schema, request));
-  if (
-    finalizedFeatures.some(({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= FeatureLevel.V5)
-  )
-    return;
+  return finalizedFeatures.some(
+    ({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= FeatureLevel.V5,
+  );
+}
+
+/** An older node would store a deny on a routing key, and not enforce it. */
+async function requireKeyAclLevel(client: KafkaClient, records: readonly MetadataRecord[]): Promise<void> {
+  const isKeyAcl = (record: MetadataRecord): boolean =>
+    record.kind === 'acl-added' && invalidKeyAcl(record.acl, FeatureLevel.V4) !== null;
+  if (!records.some(isKeyAcl) || (await hasLevel5(client))) return;
+  throw new BackupError(
+    'refused',
+    'ACLs on routing keys cannot be restored below feature level 5',
+    'run `flotilla cluster upgrade`',
+  );
+}
+
+async function requireQuorumLevel(client: KafkaClient, { topics }: RestorePlan): Promise<void> {
+  const names = topics.filter(isQuorumTopic).map(({ name }) => name);
+  if (names.length === 0 || (await hasLevel5(client))) return;
   throw new BackupError(
     'refused',
     `replication=quorum cannot be restored below feature level 5: ${someOf(names)}`,

@@ -1,6 +1,15 @@
 /** `flotilla acl`: adds, removes and lists ACLs, and evaluates them with the same authorizer as the nodes. */
 import { refuseUnlessOk } from '../../client/index.ts';
-import { aclKey, decodeAcl, encodeAcl, encodeAclFilter, VHOST_RESOURCE } from '../../cluster/metadata/index.ts';
+import {
+  aclKey,
+  decodeAcl,
+  encodeAcl,
+  encodeAclFilter,
+  keyResource,
+  matchesFilter,
+  parseExchangeResource,
+  VHOST_RESOURCE,
+} from '../../cluster/metadata/index.ts';
 import type { Acl, AclFilter } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import { Authorizer, canonicalHost, describeVerdict, parseSuperUsers, vhostQuestion } from '../../security/index.ts';
@@ -43,7 +52,7 @@ export async function aclRemove(context: CliContext, options: AclOptions): Promi
 
 export async function aclList(context: CliContext, options: AclOptions): Promise<void> {
   const filters = filtersOf(options).map((filter): AclFilter => ({ ...filter, pattern: 'match', permission: null }));
-  await showAcls(context, await describeAcls(context, filters), null);
+  await showAcls(context, await applicableAcls(context, filters), null);
 }
 
 /** Exits with 77 unless everything is allowed. */
@@ -57,7 +66,8 @@ export async function aclCheck(context: CliContext, options: AclOptions): Promis
     );
   const settings = await authorizerSettings(context);
   const inVhosts = questions.flatMap((each) => {
-    const question = each.resourceType === 'topic' ? vhostQuestion(each.operation, each.name) : null;
+    const name = parseExchangeResource(each.name)?.exchange ?? each.name;
+    const question = each.resourceType === 'topic' ? vhostQuestion(each.operation, name) : null;
     return question === null ? [] : [{ ...each, ...question }];
   });
   const filters = [...questions, ...inVhosts].map((each): AclFilter => ({
@@ -68,7 +78,7 @@ export async function aclCheck(context: CliContext, options: AclOptions): Promis
     operation: null,
     permission: null,
   }));
-  const acls = settings.authorizer ? await describeAcls(context, filters) : [];
+  const acls = settings.authorizer ? await applicableAcls(context, filters) : [];
   if (options.host === undefined && acls.some(({ host }) => host !== '*'))
     context.note('some ACLs apply to one host only; pass --host to include them');
   const byKey = new Map(acls.map((acl) => [aclKey(acl), acl]));
@@ -122,6 +132,19 @@ async function authorizerSettings({ access }: CliContext): Promise<ConstructorPa
     superUsers: parseSuperUsers(superUsers ?? null),
     allowIfNoAcl: allowIfNoAcl === 'true',
   };
+}
+
+/** Kafka's filters do not relate an exchange to its routing keys. Naming either selects the ACLs of the exchange and of all its keys. */
+async function applicableAcls(context: CliContext, filters: readonly AclFilter[]): Promise<readonly Acl[]> {
+  const exchangeOf = ({ resourceType, name }: AclFilter): string | undefined =>
+    resourceType === 'topic' ? parseExchangeResource(name ?? '')?.exchange : undefined;
+  const applies = (acl: Acl, filter: AclFilter): boolean => {
+    const exchange = exchangeOf(filter);
+    if (exchange === undefined) return matchesFilter(acl, filter);
+    return matchesFilter(acl, { ...filter, name: acl.name.startsWith(keyResource(exchange, '')) ? null : exchange });
+  };
+  const wider = filters.map((filter) => (exchangeOf(filter) === undefined ? filter : { ...filter, name: null }));
+  return (await describeAcls(context, wider)).filter((acl) => filters.some((filter) => applies(acl, filter)));
 }
 
 async function describeAcls({ access }: CliContext, filters: readonly AclFilter[]): Promise<readonly Acl[]> {

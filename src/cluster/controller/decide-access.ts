@@ -1,5 +1,12 @@
 /** Validates changes of users and ACLs and turns them into metadata records. */
-import { aclKey, invalidAcl, matchesFilter, SCRAM_ITERATIONS, SECURITY_NAME_MAX } from '../metadata/index.ts';
+import {
+  aclKey,
+  invalidAcl,
+  invalidKeyAcl,
+  matchesFilter,
+  SCRAM_ITERATIONS,
+  SECURITY_NAME_MAX,
+} from '../metadata/index.ts';
 import type { Acl, MetadataImage, ScramCredential } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { Answers, ItemResult } from './command.ts';
@@ -17,6 +24,8 @@ export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Dec
     const invalid = invalidAcl(acl);
     if (invalid !== null) return refused('invalid-request', invalid);
     if (acls.has(aclKey(acl))) return done(null);
+    const ineffective = invalidKeyAcl(acl, image.featureLevel);
+    if (ineffective !== null) return refused('invalid-request', ineffective);
     if (acls.size + records.length >= SECURITY_ENTRIES_MAX)
       return refused('invalid-request', `the cluster has reached its limit of ${SECURITY_ENTRIES_MAX} ACLs`);
     records.push({ kind: 'acl-added', acl });

@@ -75,6 +75,7 @@ export type { NodeAvailability } from './reassignment.ts';
 export { brokersOn, DEFAULT_LISTENER, listenerEndpoint, readListeners } from './broker-listeners.ts';
 export type { ListenerEndpoint } from './broker-listeners.ts';
 export * from './acl.ts';
+export * from './key-resource.ts';
 export {
   HASH_ALGORITHMS,
   HASH_SALT_BYTES,

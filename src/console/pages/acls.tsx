@@ -49,6 +49,9 @@ function Add({ principal }: { principal: string | undefined }): VNode {
         <Select label="Resource type" name="resourceType" values={TYPES} />
       </div>
       <Field label="Resource name" name="name" hint="* for all; a queue by its topic name; empty for the cluster" />
+      <p>
+        A JMS or STOMP topic is <code>exchange:amq.topic:NAME</code>.
+      </p>
       <div class="row">
         <Select label="Pattern" name="pattern" values={['literal', 'prefixed']} />
         <Field label="Host" name="host" hint="any" />

@@ -1,5 +1,7 @@
 /** A compiled condition on record headers. Matching takes time linear in the size of the headers. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { JMS_DIALECT, KEY_PROPERTY } from '../jms-fields.ts';
 
 export interface Filter {
   readonly kind: 'filter';
@@ -13,6 +15,10 @@ export interface InvalidFilter {
 
 export const FILTER_LIMITS = {
   bytes: 8192,
+  /** Of a consumer's selector, which is not stored. It fits the longest that OpenWire can carry. */
+  selectorBytes: 65_535 + JMS_DIALECT.length,
+  /** Names, values and operators that are evaluated for each message. A long selector may cost no more than a stored filter can. */
+  terms: 8192,
   /** Nested parentheses, NOTs and signs. */
   depth: 32,
   /** LIKE, CONTAINS, STARTSWITH and ENDSWITH in one filter. Each may scan a whole header. */
@@ -26,7 +32,22 @@ export function invalidFilter(reason: string): InvalidFilter {
   return { kind: 'invalid', reason };
 }
 
-export function oversizedFilter(text: string): InvalidFilter | null {
+/** Below feature level 5, a queue's leader may be a node that cannot compile a longer selector. */
+export function selectorBytesMax(level: number): number {
+  return level >= FeatureLevel.V5 ? FILTER_LIMITS.selectorBytes : FILTER_LIMITS.bytes;
+}
+
+interface Filtered {
+  readonly key?: Uint8Array | null | undefined;
+  readonly headers?: readonly RecordHeader[] | undefined;
+}
+
+/** What a filter sees of a message: its headers and its key. */
+export function filterHeaders({ key, headers = [] }: Filtered): readonly RecordHeader[] {
+  return key == null ? headers : [...headers, { key: KEY_PROPERTY, value: key }];
+}
+
+export function oversizedFilter(text: string, max: number = FILTER_LIMITS.bytes): InvalidFilter | null {
   const bytes = Buffer.byteLength(text);
-  return bytes > FILTER_LIMITS.bytes ? invalidFilter(`${bytes} bytes; the limit is ${FILTER_LIMITS.bytes}`) : null;
+  return bytes > max ? invalidFilter(`${bytes} bytes; the limit is ${max}`) : null;
 }

@@ -12,6 +12,7 @@
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { DEFAULT_PRIORITY, HEADERS } from '../header-names.ts';
 import {
+  DERIVED_PROPERTIES,
   JMS_DIALECT,
   JMS_DIALECT_FIELDS,
   JMS_FIELDS,
@@ -38,6 +39,10 @@ interface Expression {
   readonly evaluate: Evaluate;
   /** Of a JMS property: the type that its sender gave it. Null if the sender's protocol has no types. */
   readonly sentType?: Evaluate<Type | null>;
+  /** Of a header: the same for each mention of it. */
+  readonly identifier?: string;
+  /** Of the condition `header = 'text'`. */
+  readonly equality?: { readonly identifier: string; readonly operand: Evaluate; readonly text: Value };
 }
 
 const RESERVED = new Set(['AND', 'OR', 'NOT', 'BETWEEN', 'IN', 'IS', 'LIKE', 'ESCAPE']);
@@ -47,6 +52,13 @@ const UNKNOWN: Evaluate<Truth> = () => null;
 const UNSUPPORTED_JMS_FIELD =
   /^JMS(Redelivered|Destination|ReplyTo|XDeliveryCount|XProducerTXID|XGroupFirst\w+|ActiveMQ\w+)$/;
 
+function memberOf(members: ReadonlySet<Value>, operand: Evaluate): Evaluate<Truth> {
+  return (headers) => {
+    const value = operand(headers);
+    return value === null ? null : members.has(value);
+  };
+}
+
 class Parser {
   /** The header names in the filter, with their places in the array that expressions evaluate. */
   readonly slots = new Map<string, number>();
@@ -54,6 +66,8 @@ class Parser {
   readonly #isJms: boolean;
   #depth = 0;
   #patterns = 0;
+  /** Tokens that cost nothing to evaluate: parentheses, and those that became members of a set. */
+  #freeTokens = 0;
 
   constructor(tokens: TokenReader, isJms: boolean) {
     this.#isJms = isJms;
@@ -63,6 +77,8 @@ class Parser {
   filter(): Evaluate {
     const evaluate = this.#as('condition', this.#or());
     if (this.#tokens.peek().kind !== 'end') this.#tokens.expected('AND, OR or the end');
+    if (this.#tokens.taken - this.#freeTokens > FILTER_LIMITS.terms)
+      this.#tokens.fail(`more than ${FILTER_LIMITS.terms} names, values and operators; use IN for a list`, 1);
     return evaluate;
   }
 
@@ -93,8 +109,25 @@ class Parser {
     const operands = [first];
     while (this.#tokens.accept(keyword) !== null) operands.push(parse());
     if (operands.length === 1) return first;
-    const conditions = operands.map((operand) => this.#as('condition', operand));
+    const conditions = (keyword === 'OR' ? this.#mergeEqualities(operands) : operands).map((operand) =>
+      this.#as('condition', operand),
+    );
     return { type: 'condition', position: first.position, evaluate: junction(keyword === 'OR', conditions) };
+  }
+
+  /** Turns `a = 'x' OR a = 'y'` into one lookup. A requester on a shared reply queue has such a term for each open request. */
+  #mergeEqualities(operands: readonly Expression[]): Expression[] {
+    const sets = new Map<string, Set<Value>>();
+    return operands.flatMap((expression) => {
+      const { type, position, equality } = expression;
+      if (equality === undefined) return expression;
+      const known = sets.get(equality.identifier);
+      const members = (known ?? new Set<Value>()).add(equality.text);
+      sets.set(equality.identifier, members);
+      if (known === undefined) return { type, position, evaluate: memberOf(members, equality.operand) };
+      this.#freeTokens += 4;
+      return [];
+    });
   }
 
   #negation(): Expression {
@@ -107,11 +140,13 @@ class Parser {
 
   #predicate(): Expression {
     const left = this.#sum();
-    const evaluate = this.#comparison(left) ?? this.#isNull(left) ?? this.#negatableTest(left);
+    const comparison = this.#comparison(left);
+    if (comparison !== null) return comparison;
+    const evaluate = this.#isNull(left) ?? this.#negatableTest(left);
     return evaluate === null ? left : { type: 'condition', position: left.position, evaluate };
   }
 
-  #comparison(left: Expression): Evaluate<Truth> | null {
+  #comparison(left: Expression): Expression | null {
     const symbol = this.#tokens.accept(...COMPARISON_SYMBOLS);
     if (symbol === null) return null;
     const right = this.#sum();
@@ -120,7 +155,11 @@ class Parser {
     const isUntyped = type === 'string' && left.type === 'header' && right.type === 'header';
     const [a, b] = isUntyped ? [left.evaluate, right.evaluate] : [this.#as(type, left), this.#as(type, right)];
     const compare = COMPARISONS[symbol];
-    return (headers) => compare(a(headers), b(headers));
+    const { position, identifier } = left;
+    const evaluate: Evaluate = (headers) => compare(a(headers), b(headers));
+    return symbol === '=' && identifier !== undefined && right.type === 'string'
+      ? { type: 'condition', position, evaluate, equality: { identifier, operand: a, text: b([]) } }
+      : { type: 'condition', position, evaluate };
   }
 
   #isNull({ evaluate }: Expression): Evaluate<Truth> | null {
@@ -160,14 +199,13 @@ class Parser {
     this.#tokens.require('(');
     const type = this.#tokens.peek().kind === 'string' ? 'string' : 'number';
     const members = new Set<Value>();
+    const start = this.#tokens.taken;
     do members.add(type === 'string' ? this.#string() : this.#signedNumber());
     while (this.#tokens.accept(',') !== null);
     this.#tokens.require(')');
+    this.#freeTokens += this.#tokens.taken - start;
     const operand = this.#as(type, left);
-    return (headers) => {
-      const value = type === 'string' ? operand(headers) : toNumber(operand(headers));
-      return value === null ? null : members.has(value);
-    };
+    return memberOf(members, type === 'string' ? operand : (headers) => toNumber(operand(headers)));
   }
 
   #pattern(keyword: 'LIKE' | keyof typeof WILDCARDS, operand: Evaluate): Evaluate<Truth> {
@@ -239,7 +277,7 @@ class Parser {
   }
 
   #primary(): Expression {
-    const { kind, position } = this.#tokens.peek();
+    const { kind, text, position } = this.#tokens.peek();
     const constant = (type: Expression['type'], value: Value): Expression => ({
       type,
       position,
@@ -248,11 +286,12 @@ class Parser {
     if (kind === 'string') return constant('string', this.#string());
     if (kind === 'number') return constant('number', this.#signedNumber());
     const keyword = this.#tokens.accept('TRUE', 'FALSE', 'NULL', '(');
-    if (keyword === null) return this.#header();
+    if (keyword === null) return { ...this.#header(), identifier: `${kind} ${text}` };
     if (keyword === 'NULL') return constant('NULL', null);
     if (keyword !== '(') return constant('condition', keyword === 'TRUE');
     const inner = this.#nested(() => this.#or());
     this.#tokens.require(')');
+    this.#freeTokens += 2;
     return inner;
   }
 
@@ -272,7 +311,7 @@ class Parser {
       return read(JMS_HEADERS.flags, (flags) =>
         flags?.includes('transient') === true ? 'NON_PERSISTENT' : 'PERSISTENT',
       );
-    if (name === 'JMSExpiration') return read(JMS_HEADERS.expires, (time) => time ?? 0);
+    if (name === 'JMSExpiration') return read(JMS_HEADERS.expires, (time) => time ?? '0');
     const field = JMS_DIALECT_FIELDS.get(name);
     if (field !== undefined) return read(field);
     const [slot, label] = [this.#slot(JMS_HEADERS.types), jmsTypeLabel(name)];
@@ -285,11 +324,20 @@ class Parser {
     return { ...read(jmsPropertyHeader(name)), sentType };
   }
 
+  /** A message that was sent with the property, as a republished dead letter is, has it in a header of its own. */
+  #derived(name: string, sources: readonly string[], position: number): Expression {
+    const slots = [...sources, name].map((header) => this.#slot(header));
+    const evaluate: Evaluate = (headers) => slots.reduce<Value>((found, slot) => found ?? headers[slot] ?? null, null);
+    return { type: 'header', position, evaluate };
+  }
+
   #header(): Expression {
     const token = this.#tokens.take();
     const { kind, text, position } = token;
     if (kind !== 'name' && (kind !== 'word' || RESERVED.has(text.toUpperCase())))
       this.#tokens.expected('a header name or a value', token);
+    const sources = DERIVED_PROPERTIES.get(text);
+    if (sources !== undefined) return this.#derived(text, sources, position);
     if (this.#isJms && kind === 'word' && !JMS_FIELDS.has(text)) return this.#jmsIdentifier(text, position);
     const name = kind !== 'word' ? text : text === 'TAGS' ? HEADERS.tag : (JMS_FIELDS.get(text) ?? text);
     const slot = this.#slot(name);
@@ -317,8 +365,8 @@ function headerValues(
 }
 
 /** Empty text matches every message. */
-export function compileSqlFilter(text: string): Filter | InvalidFilter {
-  const oversized = oversizedFilter(text);
+export function compileSqlFilter(text: string, bytesMax: number = FILTER_LIMITS.bytes): Filter | InvalidFilter {
+  const oversized = oversizedFilter(text, bytesMax);
   if (oversized !== null) return oversized;
   if (text.trim() === '') return MATCH_ALL;
   const tokens = new TokenReader(text);

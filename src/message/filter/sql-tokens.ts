@@ -75,6 +75,11 @@ export class TokenReader {
     return this.#failure;
   }
 
+  /** How many tokens have been read. */
+  get taken(): number {
+    return this.#next;
+  }
+
   peek(): Token {
     return (this.#failure === null ? this.#tokens[this.#next] : undefined) ?? this.#end;
   }

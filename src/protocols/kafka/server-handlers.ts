@@ -143,7 +143,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     }),
     offsetForLeaderEpochHandler(broker),
     initProducerIdHandler(by.producerIds, transactions),
-    createTopicsHandler(admin),
+    createTopicsHandler(admin, by.routing),
     deleteTopicsHandler(admin),
     createPartitionsHandler(admin),
     deleteRecordsHandler(broker),

@@ -1,4 +1,5 @@
 /** A QueueBrowser: pages through the messages that were in a queue when it opened. A dispatch without a message ends it. */
+import { filterHeaders } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import { hasExpired } from '../../queue/activemq/index.ts';
 import type { MessageId, PeekedMessage } from '../../queue/service/index.ts';
@@ -102,7 +103,7 @@ export class Browser implements Subscriber {
     for (const stored of messages) {
       const { partition, offset, state } = stored;
       if (stored.appendedAt > this.#endsAt) return { partition: partition + 1, offset: 0 };
-      if (!VISIBLE.has(state) || hasExpired(stored, now) || !this.#filter.matches(stored.headers)) continue;
+      if (!VISIBLE.has(state) || hasExpired(stored, now) || !this.#filter.matches(filterHeaders(stored))) continue;
       if (this.#room === 0) return { partition, offset };
       const id = producedId(stored, this.#sent + 1) ?? positionId(stored, queueId, this.#sent + 1);
       const frame = encodeFrame({

@@ -1,6 +1,7 @@
 /** Finds or creates the queues that a consumer reads: one for each part of its destination, and each queue that a wildcard matches. */
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import {
+  bindingKey,
   durableQueueName,
   hasWildcard,
   isDurableQueue,
@@ -134,6 +135,7 @@ export class Feeds {
       looksAhead: true,
       keepsGroups: destination.kind === 'temp-queue',
       boundTo: virtualTopicOf(queue) === null ? exchangeOf(destination) || undefined : TOPIC_EXCHANGE,
+      boundKey: bindingKey(virtualTopicOf(queue) ?? keyOf(destination)),
       // A topic's selector has been applied before its messages were queued.
       ...(selector !== null && !isTopic(destination) && { selector }),
       onDeliveries: (deliveries) => this.#listener.onDeliveries(feed, deliveries),

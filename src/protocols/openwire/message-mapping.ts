@@ -22,7 +22,7 @@ import { isSendable, replyDestination, storedReplyTo } from './destination.ts';
 import { quoted, refusal, unsupported } from './outcome.ts';
 import type { Refusal } from './outcome.ts';
 
-const KEY = 'flotilla-key';
+const KEY = jms.KEY_PROPERTY;
 const GROUP_SEQUENCE = 'JMSXGroupSeq';
 const USER_ID = 'JMSXUserID';
 const JMS_ID = /^(.{1,255}):(-?\d{1,15}):(-?\d{1,15}):(\d{1,15})$/s;
@@ -166,8 +166,10 @@ function propertiesOf({ headers, key: recordKey }: StoredMessage, types: string)
     return { name, type, value: value && bufferOf(value) };
   });
   if (recordKey !== null) properties.push({ name: KEY, type: 'string', value: bufferOf(recordKey) });
-  const cause = headerText(headers, HEADERS.deadLetterError) ?? headerText(headers, HEADERS.deadLetterReason);
-  if (cause !== null) properties.push(property('dlqDeliveryFailureCause', 'string', cause));
+  for (const [name, sources] of jms.DERIVED_PROPERTIES) {
+    const text = sources.reduce<string | null>((found, source) => found ?? headerText(headers, source), null);
+    if (text !== null) properties.push(property(name, 'string', text));
+  }
   return properties;
 }
 

@@ -24,7 +24,7 @@ export const GROUP = 'JMSXGroupID';
 const UNSUPPORTED = [...REPEAT_OPTIONS, 'transformation'];
 
 const RECORD_PREFIX = 'record-';
-const KEY = 'flotilla-key';
+const KEY = message.KEY_PROPERTY;
 /** These describe a frame. A record header with such a name travels as `record-NAME`. */
 const FRAME_HEADERS: ReadonlySet<string> = new Set(
   `ack content-length destination expires original-destination persistent priority receipt redelivered subscription timestamp

@@ -1,5 +1,5 @@
 /** Reads and checks the headers of a SUBSCRIBE frame. Unsupported options are refused by name. */
-import { compileSqlFilter } from '../../message/index.ts';
+import { compileSqlFilter, FILTER_LIMITS } from '../../message/index.ts';
 import { hasWildcard, isRabbitMq, parseDestination, virtualTopicOf } from './destination.ts';
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal, wholeNumber } from './frame.ts';
@@ -34,12 +34,12 @@ export interface SubscriptionRequest {
   readonly declaration: SubscriptionQueue | null;
 }
 
-function readSelector(header: string | undefined): string | null | Refusal {
+function readSelector(header: string | undefined, bytesMax: number): string | null | Refusal {
   // Text is always converted when it is compared with a number, so ActiveMQ's prefix for that changes nothing.
   const selector = (header ?? '').replace(/^convert_string_expressions:/, '').trim();
   if (selector === '') return null;
   if (/^(XPATH|XQUERY)\s/i.test(selector)) return refusal('selector: XPATH and XQUERY are not supported');
-  const filter = compileSqlFilter(selector);
+  const filter = compileSqlFilter(selector, bytesMax);
   if (filter.kind === 'invalid') return refusal(`selector: ${filter.reason}`);
   const field = UNSUPPORTED_FIELDS.exec(selector.replaceAll(/'[^']*'|"[^"]*"/g, ''))?.[0];
   return field === undefined ? selector : refusal(`selector: ${field} is not supported`);
@@ -91,7 +91,9 @@ export function readSubscription(frame: Frame, version: Version): SubscriptionRe
     return refusal(`ack: ${quoted(headers.get('ack') ?? '')} is not one of ${ACK_MODES.join(', ')}`);
   const prefetch = readPrefetch(frame);
   if (typeof prefetch !== 'number') return prefetch;
-  const selector = readSelector(headers.get('activemq.selector') ?? headers.get('selector'));
+  const isStored = declaration !== null || headers.has(DURABLE_NAME);
+  const bytesMax = isStored ? FILTER_LIMITS.bytes : FILTER_LIMITS.selectorBytes;
+  const selector = readSelector(headers.get('activemq.selector') ?? headers.get('selector'), bytesMax);
   if (selector !== null && typeof selector !== 'string') return selector;
   const durableName = headers.get(DURABLE_NAME) ?? null;
   const isExclusive = isSet('activemq.exclusive');

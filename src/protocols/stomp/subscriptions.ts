@@ -1,6 +1,7 @@
 /** SUBSCRIBE and UNSUBSCRIBE, and the MESSAGE frames of a connection's subscriptions. */
 import { readOrigin } from '../../message/index.ts';
-import { readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
+import { bindingKey, readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
+import type { ConsumeOptions } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
@@ -41,10 +42,12 @@ function destinationHeaders({ destination, queue }: Subscription, { headers }: D
   return original === null ? [own] : [own, ['original-destination', original]];
 }
 
-/** The exchange that a subscription reads from, if any. */
-function boundExchange(destination: Destination): string | undefined {
-  if (destination.kind !== 'queue') return exchangeOf(destination) || undefined;
-  return virtualTopicOf(destination.name) === null ? undefined : TOPIC_EXCHANGE;
+/** The exchange and the keys that a subscription reads, if any. */
+function sourceOf(destination: Destination): Pick<ConsumeOptions, 'boundTo' | 'boundKey'> {
+  const { kind, name } = destination;
+  if (kind !== 'queue' && kind !== 'topic') return { boundTo: exchangeOf(destination) || undefined, boundKey: name };
+  const topic = kind === 'topic' ? name : virtualTopicOf(name);
+  return topic === null ? {} : { boundTo: TOPIC_EXCHANGE, boundKey: bindingKey(topic) };
 }
 
 export class Subscriptions {
@@ -113,7 +116,7 @@ export class Subscriptions {
       credit: 0,
       lockMs: LOCK_MS,
       exclusive: durableName !== null,
-      boundTo: boundExchange(destination),
+      ...sourceOf(destination),
       // A topic's selector has been applied before its messages were queued.
       ...(selector !== null && destination.kind !== 'topic' && { selector }),
       onDeliveries: (deliveries) => this.#deliver(subscription, deliveries),

@@ -1,7 +1,6 @@
 /** The routing keys and queue names that ActiveMQ's destinations stand for. */
+export { bindingKey, TOPIC_EXCHANGE, virtualTopicOf } from '../routing/index.ts';
 
-/** A topic is a routing key of this exchange, so AMQP clients can take part. */
-export const TOPIC_EXCHANGE = 'amq.topic';
 export const DEAD_LETTER_QUEUE = 'ActiveMQ.DLQ';
 export const NAME_BYTES_MAX = 255;
 /** A JMS client chooses the rest of these queues' names. */
@@ -15,16 +14,6 @@ export function isTemporaryQueue(name: string): boolean {
 
 export function hasWildcard(name: string): boolean {
   return /(^|\.)[*>](\.|$)/.test(name);
-}
-
-/** `*` matches one word, and `>` the rest of the name. */
-export function bindingKey(pattern: string): string {
-  return pattern.replace(/(^|\.)>(\..*)?$/s, '$1#');
-}
-
-/** The topic that feeds a queue named `Consumer.NAME.VirtualTopic.…`, else null. */
-export function virtualTopicOf(queue: string): string | null {
-  return /^Consumer\.[^.]+\.(VirtualTopic\..+)$/s.exec(queue)?.[1] ?? null;
 }
 
 const DURABLE_PREFIX = 'stomp-durable.';

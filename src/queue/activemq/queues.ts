@@ -135,6 +135,9 @@ export class ActiveMqQueues {
   /** As in JMS, subscribing with another topic or selector discards the old subscription. */
   async durable(name: string, pattern: string, selector: string | null): QueueName {
     const binding = topicBinding(name, pattern, selector);
+    // A refused subscription must neither discard the old one nor leave a queue behind.
+    const denial = this.#session.checkSubscription(TOPIC_EXCHANGE, binding.routingKey);
+    if (denial !== null) return denial;
     const bindings = this.#node.image().routing.byDestination.get(this.topicOf(name))?.values() ?? [];
     const existing = [...bindings].filter(({ source }) => source === TOPIC_EXCHANGE);
     const same = existing.find(

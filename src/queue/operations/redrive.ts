@@ -6,7 +6,7 @@
  */
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
-import { compileSqlFilter, errorGroupKey, readDeadLetter } from '../../message/index.ts';
+import { compileSqlFilter, errorGroupKey, filterHeaders, readDeadLetter } from '../../message/index.ts';
 import type { ErrorText } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
@@ -72,7 +72,7 @@ async function list(subscription: Subscription, request: ListRequest): Promise<P
   const filter = compileSqlFilter(request.filter);
   if (messages === null || filter.kind === 'invalid') return null;
   const candidates = messages
-    .filter(({ state, record }) => state !== 'forwarding' && filter.matches(record.headers))
+    .filter(({ state, record }) => state !== 'forwarding' && filter.matches(filterHeaders(record)))
     .filter(({ record }) => errorKey === undefined || errorKeyOf(record) === errorKey)
     .slice(0, max)
     .map(({ offset, record }) => ({ offset, origin: readDeadLetter(record.headers)?.origin.topic ?? null }));

@@ -52,6 +52,8 @@ export interface RoutingUsage {
 }
 
 export interface Routing {
+  /** For a queue that was declared as a topic: binds it to the virtual topic in its name, if there is one. */
+  bindVirtualTopic(topic: string, isNew: boolean): Promise<RoutingResult>;
   /**
    * One per client connection. `not-found`: no such virtual host. `full`: the virtual host or the user has reached its connection
    * limit. `onEnd`: the virtual host was deleted, and the owner is closed.
@@ -103,6 +105,8 @@ export interface Session {
   declareExchange(exchange: ExchangeDeclaration): Promise<RoutingResult>;
   /** A passive declare. */
   checkExchange(name: string): RoutingResult;
+  /** Null if the caller may read what a binding with this key would get. */
+  checkSubscription(exchange: string, bindingKey: string): RoutingError | null;
   /** Deleting or unbinding what is missing succeeds. */
   deleteExchange(name: string, options?: { readonly ifUnused?: boolean }): Promise<RoutingResult>;
   declareQueue(queue: QueueDeclaration): Promise<RoutingResult<QueueStatus>>;
@@ -253,6 +257,8 @@ export interface ConsumeOptions extends Pick<ConsumerOptions, SharedOption> {
   readonly keepsGroups?: boolean;
   /** It is a subscription to this exchange, and ends with the permission to read that. */
   readonly boundTo?: string | undefined;
+  /** The binding key of that subscription. Default: all keys. */
+  readonly boundKey?: string;
   /** The queue was deleted (`not-found`) or may no longer be consumed. Settling afterwards is harmless. */
   onEnd(error: RoutingError): void;
 }

@@ -1,7 +1,7 @@
 /** Routing for one caller: connections, listings, virtual hosts and policies. */
 import type { Clock } from '../../../storage/index.ts';
 import { isReachable, notFound } from '../../cluster/controller/index.ts';
-import { queueMode } from '../../cluster/metadata/index.ts';
+import { queueMode, queueOfStoredName } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import {
   builtInExchanges,
@@ -14,7 +14,7 @@ import {
 } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, Parameter, ParameterId, Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { mapInTurns } from '../../platform/ports/index.ts';
-import { denied, queueNameOfTopic } from '../service/index.ts';
+import { denied, OK, queueNameOfTopic } from '../service/index.ts';
 import type * as api from './api.ts';
 import { applyAudited, newInstance } from './session/exchange-operations.ts';
 import { exchangeResource, topicOfQueue } from './names.ts';
@@ -22,6 +22,7 @@ import type { CallerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingResult } from './result.ts';
 import { sortedByVhost } from './vhost-order.ts';
+import { bindVirtualTopic } from './virtual-topics.ts';
 
 /** A queue that another protocol created. */
 const FOREIGN_QUEUE = { node: null, durable: true, exclusive: false, autoDelete: false, arguments: {}, policy: null };
@@ -84,6 +85,11 @@ export class CallerRouting implements api.Routing {
   constructor(parts: CallerParts, connect: api.Routing['connect']) {
     this.#parts = parts;
     this.connect = connect;
+  }
+
+  bindVirtualTopic(topic: string, isNew: boolean): Promise<RoutingResult> {
+    const queue = queueOfStoredName(topic);
+    return queue === null || queue.isTruncated ? Promise.resolve(OK) : bindVirtualTopic(this.#parts, queue, isNew);
   }
 
   vhosts(): readonly string[] {

@@ -7,6 +7,8 @@ export { topicOfQueue };
 export const DIRECT_REPLY = 'amq.rabbitmq.reply-to';
 /** The internal queue in which all delayed exchanges hold their messages. */
 export const DELAYED_TOPIC = '__delayed';
+/** A JMS or STOMP topic is a routing key of this exchange, so AMQP clients can take part. */
+export const TOPIC_EXCHANGE = 'amq.topic';
 
 type Hasher = Pick<CryptoPort, 'hash'>;
 
@@ -35,4 +37,14 @@ export function homeNode(name: string): number | null {
 /** What publishing to `name` through the default exchange is authorized on. */
 export function queueResource(crypto: Hasher, vhost: string, name: string): string {
   return topicOfQueue(crypto, vhost, replyNode(name) === null ? name : DIRECT_REPLY);
+}
+
+/** In ActiveMQ's patterns, `*` matches one word, and `>` the rest of the name. */
+export function bindingKey(pattern: string): string {
+  return pattern.replace(/(^|\.)>(\..*)?$/s, '$1#');
+}
+
+/** The topic that feeds a queue named `Consumer.NAME.VirtualTopic.…`, else null. */
+export function virtualTopicOf(queue: string): string | null {
+  return /^Consumer\.[^.]+\.(VirtualTopic\..+)$/s.exec(queue)?.[1] ?? null;
 }

@@ -2,7 +2,7 @@
 import { millis } from '../../../raft/index.ts';
 import { isHalfTopic, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
-import { compileSqlFilter, withoutAsserted } from '../../message/index.ts';
+import { compileSqlFilter, selectorBytesMax, withoutAsserted } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
 import type { Action, RequestAccess } from '../../security/index.ts';
@@ -108,7 +108,7 @@ export class CallerQueues implements api.Queues {
   consume(options: api.ConsumerOptions): Result<api.Consumer> {
     const invalid = outOfRange({ lockMs: options.lockMs }) ?? options.authorize?.() ?? null;
     if (invalid !== null) return invalid;
-    const selector = compileSqlFilter(options.selector ?? '');
+    const selector = compileSqlFilter(options.selector ?? '', selectorBytesMax(this.#parts.image().featureLevel));
     if (selector.kind === 'invalid') return queueError('invalid', `selector: ${selector.reason}`);
     const consumer = new NodeConsumer(this.#parts, options, (source) =>
       this.#deliverable(this.#source(source, 'read')),

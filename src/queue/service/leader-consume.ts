@@ -3,7 +3,7 @@
  * If the stream breaks, its messages stay held for the grace period, in which the lane attaches again and reclaims them.
  */
 import { millis } from '../../../raft/index.ts';
-import { compileSqlFilter } from '../../message/index.ts';
+import { compileSqlFilter, FILTER_LIMITS } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
@@ -100,7 +100,7 @@ export type ConsumeEvent =
 
 function selectorOf({ selector }: ConsumeRequest): Filter['matches'] | undefined {
   if (selector == null) return undefined;
-  const filter = compileSqlFilter(selector);
+  const filter = compileSqlFilter(selector, FILTER_LIMITS.selectorBytes);
   return filter.kind === 'filter' ? filter.matches : () => false;
 }
 

@@ -30,7 +30,7 @@ export interface RabbitUser {
 
 export const PATTERN_FIELDS = ['configure', 'write', 'read'] as const;
 export const USER_FIELDS = ['name', 'tags', 'administrator', 'password', 'password_hash', 'hashing_algorithm'];
-export const NO_TOPIC_PERMISSIONS = 'ACLs cannot restrict routing keys';
+export const NO_TOPIC_PERMISSIONS = 'use ACLs on exchange:EXCHANGE:KEY instead';
 export const TAGS_EFFECT = 'tags grant nothing; allow administration with ACLs on the cluster';
 
 const PASSWORD_BYTES_MAX = 4096;

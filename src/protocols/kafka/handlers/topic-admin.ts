@@ -12,10 +12,16 @@ import type {
   NewTopic,
   TopicRef,
 } from '../../../cluster/controller/index.ts';
-import { describeTopicConfigs, growthWarning, KAFKA_CONFIG_SOURCE } from '../../../cluster/metadata/index.ts';
+import {
+  describeTopicConfigs,
+  growthWarning,
+  KAFKA_CONFIG_SOURCE,
+  QUEUE_MODE,
+} from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, NodeValues } from '../../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { CreateTopicsRequest } from '../../../kafka-wire/index.ts';
+import type { Routing, RoutingService } from '../../../queue/routing/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { RESERVED_TOPICS } from './broker-view.ts';
@@ -131,8 +137,20 @@ function createdResponse(
   return { name, topicId, errorCode: 0, errorMessage: null, numPartitions: partitions, replicationFactor, configs };
 }
 
-export function createTopicsHandler(options: TopicAdminOptions): ApiHandler {
-  return apiHandler(API_TABLE.createTopics, async (request) => {
+async function withVirtualTopic(routing: Routing, queue: CreatedResponse): Promise<CreatedResponse> {
+  const isNew = queue.errorCode === 0;
+  if (!isNew && queue.errorCode !== errorCode('TOPIC_ALREADY_EXISTS')) return queue;
+  const bound = await routing.bindVirtualTopic(queue.name, isNew);
+  if (bound.kind === 'ok') return queue;
+  const code = errorCode(bound.code === 'unavailable' ? 'REQUEST_TIMED_OUT' : 'POLICY_VIOLATION');
+  return failedTopic(queue.name, code, bound.message);
+}
+
+const isQueue = ({ configs }: CreateItem): boolean =>
+  configs.some(({ name, value }) => name === QUEUE_MODE && value?.trim() === 'queue');
+
+export function createTopicsHandler(options: TopicAdminOptions, routing: RoutingService): ApiHandler {
+  return apiHandler(API_TABLE.createTopics, async (request, context) => {
     const times = new Map<string, number>();
     for (const { name } of request.topics) times.set(name, (times.get(name) ?? 0) + 1);
     const checked = request.topics.map((item) => ({ item, wrong: senseless(item, times.get(item.name) !== 1) }));
@@ -156,7 +174,11 @@ export function createTopicsHandler(options: TopicAdminOptions): ApiHandler {
       const made = topics.filter((topic) => topic.errorCode === 0).map(({ topicId }) => topicId);
       await options.untilApplied((image) => made.every((id) => image.topicsById.has(id)), request.timeoutMs);
     }
-    return respond({ topics });
+    const queues = new Set(request.validateOnly ? [] : sound.filter(isQueue).map(({ name }) => name));
+    if (queues.size === 0) return respond({ topics });
+    const asCaller = routing.as(context.caller, 'CreateTopics', 'kafka');
+    const bound = topics.map(async (topic) => (queues.has(topic.name) ? withVirtualTopic(asCaller, topic) : topic));
+    return respond({ topics: await Promise.all(bound) });
   });
 }
 

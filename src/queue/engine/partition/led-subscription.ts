@@ -5,7 +5,7 @@
 import { millis } from '../../../../raft/index.ts';
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { compileSqlFilter, compileTagFilter } from '../../../message/index.ts';
+import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
@@ -513,7 +513,7 @@ export class LedSubscription implements Subscription {
 
   #headers(base: number, offset: number): readonly RecordHeader[] | null {
     const read = this.#loading === null ? this.#host.reader.read(base) : this.#host.reader.cached(base);
-    if (read instanceof Location) return read.message(offset).record.headers;
+    if (read instanceof Location) return filterHeaders(read.message(offset).record);
     this.#loading ??=
       read?.then(() => {
         this.#loading = null;

@@ -13,7 +13,8 @@ import { textHeader } from '../../../message/index.ts';
 import type { RoutingContext } from '../context.ts';
 import { ROUTING_HEADERS } from '../envelope.ts';
 import { ExchangeMatcher } from './exchange-matcher.ts';
-import { exchangeResource, homeNode, queueResource, replyNode, topicOfQueue } from '../names.ts';
+import { homeNode, replyNode, topicOfQueue } from '../names.ts';
+import { publishResource } from '../key-access.ts';
 
 export interface Target {
   readonly name: string;
@@ -105,8 +106,7 @@ export class Routes {
     const route: Route = {
       ...found,
       headers: name === '' && otherKeys.length === 0 ? [] : envelopeHeaders(name, routingKey),
-      resources:
-        name === '' ? keys.map((key) => queueResource(crypto, vhost, key)) : [exchangeResource(crypto, vhost, name)],
+      resources: keys.map((key) => publishResource(crypto, vhost, name, key)),
       internal: exchange.internal,
     };
     if (isPlain && !readsHeaders) this.#remember(query, route);

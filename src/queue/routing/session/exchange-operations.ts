@@ -11,6 +11,7 @@ import type { CallerParts, OwnerParts } from '../parts.ts';
 import { refuseAccess, topicOf } from './queue-operations.ts';
 import type { RoutingResult } from '../result.ts';
 import type { ChangeConditions } from '../table/table-writer.ts';
+import { bindingResource, deniedKey } from '../key-access.ts';
 
 /** The engine forwards due messages if a target is set. The forwarder then asks routing instead of using it. */
 const DELAYED_CONFIGS = {
@@ -21,9 +22,6 @@ const DELAYED_CONFIGS = {
 
 const resourceOf = ({ context, vhost }: OwnerParts, name: string): string =>
   exchangeResource(context.ports.crypto, vhost, name);
-
-export const deniedSource = (parts: OwnerParts, exchange: string): QueueError | null =>
-  denied(parts.access, 'read', resourceOf(parts, exchange));
 
 /** Audits `description` if the table changed. */
 export async function applyAudited(
@@ -70,7 +68,7 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
       ? deniedRedeclaration(parts.access, resource)
       : (deniedCreation(parts.access, resource) ??
         (typeof alternate === 'string'
-          ? (denied(parts.access, 'write', resourceOf(parts, alternate)) ?? deniedSource(parts, name))
+          ? (denied(parts.access, 'write', resourceOf(parts, alternate)) ?? denied(parts.access, 'read', resource))
           : null) ??
         (exists ? denied(parts.access, 'describe', resource) : null));
   if (refusal !== null) return refusal;
@@ -110,12 +108,13 @@ export async function changeBinding(
   const { source, destination, routingKey, arguments: given = {} } = declaration;
   const topic = declaration.destinationType === 'queue' ? topicOf(parts, destination) : null;
   const [from, to] = [resourceOf(parts, source), topic ?? resourceOf(parts, destination)];
+  const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
+  const keys = bindingResource(parts.context.ports.crypto, parts.context.image().routing, binding);
   const refusal =
-    denied(parts.access, 'read', from) ??
+    deniedKey(parts.access, 'read', keys) ??
     (topic === null
       ? denied(parts.access, 'write', to)
-      : (refuseAccess(parts, destination, 'bind') ?? deniedTap(parts, from, destination)));
-  const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
+      : (refuseAccess(parts, destination, 'bind') ?? deniedTap(parts, keys, destination)));
   const isTemporary = topic !== null && parts.owned.has(destination);
   if (refusal !== null) return refusal;
   const apply = (): Promise<RoutingResult> =>

@@ -7,7 +7,7 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { denied, ok, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
 import type { Consumer, Delivery, QueueError } from '../../service/index.ts';
 import type * as api from '../api.ts';
-import { changeBinding, checkExchange, declareExchange, deleteExchange, deniedSource } from './exchange-operations.ts';
+import { changeBinding, checkExchange, declareExchange, deleteExchange } from './exchange-operations.ts';
 import { DIRECT_REPLY, homeNode } from '../names.ts';
 import type { OwnerParts } from '../parts.ts';
 import { Presence } from '../lifecycle/presence.ts';
@@ -30,6 +30,7 @@ import { SessionPublishes } from './session-publishes.ts';
 import { NO_CONTROLLER } from '../table/table-lease.ts';
 import { TemporaryConsumer } from '../temporary/temporary-consumer.ts';
 import type { TemporaryQueue } from '../temporary/temporary-queue.ts';
+import { deniedBinding } from '../key-access.ts';
 
 const CLOSED = routingError('stale', 'the session is closed');
 const PLAIN_TRAITS = { isQuorum: false, showsDeliveryCount: false, hasNoTimeout: false, isStream: false };
@@ -65,6 +66,11 @@ export class OwnerSession extends SessionPublishes implements api.Session {
 
   checkExchange(name: string): RoutingResult {
     return checkExchange(this.#parts, name);
+  }
+
+  checkSubscription(source: string, routingKey: string): QueueError | null {
+    const { context, access, vhost } = this.#parts;
+    return deniedBinding(context, access, { vhost, source, routingKey });
   }
 
   deleteExchange(name: string, { ifUnused = false } = {}): Promise<RoutingResult> {
@@ -259,7 +265,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
 
   #start(name: string, topic: string, presence: Presence | null, options: api.ConsumeOptions): RoutingResult<Consumer> {
     if (this.#closed) return CLOSED;
-    const { boundTo } = options;
+    const { boundTo, boundKey = '#' } = options;
     let consumer: Consumer | null = null;
     const onEnd = (error: QueueError): void => {
       consumer?.close();
@@ -270,7 +276,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
       ...this.#withValidLock(options),
       sources: [{ topic }],
       onEnd,
-      authorize: boundTo === undefined ? undefined : () => deniedSource(this.#parts, boundTo),
+      authorize: boundTo === undefined ? undefined : () => this.checkSubscription(boundTo, boundKey),
       session: {
         onSettling: (settled) => this.#settling.set(topic, settled),
         onCancel: () => presence?.leave() ?? Promise.resolve(),

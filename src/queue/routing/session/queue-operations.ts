@@ -4,7 +4,7 @@ import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { isStreamTopic, vhostMetadata } from '../../../cluster/metadata/routing/index.ts';
 import type { Arguments, DeclaredQueue } from '../../../cluster/metadata/routing/index.ts';
-import { compileSqlFilter } from '../../../message/index.ts';
+import { compileSqlFilter, FILTER_LIMITS } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { deniedForwarding, restrictTargets } from '../../../security/index.ts';
@@ -13,12 +13,14 @@ import { denied, deniedCreation, deniedRedeclaration, ok } from '../../service/i
 import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from '../api.ts';
 import { IN_USE, NOT_EMPTY } from '../lifecycle/deletion-check.ts';
 import type { Conditions } from '../lifecycle/deletion-check.ts';
-import { DIRECT_REPLY, exchangeResource, generatedName, queueResource, replyNode, topicOfQueue } from '../names.ts';
+import { DIRECT_REPLY, exchangeResource, generatedName, replyNode, topicOfQueue } from '../names.ts';
 import { refuseStranger } from './client-limits.ts';
 import type { OwnerParts } from '../parts.ts';
 import { routingError } from '../result.ts';
 import type { RoutingError, RoutingResult } from '../result.ts';
 import type { OwnedQueue } from '../temporary/owned-queue.ts';
+import { deniedKey, publishResource } from '../key-access.ts';
+import { bindVirtualTopic } from '../virtual-topics.ts';
 
 export type FoundQueue =
   | { readonly kind: 'temporary'; readonly owned: OwnedQueue }
@@ -32,7 +34,7 @@ export const topicOf = ({ context, vhost }: OwnerParts, name: string): string =>
   topicOfQueue(context.ports.crypto, vhost, name);
 
 export function selectorOf(text: string | undefined): RoutingResult<Filter | null> {
-  const filter = text === undefined ? null : compileSqlFilter(text);
+  const filter = text === undefined ? null : compileSqlFilter(text, FILTER_LIMITS.selectorBytes);
   return filter?.kind === 'invalid' ? routingError('invalid', `selector: ${filter.reason}`) : ok(filter);
 }
 
@@ -116,7 +118,7 @@ function forwardingConfigs({ configs }: DeclaredQueue): ReadonlyMap<string, stri
 function deadLetterResource({ access, context, vhost }: OwnerParts, entry: DeclaredQueue): string | null {
   const { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': key } = entry.arguments;
   if (typeof exchange !== 'string') return null;
-  if (exchange === '' && typeof key === 'string') return queueResource(context.ports.crypto, vhost, key);
+  if (typeof key === 'string') return publishResource(context.ports.crypto, vhost, exchange, key);
   const resource = exchangeResource(context.ports.crypto, vhost, exchange);
   const mayRestrict = exchange === '' && context.image().featureLevel >= FeatureLevel.V4;
   return mayRestrict && access.isUnmatched('write', resource) && access.allowsByVhost('write', entry.topic)
@@ -133,7 +135,7 @@ function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: b
   const target = deadLetterResource(parts, entry);
   if (target === null) return null;
   return (
-    (target === '*' ? null : denied(parts.access, 'write', target)) ??
+    (target === '*' ? null : deniedKey(parts.access, 'write', target)) ??
     (mayRead ? null : denied(parts.access, 'read', entry.topic))
   );
 }
@@ -209,6 +211,8 @@ async function declareOnce(
   );
   if (created.kind === 'error') return created;
   if (created.value) parts.audit(`create queue ${topic}`);
+  const bound = await bindVirtualTopic(parts, entry, created.value);
+  if (bound.kind === 'error') return bound;
   if (ifMissing || created.value) return ok({ ...NO_COUNTS, name });
   return statusOf(parts, name, findReplicated(parts, name));
 }

@@ -1,11 +1,12 @@
 /** The publishing half of a session: routes and authorizes each, and knows when all earlier ones have their results. */
 import { notFound } from '../../../cluster/controller/index.ts';
-import { denied, ok } from '../../service/index.ts';
+import { filterHeaders } from '../../../message/index.ts';
+import { ok } from '../../service/index.ts';
 import type { RoutedMessage } from '../api.ts';
 import { NONE } from '../exchanges/copy-headers.ts';
 import { isShortText } from '../envelope.ts';
 import { refuseHeld } from '../exchanges/exchange-router.ts';
-import { exchangeResource } from '../names.ts';
+import { deniedKey, publishResource } from '../key-access.ts';
 import type { OwnerParts } from '../parts.ts';
 import { routingError } from '../result.ts';
 import type { RoutingError, RoutingResult } from '../result.ts';
@@ -129,7 +130,7 @@ export class SessionPublishes {
       this.#resolve(exchange, routingKey, message);
     if ('kind' in route || (route === this.#allowed && access.stamp === this.#stamp)) return route;
     for (const resource of route.resources) {
-      const denial = denied(this.#parts.access, 'write', resource);
+      const denial = deniedKey(access, 'write', resource);
       if (denial !== null) return denial;
     }
     if (route.internal)
@@ -141,12 +142,13 @@ export class SessionPublishes {
 
   #resolve(exchange: string, routingKey: string, message: RoutedMessage | null): Route | RoutingError {
     const { routes, vhost, context } = this.#parts;
-    const { cc = NONE, bcc = NONE, headers = NONE, delayMs = 0 } = message ?? {};
+    const { cc = NONE, bcc = NONE, delayMs = 0 } = message ?? {};
+    const headers = message === null ? NONE : filterHeaders(message);
     const otherKeys = [...cc, ...bcc];
     if (otherKeys.length > OTHER_KEYS_MAX || ![routingKey, ...otherKeys].every(isShortText)) return INVALID_KEYS;
     return (
       routes.resolve({ vhost, exchange, routingKey, otherKeys, headers, delayed: delayMs > 0 }) ??
-      denied(this.#parts.access, 'write', exchangeResource(context.ports.crypto, vhost, exchange)) ??
+      deniedKey(this.#parts.access, 'write', publishResource(context.ports.crypto, vhost, exchange, routingKey)) ??
       notFound('exchange', vhost, exchange)
     );
   }

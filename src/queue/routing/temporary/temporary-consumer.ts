@@ -1,4 +1,5 @@
 /** A consumer of a temporary queue, or a single get from one. It holds its deliveries until they are settled. */
+import { filterHeaders } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
 import { OK, queueError } from '../../service/index.ts';
 import type { Delivery, Result, Settlement, Source, SourcedReceipt } from '../../service/index.ts';
@@ -50,8 +51,8 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
     return Math.min(this.#credit, this.prefetch - this.#held.size);
   }
 
-  accepts({ headers }: Kept): boolean {
-    return this.#filter?.matches(headers) ?? true;
+  accepts(message: Kept): boolean {
+    return this.#filter?.matches(filterHeaders(message)) ?? true;
   }
 
   take(message: Kept): void {

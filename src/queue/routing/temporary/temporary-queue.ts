@@ -4,7 +4,15 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { QueueSettings } from '../../../cluster/metadata/routing/index.ts';
-import { backoffDelayMs, HEADERS, invalidHeaders, isDedupeId, isJobId, spendDedupeId } from '../../../message/index.ts';
+import {
+  backoffDelayMs,
+  filterHeaders,
+  HEADERS,
+  invalidHeaders,
+  isDedupeId,
+  isJobId,
+  spendDedupeId,
+} from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import { RecentIds } from '../../engine/dedupe/index.ts';
@@ -163,7 +171,7 @@ export class TemporaryQueue {
 
   enqueue(message: NewMessage, body: SharedBody | null = null): Result {
     const given = message.headers ?? [];
-    if (this.#ended || this.#options.filter?.matches(given) === false) return OK;
+    if (this.#ended || this.#options.filter?.matches(filterHeaders(message)) === false) return OK;
     const timestamp = Math.floor(this.#host.clock.wallNow());
     const invalid = refuseHeaders(given, timestamp);
     if (invalid !== null) return invalid;

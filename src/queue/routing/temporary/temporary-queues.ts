@@ -16,7 +16,7 @@ import type { QueueCounts, QueueStatistics } from '../api.ts';
 import { RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 import { DeferredEntries } from './deferred-entries.ts';
-import { DIRECT_REPLY, exchangeResource, homeNode } from '../names.ts';
+import { DIRECT_REPLY, homeNode } from '../names.ts';
 import type { OwnedQueue } from './owned-queue.ts';
 import type { Dying } from '../exchanges/rerouting.ts';
 import type { RoutingError } from '../result.ts';
@@ -26,6 +26,7 @@ import { SharedBody } from './shared-body.ts';
 import { TemporaryQueue } from './temporary-queue.ts';
 import type { Kept } from './temporary-queue.ts';
 import { TemporaryTotals } from './temporary-totals.ts';
+import { deniedBinding } from '../key-access.ts';
 
 const GONE = queueError('not-found', 'the queue has been deleted');
 const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
@@ -185,9 +186,9 @@ export class TemporaryQueues {
   }
 
   /** Removing only the binding would need the controller, and the queue would get messages until then. */
-  #checkBinding(owned: OwnedQueue, { vhost, source }: Binding): void {
+  #checkBinding(owned: OwnedQueue, binding: Binding): void {
     if (owned.queue.ended) return;
-    const denial = denied(owned.access, 'read', exchangeResource(this.#context.ports.crypto, vhost, source));
+    const denial = deniedBinding(this.#context, owned.access, binding);
     if (denial !== null) void this.delete(owned, denial);
   }
 

@@ -8,9 +8,10 @@ import {
   describeAcl,
   growthWarning,
   invalidAcl,
+  invalidKeyAcl,
   QUEUE_MODE,
-  TRANSIENT,
   topicReplicationFactor,
+  TRANSIENT,
 } from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
@@ -177,7 +178,9 @@ function layeredTopicStep(call: ApiCall, item: TopicItem): Step {
 function aclStep(call: ApiCall, acl: Acl): Step {
   const step = { kind: 'acl', name: describeAcl(acl), changes: [], error: null } satisfies Partial<Step>;
   if (call.node.image().security.acls.has(aclKey(acl))) return { ...step, action: 'unchanged' };
-  const error = call.node.security.authorizer.enabled ? invalidAcl(acl) : 'this cluster runs without authorizer=true';
+  const error = call.node.security.authorizer.enabled
+    ? (invalidAcl(acl) ?? invalidKeyAcl(acl, call.node.image().featureLevel))
+    : 'this cluster runs without authorizer=true';
   return { ...step, action: 'create', error, apply: () => failureOf(createAcl(call, acl)) };
 }
 

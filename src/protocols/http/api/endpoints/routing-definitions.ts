@@ -10,7 +10,7 @@ import { invalidTopicConfig, invalidTopicName } from '../../../../cluster/metada
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import { applyRouting, findExchange, findParameter, policiesIn } from '../../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, Exchange, Policy, RoutingChange } from '../../../../cluster/metadata/routing/index.ts';
-import { exchangeResource, topicOfQueue } from '../../../../queue/routing/index.ts';
+import { bindingResource, exchangeResource, topicOfQueue } from '../../../../queue/routing/index.ts';
 import type { RoutingResult } from '../../../../queue/routing/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import type { Operation } from '../../../../security/index.ts';
@@ -90,7 +90,10 @@ function missingPermission({ node, allows }: ApiCall, change: RoutingChange): st
   if (change.kind === 'declare-queue') return lacks('create', change.queue.topic);
   if (change.kind !== 'bind') return allows('alter', 'cluster', CLUSTER_RESOURCE) ? null : 'alter on the cluster';
   const { vhost, source, destination, topic } = change.binding;
-  return lacks('read', exchange(vhost, source)) ?? lacks('write', topic ?? exchange(vhost, destination));
+  const mayRead = allows('read', 'topic', bindingResource(node.security.crypto, node.image().routing, change.binding));
+  return (
+    (mayRead ? null : lacks('read', exchange(vhost, source))) ?? lacks('write', topic ?? exchange(vhost, destination))
+  );
 }
 
 export class RoutingImport {
