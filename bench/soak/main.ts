@@ -1,8 +1,9 @@
 /**
  * `npm run task -- soak [--minutes 25 --ids 10000000 --program PATH]`: the `year` chaos profile on three real nodes. Linux only.
  *
- * The clocks skip a day every four seconds. Nodes restart only in the first third, so that leaks add up in the other two. It fails
- * if disk, heap or descriptors grow from the second third to the last. `--program` is another build's `dist/bin/flotilla.js`.
+ * All settings are the defaults. The clocks skip a day every four seconds, or less often on a busy machine. Nodes restart only in the
+ * first third, so that leaks add up in the other two. It fails if disk, heap or descriptors grow from the second third to the last.
+ * `--program` is another build's `dist/bin/flotilla.js`.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { flotillaProgram } from '../../chaos/live/node-program.ts';
 import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import { cpuSeconds } from '../node-processes.ts';
 import { measureIndex, sample, withHeapProbe } from './measurements.ts';
 import { SoakWorkload } from './workload.ts';
 
@@ -31,13 +33,6 @@ if (!(third >= 5 && ids >= 1)) throw new RangeError('--minutes and --ids must be
 const probes = mkdtempSync(join(tmpdir(), 'flotilla-soak-'));
 const cluster = await startRealCluster({
   protocols: ['amqp', 'stomp', 'openwire', 'beanstalk', 'rocketmq'],
-  // Within the first third, what ends by size must reach that size, and every partition must have opened its files.
-  settings: {
-    flush: 'os',
-    'metadata.snapshot.bytes': 65_536,
-    'checkpoint.bytes': 8 << 20,
-    'offsets.topic.num.partitions': 3,
-  },
   program: withHeapProbe(resolve(values.program ?? flotillaProgram()), probes),
 });
 const samples: ReadonlyMap<string, number>[] = [];
@@ -62,10 +57,12 @@ try {
   const idsPerDay = Math.ceil(ids / (3 * third - WINDOW_DAYS));
   const workload = await SoakWorkload.start(cluster, idsPerDay, WINDOW_DAYS);
   const startedAt = performance.now();
+  let stoppedCpu = 0;
   try {
     for (let day = 1; day <= 3 * third; day += 1) {
-      await workload.work(day);
+      for (const problem of await workload.work(day)) report(`day ${day}: ${problem}`, false);
       for (const { id } of day < third * 0.75 && day % RESTART_EVERY_DAYS === 0 ? cluster.nodes : []) {
+        stoppedCpu += cpuSeconds([cluster.pid(id)]);
         await cluster.stopNode(id);
         await cluster.start(id);
       }
@@ -75,16 +72,17 @@ try {
       samples.push(sizes);
       if (day % 10 === 0)
         console.log(
-          `day ${day}: ${[...JUDGED, 'queue-index MiB'].map((name) => `${sizes.get(name)?.toFixed(1)} ${name}`).join(', ')}`,
+          `day ${day}: ${[...JUDGED, 'logs MiB', 'journal MiB', 'queue-index MiB'].map((name) => `${sizes.get(name)?.toFixed(1)} ${name}`).join(', ')}`,
         );
     }
   } finally {
     await workload.close();
   }
   const minutes = ((performance.now() - startedAt) / 60_000).toFixed(1);
-  console.log(
-    `${3 * third} days and ${3 * third * idsPerDay} ids in ${minutes} minutes; means, summed over the nodes:`,
-  );
+  const cpu = stoppedCpu + cpuSeconds([process.pid, cluster.pid('up'), ...cluster.nodes.map(({ id }) => cluster.pid(id))]);
+  const expired = (3 * third - WINDOW_DAYS) * idsPerDay;
+  console.log(`${3 * third} days and ${expired} expired ids in ${minutes} minutes and ${cpu.toFixed(0)} CPU-seconds`);
+  console.log(`${workload.retries} client retries; means, summed over the nodes:`);
   compareThirds();
   await cluster.kill('all');
   for (const { id, dataDir } of cluster.nodes) {
@@ -94,6 +92,9 @@ try {
       onDisk <= 3 * live + 64,
     );
   }
+} catch (error) {
+  console.error(cluster.log.slice(-8192));
+  throw error;
 } finally {
   await cluster.stop();
   rmSync(probes, { recursive: true });

@@ -1,5 +1,6 @@
 /** One day of the soak: jobs with ids, one-time clients of several protocols, and now and then a client that was idle. */
 import { ok } from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { amqp, beanstalk, openwire, remoting, stomp } from '../../chaos/lasting/wire-drivers.ts';
 import type { WireDriver } from '../../chaos/lasting/wire-drivers.ts';
 import type { RealCluster } from '../../chaos/live/real-cluster.ts';
@@ -7,12 +8,19 @@ import { AmqpClient } from '../../chaos/wire/amqp-client.ts';
 import { BeanstalkClient, OpenWireClient, RemotingClient, StompClient } from '../../chaos/wire/index.ts';
 import type { WireClient } from '../../chaos/wire/index.ts';
 import { connect } from '../../src/client/connect.ts';
-import type { Client, Queue } from '../../src/client/connect.ts';
+import type { Client } from '../../src/client/connect.ts';
+import { GroupAdmin } from '../../src/client/index.ts';
 import { NodeClock, NodeNetwork } from '../../src/platform/runtime/index.ts';
+import { connectClient } from '../bench-cluster.ts';
 
 const DAY_MS = 86_400_000;
 const BULK = 10_000;
 const IDLE_DAYS = 21;
+/** So that every partition of the offsets topic is in use within a week. */
+const GROUPS_PER_DAY = 10;
+const ATTEMPTS = 10;
+const RETRY_MS = 2000;
+const VISIT_MS = 30_000;
 /** The clients' clocks do not move. */
 const APPEND_TIME = { 'message.timestamp.type': 'LogAppendTime' };
 
@@ -20,6 +28,7 @@ const APPEND_TIME = { 'message.timestamp.type': 'LogAppendTime' };
 const open = ({ bootstrap }: RealCluster): Promise<Client> => connect(bootstrap, { timeout: '90s', onError() {} });
 
 export class SoakWorkload {
+  retries = 0;
   readonly #cluster: RealCluster;
   readonly #clients: readonly [busy: Client, idle: Client];
   readonly #idsPerDay: number;
@@ -36,19 +45,42 @@ export class SoakWorkload {
     return new SoakWorkload(cluster, [await open(cluster), await open(cluster)], idsPerDay, windowDays);
   }
 
-  async work(day: number): Promise<void> {
+  /** Resolves to what was wrong with the expiry of ids. */
+  async work(day: number): Promise<readonly string[]> {
     const [busy, idle] = this.#clients;
-    const inbox = await busy.queue('inbox');
-    await Promise.all([this.#sendIds(await busy.queue('jobs'), day), this.#visitKafka(day), this.#visitOthers(day)]);
+    const inbox = await this.#retry(() => busy.queue('inbox'));
+    const [problems] = await Promise.all([
+      this.#sendIds(busy, day),
+      this.#retry(() => this.#visitKafka(day)),
+      this.#retry(() => this.#commitOffsets(day)),
+      this.#visitOthers(day),
+    ]);
     if (day % IDLE_DAYS === 1) await (await idle.queue('inbox')).send('after three weeks');
-    await Promise.all((await inbox.receive({ max: 100, wait: '30s' })).map((job) => job.ack()));
+    await this.#retry(async () => Promise.all((await inbox.receive({ max: 100, wait: '5s' })).map((job) => job.ack())));
+    return problems;
   }
 
   async close(): Promise<void> {
     for (const client of this.#clients) await client.close();
   }
 
-  async #sendIds(jobs: Queue, day: number): Promise<void> {
+  /** On a busy machine a node can be fenced, which closes its connections and moves its leaderships. */
+  async #retry<Result>(call: () => Promise<Result>): Promise<Result> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await call();
+      } catch (error) {
+        if (attempt === ATTEMPTS) throw error;
+        this.retries += 1;
+        console.log(`retrying after ${String(error)}`);
+        await sleep(attempt * RETRY_MS);
+      }
+    }
+  }
+
+  async #sendIds(client: Client, day: number): Promise<readonly string[]> {
+    const jobs = await this.#retry(() => client.queue('jobs'));
+    const problems: string[] = [];
     // Windows that differ take more space.
     const options = (sentOn: number, id: number) => ({
       dedupeId: `${sentOn}-${id}`,
@@ -56,13 +88,32 @@ export class SoakWorkload {
     });
     for (let first = 0; first < this.#idsPerDay; first += BULK) {
       const length = Math.min(BULK, this.#idsPerDay - first);
-      await jobs.sendBulk(Array.from({ length }, (_, at) => ({ value: 'x', options: options(day, first + at) })));
+      const bulk = Array.from({ length }, (_, at) => ({ value: 'x', options: options(day, first + at) }));
+      await this.#retry(() => jobs.sendBulk(bulk));
     }
     for (const age of day > this.#windowDays ? [this.#windowDays - 1, this.#windowDays] : []) {
-      const { duplicate = false } = await jobs.send('x', options(day - age, 0));
-      ok(duplicate === age < this.#windowDays, `an id is ${duplicate ? 'known' : 'forgotten'} after ${age} days`);
+      // A failed attempt may have stored its id.
+      let id = 0;
+      const { duplicate = false } = await this.#retry(() => jobs.send('x', options(day - age, id++)));
+      if (duplicate !== age < this.#windowDays) problems.push(`an id is ${duplicate ? 'known' : 'forgotten'} after ${age} days`);
     }
-    await jobs.purge();
+    await this.#retry(() => jobs.purge());
+    return problems;
+  }
+
+  async #commitOffsets(day: number): Promise<void> {
+    const client = connectClient(this.#cluster.bootstrap);
+    try {
+      const groups = new GroupAdmin(client);
+      // Consecutive last characters hash to consecutive partitions.
+      const names = Array.from({ length: GROUPS_PER_DAY }, (_, slot) => {
+        const number = day * GROUPS_PER_DAY + slot;
+        return `reader-${Math.floor(number / 50)}-${String.fromCodePoint(0x100 + (number % 50))}`;
+      });
+      await Promise.all(names.map((name) => groups.commit(name, [{ topic: 'events', partition: 0, offset: 0 }])));
+    } finally {
+      client.close();
+    }
   }
 
   async #visitKafka(day: number): Promise<void> {
@@ -78,29 +129,38 @@ export class SoakWorkload {
 
   async #visitOthers(day: number): Promise<void> {
     const name = `visitor-${day}`;
-    const node = this.#cluster.node(1 + (day % this.#cluster.nodes.length));
-    const visit = async <Wire extends WireClient>(
+    const visit = <Wire extends WireClient>(
       driver: WireDriver<Wire>,
-      client: Wire,
+      make: () => Wire,
       topic: string,
       more?: (client: Wire) => Promise<unknown>,
     ): Promise<void> => {
-      const [, port] = /:(\d+)\/?$/.exec(String(Reflect.get(node, driver.protocol))) ?? [];
-      await client.connect(this.#network, '127.0.0.1', Number(port));
-      ok(await (await driver.sender(client, topic))(name), `${driver.protocol} refused a send`);
-      await more?.(client);
-      client.destroy();
+      let turn = day;
+      return this.#retry(async () => {
+        const node = this.#cluster.node(1 + (turn++ % this.#cluster.nodes.length));
+        const [, port] = /:(\d+)\/?$/.exec(String(Reflect.get(node, driver.protocol))) ?? [];
+        const client = make();
+        const timeout = setTimeout(() => client.destroy(), VISIT_MS);
+        try {
+          await client.connect(this.#network, '127.0.0.1', Number(port));
+          ok(await (await driver.sender(client, topic))(name), `${driver.protocol} refused a send`);
+          await more?.(client);
+        } finally {
+          clearTimeout(timeout);
+          client.destroy();
+        }
+      });
     };
     await Promise.all([
-      visit(amqp, new AmqpClient(new NodeClock()), 'inbox'),
-      visit(stomp, new StompClient(), 'inbox', (client) =>
+      visit(amqp, () => new AmqpClient(new NodeClock()), 'inbox'),
+      visit(stomp, () => new StompClient(), 'inbox', (client) =>
         client.request('SUBSCRIBE', { id: 1, destination: `/topic/${name}` }),
       ),
-      visit(openwire, new OpenWireClient(name), 'inbox', (client) =>
+      visit(openwire, () => new OpenWireClient(name), 'inbox', (client) =>
         client.request(client.consumer(`topic://${name}`)),
       ),
-      visit(remoting, new RemotingClient(), 'events', (client) => client.heartbeat(name)),
-      visit(beanstalk, new BeanstalkClient(), name, async (client) => {
+      visit(remoting, () => new RemotingClient(), 'events', (client) => client.heartbeat(name)),
+      visit(beanstalk, () => new BeanstalkClient(), name, async (client) => {
         await client.request(`watch ${name}`);
         await client.request(`delete ${(await client.request('reserve')).words[0]}`);
       }),
