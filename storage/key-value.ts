@@ -40,6 +40,10 @@ export interface KeyRange {
 export interface KeyValue {
   /** On disk, a few seconds ago. */
   readonly sizeBytes?: number;
+  /** Files have grown that only closing and opening the store shrinks. */
+  readonly needsReopen?: boolean;
+  /** Closes and opens it, and lets no other process have it in between. No other call may be open. After a rejection, close it. */
+  reopen?(): Promise<void>;
   get(key: string): Promise<Uint8Array | null>;
   /** Ascending by key. */
   range(range: KeyRange): Promise<readonly (readonly [key: string, value: Uint8Array])[]>;
@@ -50,8 +54,6 @@ export interface KeyValue {
 export type KeyValueReader = Pick<KeyValue, 'get' | 'range'>;
 
 export interface OpenedKeyValue extends KeyValue {
-  /** Files have grown that only closing and opening the store shrinks. */
-  readonly needsReopen?: boolean;
   /** Blocks the event loop while it reads. Throws {@link KeyValueError}. */
   getSync(key: string): Uint8Array | null;
   /** Deletes a range of keys, neither atomically nor durably. */

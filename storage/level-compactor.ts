@@ -29,6 +29,7 @@ const CHECK_MS = 2000;
 const REST_PER_PASS = 20;
 /** What a change is taken to free at least: an index page. */
 const CHANGE_BYTES = 4096;
+const AVERAGED_PUTS = 64;
 const TABLE_BYTES_MIN = 2 << 20;
 const DELETED_BYTES_MIN = 4 << 20;
 const OVERWRITTEN_BYTES_MIN = 32 << 20;
@@ -63,7 +64,9 @@ export class LevelCompactor {
   readonly #clock: Clock;
   /** Bytes since the last pass. An earlier process may have left any amount. */
   #freed = { deleted: Infinity, overwritten: 0 };
-  #largestValue = CHANGE_BYTES;
+  /** A moving average of the sizes that were put. */
+  #valueBytes = CHANGE_BYTES;
+  #failure: { readonly error: unknown } | null = null;
   #restsUntil = 0;
   #timer: Timer | null = null;
   #work: Promise<void> = Promise.resolve();
@@ -79,10 +82,10 @@ export class LevelCompactor {
 
   onApplied(changes: readonly KeyValueChange[]): void {
     for (const change of changes) {
-      if (change.kind === 'delete') this.#freed.deleted += this.#largestValue;
+      if (change.kind === 'delete') this.#freed.deleted += Math.max(CHANGE_BYTES, this.#valueBytes);
       else {
         this.#freed.overwritten += Math.max(CHANGE_BYTES, change.value.length);
-        this.#largestValue = Math.max(this.#largestValue, change.value.length);
+        this.#valueBytes += (change.value.length - this.#valueBytes) / AVERAGED_PUTS;
       }
     }
     this.#checkLater();
@@ -94,6 +97,13 @@ export class LevelCompactor {
     this.#checkLater();
   }
 
+  /** Throws, once, what a check has failed with. The next write reports it, as with LevelDB's own background errors. */
+  throwFailure(): void {
+    const failure = this.#failure;
+    this.#failure = null;
+    if (failure !== null) throw failure.error;
+  }
+
   close(): Promise<void> {
     this.#closed = true;
     this.#timer?.cancel();
@@ -103,12 +113,18 @@ export class LevelCompactor {
   #checkLater(): void {
     if (this.#closed) return;
     this.#timer ??= this.#clock.setTimer(millis(CHECK_MS), () => {
-      this.#work = this.#work.then(() => this.#check());
+      this.#work = this.#work
+        .then(() => this.#check())
+        .then(undefined, (error: unknown) => {
+          this.#failure = { error };
+          this.#freed.deleted = Infinity;
+        });
     });
   }
 
   async #check(): Promise<void> {
     this.#timer = null;
+    if (this.#closed) return;
     if (this.#clock.now() >= this.#restsUntil && this.#isDue()) await this.#pass();
     // It fails if LevelDB has just deleted a file, or if descriptors are short.
     const measured = await orDiskError(this.#measure());
@@ -127,8 +143,6 @@ export class LevelCompactor {
   async #pass(): Promise<void> {
     const startedAt = this.#clock.now();
     this.#freed = { deleted: 0, overwritten: 0 };
-    // One large value must not make every later deletion count as large.
-    this.#largestValue = Math.max(CHANGE_BYTES, this.#largestValue / 2);
     let from = '';
     for (const to of sliceEnds(this.#tables())) {
       const free = await orDiskError(this.#disk.freeBytes(this.#path));

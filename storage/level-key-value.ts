@@ -5,9 +5,11 @@
  * directory. LevelDB refuses everything after a failed write until it is opened again: the error is passed on
  * and the node's answer to it is to stop.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Level } from 'level';
 import type { Clock } from './clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
+import { orDiskError } from './history-file.ts';
 import { KeyValueError } from './key-value.ts';
 import type { KeyRange, KeyValueChange, KeyValueErrorKind, KeyValueOpener, OpenedKeyValue } from './key-value.ts';
 import { LevelCompactor } from './level-compactor.ts';
@@ -23,6 +25,11 @@ const CACHE_BYTES = 1024 * 1024;
 const WRITE_BUFFER_BYTES = 1024 * 1024;
 /** LevelDB maps its open tables into memory, so a large store keeps few and small ones open. */
 const LARGE_STORE = { writeBufferSize: 4 * WRITE_BUFFER_BYTES, maxOpenFiles: 74, maxFileSize: 1024 * 1024 };
+/** An empty store inside another. Its lock stands in while that is reopened, because Node has no file locks of its own. */
+const GUARD = 'guard';
+/** Another process may take the lock for as long as it needs to find the guard. */
+const LOCK_ATTEMPTS = 100;
+const LOCK_RETRY_MS = 20;
 
 function keyValueError(cause: unknown, path: string): KeyValueError {
   let kind: KeyValueErrorKind = 'io';
@@ -51,18 +58,29 @@ async function refined<T>(path: string, work: Promise<T>): Promise<T> {
   }
 }
 
+function tryOpen(database: Pick<Database, 'open' | 'location'>): Promise<KeyValueError | null> {
+  return database.open().then(
+    () => null,
+    (error: unknown) => keyValueError(error, database.location),
+  );
+}
+
 class LevelKeyValue implements OpenedKeyValue {
   readonly #path: string;
   readonly #database: Database;
   readonly #directory: Directory;
-  readonly #compactor: LevelCompactor | null;
+  readonly #disk: Disk;
+  readonly #clock: Clock | null;
+  #compactor: LevelCompactor | null;
   #closed: Promise<unknown> | null = null;
 
-  constructor(path: string, database: Database, directory: Directory, compactor: LevelCompactor | null) {
-    this.#compactor = compactor;
+  constructor(path: string, database: Database, directory: Directory, disk: Disk, clock: Clock | null) {
+    this.#disk = disk;
+    this.#clock = clock;
     this.#directory = directory;
     this.#path = path;
     this.#database = database;
+    this.#compactor = this.#startCompactor();
   }
 
   get sizeBytes(): number {
@@ -108,6 +126,7 @@ class LevelKeyValue implements OpenedKeyValue {
 
   /** A chained batch is as atomic as an array, and blocks the event loop for a fraction of the time. */
   async #write(changes: readonly KeyValueChange[], sync: boolean): Promise<void> {
+    this.#compactor?.throwFailure();
     const batch = this.#database.batch();
     for (const change of changes) {
       if (change.kind === 'put') batch.put(change.key, change.value);
@@ -115,6 +134,32 @@ class LevelKeyValue implements OpenedKeyValue {
     }
     await batch.write({ sync });
     this.#compactor?.onApplied(changes);
+  }
+
+  async reopen(): Promise<void> {
+    const path = `${this.#path}/${GUARD}`;
+    // A power loss may have damaged the last guard.
+    await orDiskError(this.#disk.removeTree(path));
+    const guard = new Level(path);
+    // Space or descriptors are short. `needsReopen` stays set.
+    if ((await tryOpen(guard)) !== null) return;
+    try {
+      await this.#compactor?.close();
+      await refined(this.#path, this.#database.close());
+      for (let attempt = 1; ; attempt += 1) {
+        const error = await tryOpen(this.#database);
+        if (error === null) break;
+        if (error.kind !== 'locked' || attempt === LOCK_ATTEMPTS) throw error;
+        await sleep(LOCK_RETRY_MS);
+      }
+      this.#compactor = this.#startCompactor();
+    } finally {
+      await refined(path, guard.close());
+    }
+  }
+
+  #startCompactor(): LevelCompactor | null {
+    return this.#clock && new LevelCompactor(this.#database, this.#path, this.#disk, this.#clock);
   }
 
   async close(): Promise<void> {
@@ -147,13 +192,21 @@ export class LevelKeyValueOpener implements KeyValueOpener {
     }) as Database;
     await refined(path, database.open());
     try {
-      const directory = await this.#openDirectory(path);
-      const compactor = this.#clock && new LevelCompactor(database, path, this.#disk, this.#clock);
-      return new LevelKeyValue(path, database, directory, compactor);
+      await this.#checkGuard(`${path}/${GUARD}`);
+      return new LevelKeyValue(path, database, await this.#openDirectory(path), this.#disk, this.#clock);
     } catch (error) {
       await database.close();
       throw keyValueError(error, path);
     }
+  }
+
+  /** Rejects while the store's owner reopens it. LevelDB takes the lock first, so a guard that fails otherwise has no owner. */
+  async #checkGuard(path: string): Promise<void> {
+    if (!(await this.#disk.exists(path))) return;
+    const guard = new Level(path);
+    const error = await tryOpen(guard);
+    await guard.close();
+    if (error?.kind === 'locked') throw error;
   }
 
   /** Kept open, so that a sync needs no free descriptor. Windows cannot sync through a read-only one. */

@@ -266,6 +266,14 @@ class SimKeyValue implements OpenedKeyValue {
     return this.#applied >= this.#disk.reopenAfterBatches;
   }
 
+  async reopen(): Promise<void> {
+    this.#closed = true;
+    await new Promise<void>((resolve) => this.#later('open', this.#disk.latencies.sync, resolve));
+    if (this.#disk.isFull) throw new KeyValueError('full', this.#path, `no space to open ${this.#path}`);
+    this.#store.mergeLog();
+    [this.#closed, this.#applied] = [false, 0];
+  }
+
   get(key: string): Promise<Uint8Array | null> {
     this.#life.note('kv-get', 0, 0, key);
     return this.#read(() => this.#store.get(key));

@@ -73,6 +73,10 @@ export class Fuse {
 
   #keyValue(store: OpenedKeyValue): OpenedKeyValue {
     return {
+      get needsReopen() {
+        return store.needsReopen ?? false;
+      },
+      reopen: () => this.#run(async () => store.reopen?.()),
       get: (key) => this.#run(() => store.get(key)),
       getSync: (key) => store.getSync(key),
       range: (range) => this.#run(() => store.range(range)),

@@ -36,6 +36,8 @@ export class MetaStore implements KeyValue {
   #waits = false;
   #gaveUp: KeyValueError | null = null;
   #readers: (() => void)[] = [];
+  #openReads = 0;
+  #shrinking: Promise<void> | null = null;
 
   constructor(options: MetaStoreOptions, keyValue: KeyValue) {
     this.#options = options;
@@ -100,7 +102,13 @@ export class MetaStore implements KeyValue {
   async #read<T>(what: string, read: (store: KeyValue) => Promise<T>, isIntact: (result: T) => boolean): Promise<T> {
     // A read beside a write may see either state. Only a mismatch with no write in flight is damage.
     for (let settled: Promise<void> | null = null; ;) {
-      const result = await read(await this.#opened());
+      let result: T;
+      this.#openReads += 1;
+      try {
+        result = await read(await this.#opened());
+      } finally {
+        this.#openReads -= 1;
+      }
       if (isIntact(result) || this.#gaveUp !== null) return result;
       if (settled === this.#last)
         this.#options.fatal(`${this.#options.path} is damaged: ${what} does not match its checksum`);
@@ -112,6 +120,10 @@ export class MetaStore implements KeyValue {
   async #apply(changes: readonly KeyValueChange[], options: { readonly sync: boolean }): Promise<void> {
     // The seal of this batch would count the one that was given up.
     if (this.#gaveUp !== null) return;
+    if (this.#keyValue?.needsReopen === true && this.#openReads === 0) {
+      await (this.#shrinking = this.#shrink(this.#keyValue));
+      this.#shrinking = null;
+    }
     while (!(await this.#tryApply(changes, options))) {
       if (this.#gaveUp !== null) return;
       await new Promise<void>((resolve) => this.#options.clock.setTimer(millis(RETRY_MS), resolve));
@@ -136,6 +148,14 @@ export class MetaStore implements KeyValue {
       this.#refuse(error, 'failed');
       return false;
     }
+  }
+
+  async #shrink(store: KeyValue): Promise<void> {
+    await store.reopen?.().then(undefined, (error: unknown) => {
+      this.#keyValue = null;
+      this.#refuse(error, 'cannot be reopened');
+      return store.close();
+    });
   }
 
   async #reopen(): Promise<void> {
@@ -164,6 +184,7 @@ export class MetaStore implements KeyValue {
   }
 
   async #opened(): Promise<KeyValue> {
+    if (this.#shrinking !== null) await this.#shrinking;
     while (this.#keyValue === null) {
       if (!this.#waits) throw this.#noSpace();
       await new Promise<void>((resolve) => this.#readers.push(resolve));

@@ -1,8 +1,10 @@
 /** A real LevelDB store gives back the space of what is deleted or overwritten. */
 import { readdirSync, statSync, truncateSync } from 'node:fs';
+import { Level } from 'level';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { millis, seededRandom } from '../../raft/index.ts';
 import { NodeClock } from '../../src/platform/runtime/index.ts';
+import { MetaStore } from '../../storage/data/meta-store.ts';
 import type { OpenedKeyValue } from '../../storage/index.ts';
 import { LevelKeyValueOpener } from '../../storage/level-key-value.ts';
 import { NodeDisk } from '../../storage/node-disk.ts';
@@ -72,4 +74,48 @@ test('a long LOG asks for a reopen, and a long LOG.old is deleted', async () => 
   await store.apply([{ kind: 'delete', key: 'a' }], { sync: false });
   await expect.poll(() => readdirSync(directory), PATIENT).not.toContain('LOG.old');
   expect(store.needsReopen).toBe(true);
+});
+
+test('one large value does not make later deletions count as large', async () => {
+  const disk = new NodeDisk();
+  const { store } = await reopened((old) => write(old, PAGE), disk);
+  const [passes, checks] = [vi.spyOn(disk, 'freeBytes'), vi.spyOn(disk, 'list')];
+  const deletions = KEYS.slice(0, 100).map((key) => ({ kind: 'delete' as const, key }));
+  await store.apply([{ kind: 'put', key: 'large', value: new Uint8Array(MIB) }, ...deletions], { sync: false });
+  await expect.poll(() => checks, PATIENT).toHaveBeenCalled();
+  expect(passes).not.toHaveBeenCalled();
+});
+
+test('a failed check fails one write, and later checks run', async () => {
+  const disk = new NodeDisk();
+  const { store } = await reopened(() => Promise.resolve(), disk);
+  const checks = vi.spyOn(disk, 'list').mockRejectedValueOnce(new Error('planted'));
+  const change = (): Promise<void> => store.apply([{ kind: 'delete', key: 'a' }], { sync: false });
+  await change();
+  await expect.poll(() => checks, PATIENT).toHaveBeenCalled();
+  await expect(change()).rejects.toThrow('planted');
+  await change();
+  await expect.poll(() => checks, PATIENT).toHaveBeenCalledTimes(2);
+});
+
+test('the store of a data directory is reopened while reads wait and other openers are refused', async () => {
+  const { store, directory, bytes } = await reopened(() => Promise.resolve());
+  const checksums = { seal: (batch) => batch, matches: () => true };
+  const meta = new MetaStore({ checksums, onDurable: () => {}, fatal: expect.unreachable }, store);
+  const change = (): Promise<void> => meta.apply([{ kind: 'delete', key: 'a' }], { sync: true });
+  truncateSync(`${directory}/LOG`, 17 * MIB);
+  await change();
+  await expect.poll(() => store.needsReopen, PATIENT).toBe(true);
+  let [read, refusal] = [];
+  const close = vi.spyOn(Level.prototype, 'close').mockImplementation(async function () {
+    close.mockRestore();
+    await this.close();
+    read = meta.get('h/kept');
+    refusal = await new LevelKeyValueOpener().openKeyValue(directory).catch((error) => error.kind);
+  });
+  await change();
+  expect([refusal, (await read)?.length, store.needsReopen]).toEqual(['locked', PAGE.length, false]);
+  await expect.poll(bytes, PATIENT).toBeLessThan(MIB);
+  await store.close();
+  await (await new LevelKeyValueOpener().openKeyValue(directory)).close();
 });
