@@ -79,7 +79,8 @@ try {
     await workload.close();
   }
   const minutes = ((performance.now() - startedAt) / 60_000).toFixed(1);
-  const cpu = stoppedCpu + cpuSeconds([process.pid, cluster.pid('up'), ...cluster.nodes.map(({ id }) => cluster.pid(id))]);
+  const cpu =
+    stoppedCpu + cpuSeconds([process.pid, cluster.pid('up'), ...cluster.nodes.map(({ id }) => cluster.pid(id))]);
   const expired = (3 * third - WINDOW_DAYS) * idsPerDay;
   console.log(`${3 * third} days and ${expired} expired ids in ${minutes} minutes and ${cpu.toFixed(0)} CPU-seconds`);
   console.log(`${workload.retries} client retries; means, summed over the nodes:`);

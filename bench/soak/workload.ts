@@ -95,7 +95,8 @@ export class SoakWorkload {
       // A failed attempt may have stored its id.
       let id = 0;
       const { duplicate = false } = await this.#retry(() => jobs.send('x', options(day - age, id++)));
-      if (duplicate !== age < this.#windowDays) problems.push(`an id is ${duplicate ? 'known' : 'forgotten'} after ${age} days`);
+      if (duplicate !== age < this.#windowDays)
+        problems.push(`an id is ${duplicate ? 'known' : 'forgotten'} after ${age} days`);
     }
     await this.#retry(() => jobs.purge());
     return problems;
@@ -153,17 +154,33 @@ export class SoakWorkload {
     };
     await Promise.all([
       visit(amqp, () => new AmqpClient(new NodeClock()), 'inbox'),
-      visit(stomp, () => new StompClient(), 'inbox', (client) =>
-        client.request('SUBSCRIBE', { id: 1, destination: `/topic/${name}` }),
+      visit(
+        stomp,
+        () => new StompClient(),
+        'inbox',
+        (client) => client.request('SUBSCRIBE', { id: 1, destination: `/topic/${name}` }),
       ),
-      visit(openwire, () => new OpenWireClient(name), 'inbox', (client) =>
-        client.request(client.consumer(`topic://${name}`)),
+      visit(
+        openwire,
+        () => new OpenWireClient(name),
+        'inbox',
+        (client) => client.request(client.consumer(`topic://${name}`)),
       ),
-      visit(remoting, () => new RemotingClient(), 'events', (client) => client.heartbeat(name)),
-      visit(beanstalk, () => new BeanstalkClient(), name, async (client) => {
-        await client.request(`watch ${name}`);
-        await client.request(`delete ${(await client.request('reserve')).words[0]}`);
-      }),
+      visit(
+        remoting,
+        () => new RemotingClient(),
+        'events',
+        (client) => client.heartbeat(name),
+      ),
+      visit(
+        beanstalk,
+        () => new BeanstalkClient(),
+        name,
+        async (client) => {
+          await client.request(`watch ${name}`);
+          await client.request(`delete ${(await client.request('reserve')).words[0]}`);
+        },
+      ),
     ]);
   }
 }

@@ -81,6 +81,7 @@ export class Coordinators {
       sink,
       image,
       isStale: options.isStale,
+      servesRocketMq: config.protocols.some(({ name }) => name === 'rocketmq'),
       ensureOffsetsTopic: () => ensureTopic(OFFSETS_TOPIC, config.topics.offsets),
       rpc,
       verify: (request) => this.verifier.verify(request),

@@ -1011,6 +1011,9 @@ export namespace flotilla {
             /** TopicRemoved topicId. */
             topicId: string;
 
+            /** TopicRemoved nextIdBase. */
+            nextIdBase: number;
+
             /**
              * Encodes the specified TopicRemoved message. Does not implicitly {@link flotilla.metadata.TopicRemoved.verify|verify} messages.
              * @param message TopicRemoved message or plain object to encode
@@ -1037,6 +1040,9 @@ export namespace flotilla {
 
                 /** TopicRemoved topicId */
                 topicId?: (string|null);
+
+                /** TopicRemoved nextIdBase */
+                nextIdBase?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2053,6 +2059,9 @@ export namespace flotilla {
             /** FeatureLevelSet level. */
             level: number;
 
+            /** FeatureLevelSet upgradedAt. */
+            upgradedAt: number;
+
             /**
              * Encodes the specified FeatureLevelSet message. Does not implicitly {@link flotilla.metadata.FeatureLevelSet.verify|verify} messages.
              * @param message FeatureLevelSet message or plain object to encode
@@ -2079,6 +2088,9 @@ export namespace flotilla {
 
                 /** FeatureLevelSet level */
                 level?: (number|null);
+
+                /** FeatureLevelSet upgradedAt */
+                upgradedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6673,6 +6685,12 @@ export namespace flotilla {
             /** Image events. */
             events: flotilla.metadata.ClusterEvent.$Properties[];
 
+            /** Image idBases. */
+            idBases: flotilla.metadata.IdBase.$Properties[];
+
+            /** Image upgradedAt. */
+            upgradedAt: number;
+
             /**
              * Encodes the specified Image message. Does not implicitly {@link flotilla.metadata.Image.verify|verify} messages.
              * @param message Image message or plain object to encode
@@ -6760,6 +6778,12 @@ export namespace flotilla {
                 /** Image events */
                 events?: (flotilla.metadata.ClusterEvent.$Properties[]|null);
 
+                /** Image idBases */
+                idBases?: (flotilla.metadata.IdBase.$Properties[]|null);
+
+                /** Image upgradedAt */
+                upgradedAt?: (number|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -6787,8 +6811,73 @@ export namespace flotilla {
               backups?: flotilla.metadata.Backups.$Shape|null;
               schemas?: flotilla.metadata.SchemaState.$Shape|null;
               events?: flotilla.metadata.ClusterEvent.$Shape[]|null;
+              idBases?: flotilla.metadata.IdBase.$Shape[]|null;
+              upgradedAt?: number|null;
               $unknowns?: Uint8Array[];
             };
+        }
+
+        /**
+         * Properties of an IdBase.
+         * @deprecated Use flotilla.metadata.IdBase.$Properties instead.
+         */
+        interface IIdBase extends flotilla.metadata.IdBase.$Properties {
+        }
+
+        /** Represents an IdBase. */
+        class IdBase {
+
+            /**
+             * Constructs a new IdBase.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.IdBase.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** IdBase queueNumber. */
+            queueNumber: number;
+
+            /** IdBase base. */
+            base: number;
+
+            /**
+             * Encodes the specified IdBase message. Does not implicitly {@link flotilla.metadata.IdBase.verify|verify} messages.
+             * @param message IdBase message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.IdBase.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an IdBase message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.IdBase & flotilla.metadata.IdBase.$Shape} IdBase
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.IdBase & flotilla.metadata.IdBase.$Shape;
+        }
+
+        namespace IdBase {
+
+            /** Properties of an IdBase. */
+            interface $Properties {
+
+                /** IdBase queueNumber */
+                queueNumber?: (number|null);
+
+                /** IdBase base */
+                base?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an IdBase. */
+            type $Shape = flotilla.metadata.IdBase.$Properties;
         }
     }
 }

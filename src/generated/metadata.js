@@ -1451,6 +1451,7 @@ export const flotilla = $root.flotilla = (() => {
                             this[keys[i]] = properties[keys[i]];
             };
             TopicRemoved.prototype.topicId = "";
+            TopicRemoved.prototype.nextIdBase = 0;
             TopicRemoved.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1460,6 +1461,8 @@ export const flotilla = $root.flotilla = (() => {
                     throw $Error("max depth exceeded");
                 if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
                     writer.uint32(/* id 1, wireType 2 =*/10).string(message.topicId);
+                if (message.nextIdBase != null && $Object.hasOwnProperty.call(message, "nextIdBase") && (typeof message.nextIdBase === "object" ? message.nextIdBase.low || message.nextIdBase.high : message.nextIdBase !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.nextIdBase);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1499,6 +1502,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.topicId = value;
                             else
                                 delete message.topicId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.nextIdBase = value;
+                            else
+                                delete message.nextIdBase;
                             continue;
                         }
                     }
@@ -3014,6 +3026,7 @@ export const flotilla = $root.flotilla = (() => {
                             this[keys[i]] = properties[keys[i]];
             };
             FeatureLevelSet.prototype.level = 0;
+            FeatureLevelSet.prototype.upgradedAt = 0;
             FeatureLevelSet.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -3023,6 +3036,8 @@ export const flotilla = $root.flotilla = (() => {
                     throw $Error("max depth exceeded");
                 if (message.level != null && $Object.hasOwnProperty.call(message, "level") && message.level !== 0)
                     writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.level);
+                if (message.upgradedAt != null && $Object.hasOwnProperty.call(message, "upgradedAt") && (typeof message.upgradedAt === "object" ? message.upgradedAt.low || message.upgradedAt.high : message.upgradedAt !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.upgradedAt);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3062,6 +3077,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.level = value;
                             else
                                 delete message.level;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.upgradedAt = value;
+                            else
+                                delete message.upgradedAt;
                             continue;
                         }
                     }
@@ -9783,6 +9807,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.assignedVoters = [];
                 this.mirrors = [];
                 this.events = [];
+                this.idBases = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -9809,6 +9834,8 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.backups = null;
             Image.prototype.schemas = null;
             Image.prototype.events = $util.emptyArray;
+            Image.prototype.idBases = $util.emptyArray;
+            Image.prototype.upgradedAt = 0;
             Image.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -9859,6 +9886,11 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.events != null && message.events.length)
                     for (let i = 0; i < message.events.length; ++i)
                         $root.flotilla.metadata.ClusterEvent.encode(message.events[i], writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
+                if (message.idBases != null && message.idBases.length)
+                    for (let i = 0; i < message.idBases.length; ++i)
+                        $root.flotilla.metadata.IdBase.encode(message.idBases[i], writer.uint32(/* id 62, wireType 2 =*/498).fork(), _depth + 1).ldelim();
+                if (message.upgradedAt != null && $Object.hasOwnProperty.call(message, "upgradedAt") && (typeof message.upgradedAt === "object" ? message.upgradedAt.low || message.upgradedAt.high : message.upgradedAt !== 0))
+                    writer.uint32(/* id 63, wireType 0 =*/504).uint64(message.upgradedAt);
                 if (message.backups != null && $Object.hasOwnProperty.call(message, "backups"))
                     $root.flotilla.metadata.Backups.encode(message.backups, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.mirrors != null && message.mirrors.length)
@@ -10072,6 +10104,23 @@ export const flotilla = $root.flotilla = (() => {
                             message.events.push($root.flotilla.metadata.ClusterEvent.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 62: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.idBases && message.idBases.length))
+                                message.idBases = [];
+                            message.idBases.push($root.flotilla.metadata.IdBase.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 63: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.upgradedAt = value;
+                            else
+                                delete message.upgradedAt;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10090,6 +10139,96 @@ export const flotilla = $root.flotilla = (() => {
             };
 
             return Image;
+        })();
+
+        metadata.IdBase = (function() {
+            const IdBase = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            IdBase.prototype.queueNumber = 0;
+            IdBase.prototype.base = 0;
+            IdBase.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.queueNumber != null && $Object.hasOwnProperty.call(message, "queueNumber") && message.queueNumber !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.queueNumber);
+                if (message.base != null && $Object.hasOwnProperty.call(message, "base") && (typeof message.base === "object" ? message.base.low || message.base.high : message.base !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.base);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            IdBase.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.IdBase();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.queueNumber = value;
+                            else
+                                delete message.queueNumber;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.base = value;
+                            else
+                                delete message.base;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return IdBase;
         })();
 
         return metadata;

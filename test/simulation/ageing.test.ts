@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { RemotingClient } from '../../chaos/wire/index.ts';
-import { TransactionalProducer } from '../../src/client/index.ts';
+import { GroupAdmin, TransactionalProducer } from '../../src/client/index.ts';
+import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
 import { ClientLogin } from '../../src/server/index.ts';
@@ -143,22 +144,35 @@ it('an empty consumer group expires across restarts, and a RocketMQ group never 
   expect(offsets()).toEqual([undefined, 7]);
 });
 
-it('level 4 stores no mark, and keeps the offsets that are likely to be those of RocketMQ groups', async () => {
-  const { cluster, simulation, node, live } = await start(['protocols=rocketmq', 'feature.level.initial=4']);
+it.each([
+  ['rocketmq', ['own', 'declared', 'early']],
+  ['stomp', ['own', 'declared']],
+])('with %s, the unmarked offsets of %j outlast an upgrade', async (protocol, kept) => {
+  const { cluster, simulation, node, live } = await start([`protocols=${protocol}`, 'feature.level.initial=4']);
   await cluster.createTopic('own', 1, { 'queue.mode': 'subscriptions' });
   await cluster.createTopic('t');
   const changes = [{ key: 'rocketmq.group', value: 'true' }];
   await cluster.until(cluster.admin.alterConfigs({ kind: 'group', name: 'declared' }, changes));
-  const rocket = await cluster.until(RemotingClient.connect(simulation.clientPorts().network, 'node1', 9876));
-  const commits = Object.entries({ reader: 'own', declared: 't', unknown: 't' });
-  for (const [consumerGroup, topic] of commits)
-    await cluster.until(rocket.call(15, { consumerGroup, topic, queueId: 0, commitOffset: 0 }));
+  const topics = { own: 'own', declared: 't', early: 't', late: 't' };
+  const groups = new GroupAdmin(simulation.client('groups'));
+  const commit = (id) => cluster.until(groups.commit(id, [{ topic: topics[id], partition: 0, offset: 0 }]));
+  const stored = (id) => node().coordinators.groups.partitions()[0].image.offset(id, topics[id], 0);
+  const unmarked = () => Object.keys(topics).filter((id) => stored(id)?.metadata === '');
+  for (const id of ['own', 'declared']) await commit(id);
+  if (protocol === 'rocketmq') {
+    const rocket = await cluster.until(RemotingClient.connect(simulation.clientPorts().network, 'node1', 9876));
+    await cluster.until(rocket.call(15, { consumerGroup: 'early', topic: 't', queueId: 0, commitOffset: 0 }));
+  } else await commit('early');
   await cluster.pass(2000);
-  const marks = () =>
-    commits.map(([id, topic]) => node().coordinators.groups.partitions()[0].image.offset(id, topic, 0)?.metadata);
-  expect(marks()).toEqual(['', '', '']);
   await live(1, '8d');
-  expect(marks()).toEqual(['', '', undefined]);
+  expect(unmarked()).toEqual(kept);
+  await cluster.until(node().commands().submit({ kind: 'raise-feature-level', level: 5, validateOnly: false }, 5000));
+  await live(1, '2h');
+  await commit('late');
+  expect(unmarked()).toContain('late');
+  await live(1, '8d');
+  expect(unmarked()).toEqual(kept);
+  expect(decodeImage(encodeImage(node().image())).image.upgradedAt).toBeGreaterThan(0);
 });
 
 it.each([4, 5])('level %i stores only the fields of its format, and a start compacts nothing', async (level) => {

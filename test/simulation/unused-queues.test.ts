@@ -1,9 +1,9 @@
 /** Queues that a client caused without declaring them go away, unless they hold something or anything else relies on them. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { BeanstalkClient, putCommand as put } from '../../chaos/wire/index.ts';
-import { queueNumber } from '../../src/cluster/metadata/index.ts';
+import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
 import * as stomp from './stomp-rig.ts';
 
@@ -106,18 +106,27 @@ it('an empty tube stays until its pause ends', async () => {
   expect(topics()).toEqual([]);
 });
 
-it("a late delete misses the job of a tube that has a deleted one's number", async () => {
-  const { cluster, node, ask } = await start(1);
-  const oldIds = new Map<number, string>();
-  for (let isReused = false; !isReused; await cluster.advanceTime('1m'))
-    for (let tube = 0; tube < 20; tube += 1) {
-      const [, { words }] = await ask(`use t${tube}`, put('x'), 'use default');
-      const number = queueNumber(node.image().topicsByName.get(`t${tube}`).id);
-      isReused ||= oldIds.has(number);
-      if (oldIds.has(number)) await ask(`delete ${oldIds.get(number)}`);
-      expect((await ask(`peek ${words[0]}`, `delete ${words[0]}`))[0].body).toBe('x');
-      oldIds.set(number, words[0]);
-    }
+it("a late delete misses the jobs of later queues that have a deleted tube's number", async () => {
+  const { cluster, node, ask, topics } = await start(1);
+  // Every topic id gets the same queue number.
+  const random = Object.getPrototypeOf(node.options.ports.random);
+  const { bytes } = random;
+  const draws = vi.spyOn(random, 'bytes').mockImplementation(function (length) {
+    return bytes.call(this, length).fill(7, 12, 16);
+  });
+  onTestFinished(() => draws.mockRestore());
+  const oldIds = [];
+  for (const isDeclared of [false, false, false, true]) {
+    expect(topics()).toEqual([]);
+    if (isDeclared) await cluster.until(node.queues.internal.declare('t'));
+    const ids = (await ask('use t', put('a'), put('b'), 'use default')).slice(1, 3).map(({ words }) => words[0]);
+    for (const id of oldIds) expect((await ask(`delete ${id}`))[0].status).toBe('NOT_FOUND');
+    for (const id of ids) expect((await ask(`delete ${id}`))[0].status).toBe('DELETED');
+    oldIds.push(...ids);
+    await cluster.advanceTime('1m');
+  }
+  expect(node.image().idBases.size).toBe(1);
+  expect([...decodeImage(encodeImage(node.image())).image.idBases]).toEqual([...node.image().idBases]);
 });
 
 it('a producer group without half messages stops counting after a week', async () => {

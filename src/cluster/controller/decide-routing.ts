@@ -1,6 +1,6 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
 import type { NodeId } from '../../../raft/index.ts';
-import { isCordoned, isTransient, remergedConfigs, siblingIn, TRANSIENT } from '../metadata/index.ts';
+import { idBase, isCordoned, isTransient, remergedConfigs, siblingIn, TRANSIENT } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
@@ -38,14 +38,14 @@ export function decideRouting(
 function impliedRecords(
   image: MetadataImage,
   change: RoutingChange,
-  { partitions }: ChangeRouting,
+  { partitions, logEnd }: ChangeRouting,
   context: DecisionContext,
 ): readonly MetadataRecord[] | RoutingRefusal {
   const { queues } = image.routing;
   const inVhost = (vhost: string): DeclaredQueue[] => [...queues.values()].filter((queue) => queue.vhost === vhost);
   if (change.kind === 'declare-queue') return queueRecords(image, change.queue, context);
   // Only conditional and automatic deletes have `partitions`. They did not count the delayed messages, so those stay.
-  if (change.kind === 'delete-queue') return topicRemoval(image, change.topic, partitions !== undefined);
+  if (change.kind === 'delete-queue') return topicRemoval(image, change.topic, partitions !== undefined, logEnd);
   if (change.kind === 'bind') return keepTube(image, change.binding.topic ?? '');
   if (change.kind === 'delete-vhost')
     return [
@@ -77,9 +77,15 @@ function keepTube(image: MetadataImage, name: string): readonly MetadataRecord[]
   return [{ kind: 'config-removed', scope: { kind: 'topic', topicId: topic.id }, key: TRANSIENT }];
 }
 
-function topicRemoval(image: MetadataImage, topic: string, keepsDelayed = false): readonly MetadataRecord[] {
+function topicRemoval(
+  image: MetadataImage,
+  topic: string,
+  keepsDelayed = false,
+  logEnd = 0,
+): readonly MetadataRecord[] {
   const topicId = topicIdOf(image, topic);
   if (topicId === undefined) return [];
+  if (logEnd > 0) return [{ kind: 'topic-removed', topicId, nextIdBase: idBase(topicId) + logEnd }];
   const delays = keepsDelayed ? null : delayTopicOf(image, topic);
   return [topicId, ...(delays === null ? [] : [delays.id])].map((id) => ({ kind: 'topic-removed', topicId: id }));
 }

@@ -8,12 +8,14 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import {
   brokerConfig,
   collisionKey,
+  ID_BASE_MAX,
   integerOf,
   countMachines,
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
   isSameOwner,
+  nextIdBase,
   QUEUE_MODE,
   queueConfigsAboveLevel,
   queueMode,
@@ -22,7 +24,6 @@ import {
   tidyConfigValue,
   topicConfigDefinition,
   topicReplicationFactor,
-  TRANSIENT,
   withIdBase,
 } from '../metadata/index.ts';
 import type { MetadataImage, Replication, Topic, MetadataRecord } from '../metadata/index.ts';
@@ -117,8 +118,7 @@ function createTopic(
   if ('reason' in assignments) return assignments;
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
-  const topicId =
-    importing?.topicId ?? (isQueue ? queueId(progress, configs, context.random) : randomId(context.random));
+  const topicId = importing?.topicId ?? (isQueue ? queueId(image, progress, context.random) : randomId(context.random));
   progress.topicIds.add(topicId);
   progress.queueNumbers.add(queueNumber(topicId));
   progress.records.push({
@@ -144,11 +144,14 @@ function isRepeatedImport(existing: Topic, { importing, partitions }: NewTopic):
 }
 
 /** An id whose queue number is unused, unless nearly all numbers are taken. */
-function queueId({ totals, queueNumbers }: Progress, configs: readonly TopicConfig[], random: Random): string {
-  const isTaken = (number: number): boolean => totals.hasQueueNumber(number) || queueNumbers.has(number);
+function queueId({ idBases }: MetadataImage, { totals, queueNumbers }: Progress, random: Random): string {
+  const isTaken = (id: string): boolean =>
+    totals.hasQueueNumber(queueNumber(id)) ||
+    queueNumbers.has(queueNumber(id)) ||
+    nextIdBase(idBases, id) === ID_BASE_MAX;
   let id = randomId(random);
-  for (let draws = 1; draws < QUEUE_ID_DRAWS_MAX && isTaken(queueNumber(id)); draws += 1) id = randomId(random);
-  return configs.some(({ key, value }) => key === TRANSIENT && value === 'true') ? withIdBase(id) : id;
+  for (let draws = 1; draws < QUEUE_ID_DRAWS_MAX && isTaken(id); draws += 1) id = randomId(random);
+  return withIdBase(id, nextIdBase(idBases, id));
 }
 
 type TopicConfig = NewTopic['configs'][number];

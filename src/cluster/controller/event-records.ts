@@ -13,7 +13,9 @@ export function withEvents(
   records: readonly MetadataRecord[],
   wallNow: number,
 ): readonly MetadataRecord[] {
-  if (image.featureLevel < FeatureLevel.V5) return records;
+  const time = Math.max(0, Math.floor(wallNow));
+  if (image.featureLevel < FeatureLevel.V5)
+    return command.kind === 'raise-feature-level' ? records.map((record) => withUpgradeTime(record, time)) : records;
   const changes: Change[] = [];
   if (command.kind === 'record-election') {
     const previous = image.events.findLast(({ kind }) => kind === 'controller-elected');
@@ -22,8 +24,12 @@ export function withEvents(
   }
   for (const record of records) if ('node' in record) changes.push(...nodeChanges(image, record, reasonOf(command)));
   if (changes.length === 0) return records;
-  const shared = { time: Math.max(0, Math.floor(wallNow)), term: image.term, peers: [] };
+  const shared = { time, term: image.term, peers: [] };
   return records.concat(changes.map((change) => ({ kind: 'cluster-event', event: { ...shared, ...change } })));
+}
+
+function withUpgradeTime(record: MetadataRecord, upgradedAt: number): MetadataRecord {
+  return record.kind === 'feature-level-set' && record.level >= FeatureLevel.V5 ? { ...record, upgradedAt } : record;
 }
 
 function nodeChanges(

@@ -18,6 +18,8 @@ export interface ChangeRouting {
   readonly partitions?: number;
   /** Deleting a queue: refuse if it has lost `queue.transient`, which it never gets back. From feature level 5. */
   readonly ifTransient?: true;
+  /** With `ifTransient`: all jobs of the tube had lower offsets. */
+  readonly logEnd?: number;
   /** Deleting a temporary queue: keep it if its node has returned. Older controllers ignore it. */
   readonly ifUnreachable?: boolean;
 }

@@ -19,6 +19,7 @@ import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { withGaps } from './gaps.ts';
 import { withOverridden } from './overrides.ts';
+import { raiseIdBase } from './queue-number.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
@@ -55,6 +56,8 @@ interface Draft {
   mirrors: MetadataImage['mirrors'];
   backups: MetadataImage['backups'];
   events: MetadataImage['events'];
+  idBases: MetadataImage['idBases'];
+  upgradedAt: number;
 }
 
 /** Applies records at consecutive offsets from `base`, all of `inTerm`. `base` ≥ image.end (control batches lie between). */
@@ -85,6 +88,8 @@ export function applyRecords(
     mirrors: image.mirrors,
     backups: image.backups,
     events: image.events,
+    idBases: image.idBases,
+    upgradedAt: image.upgradedAt,
   };
   for (const [index, record] of records.entries()) applyToDraft(draft, record, offset(base + index));
   return finish(draft, offset(base + records.length), inTerm);
@@ -145,15 +150,13 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       draft.clusterId = record.clusterId;
       return;
     case 'feature-level-set':
-      return setFeatureLevel(draft, record.level);
+      return setFeatureLevel(draft, record.level, record.upgradedAt);
     case 'topic-created':
       return createTopic(draft, record);
     case 'import-finished':
       return finishImport(draft, record);
     case 'topic-removed':
-      draft.routing = withoutTopic(draft.routing, topicOf(draft, record.topicId).topic.name);
-      draft.topics.set(record.topicId, null);
-      return;
+      return removeTopic(draft, record.topicId, record.nextIdBase);
     case 'partition-created':
       return createPartition(draft, record);
     case 'quorum-leader-reported':
@@ -216,9 +219,16 @@ function updateTopic(
   else touched.topic = withSubscription(touched.topic, record);
 }
 
-function setFeatureLevel(draft: Draft, level: number): void {
+function setFeatureLevel(draft: Draft, level: number, upgradedAt = draft.upgradedAt): void {
   assert(level >= draft.featureLevel, () => `feature level ${level} is below ${draft.featureLevel}`);
   draft.featureLevel = level;
+  draft.upgradedAt = upgradedAt;
+}
+
+function removeTopic(draft: Draft, topicId: string, nextIdBase = 0): void {
+  draft.routing = withoutTopic(draft.routing, topicOf(draft, topicId).topic.name);
+  draft.topics.set(topicId, null);
+  if (nextIdBase > 0) draft.idBases = raiseIdBase(draft.idBases, topicId, nextIdBase);
 }
 
 function brokersOf(draft: Draft): Map<NodeId, Broker> {
@@ -452,6 +462,8 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     mirrors: draft.mirrors,
     backups: draft.backups,
     events: draft.events,
+    idBases: draft.idBases,
+    upgradedAt: draft.upgradedAt,
   };
 }
 

@@ -188,6 +188,10 @@ export interface MetadataImage {
   readonly backups: Backups;
   /** Oldest first. */
   readonly events: readonly ClusterEvent[];
+  /** By queue number, where the job ids of a new queue start. See `queue-number.ts`. */
+  readonly idBases: ReadonlyMap<string, number>;
+  /** Wall time of the upgrade to feature level 5; 0 if there was none. */
+  readonly upgradedAt: number;
 }
 
 /** The image before the first record. */
@@ -214,5 +218,7 @@ export function emptyImage(): MetadataImage {
     mirrors: new Map(),
     backups: NO_BACKUPS,
     events: [],
+    idBases: PersistentMap.from(),
+    upgradedAt: 0,
   };
 }

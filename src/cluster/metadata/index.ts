@@ -147,7 +147,7 @@ export {
   topicOfQueueName,
   vhostTopicPrefix,
 } from './queue-name.ts';
-export { idBase, QUEUE_NUMBERS, queueNumber, withIdBase } from './queue-number.ts';
+export { ID_BASE_MAX, idBase, nextIdBase, QUEUE_NUMBERS, queueNumber, withIdBase } from './queue-number.ts';
 export { haveSameOrigin, successorId } from './topic-origin.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';

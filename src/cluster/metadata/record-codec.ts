@@ -78,7 +78,7 @@ function recordMessage(record: MetadataRecord): RecordMessage {
     case 'cluster-created':
       return { clusterCreated: { clusterId: record.clusterId } };
     case 'feature-level-set':
-      return { featureLevelSet: { level: record.level } };
+      return { featureLevelSet: record };
     case 'broker-registered':
       return { brokerRegistered: writeRegistered(record) };
     case 'broker-fenced':
@@ -96,7 +96,7 @@ function recordMessage(record: MetadataRecord): RecordMessage {
     case 'import-finished':
       return { importFinished: record };
     case 'topic-removed':
-      return { topicRemoved: { topicId: record.topicId } };
+      return { topicRemoved: record };
     case 'partition-created':
     case 'partition-changed':
     case 'quorum-leader-reported':
@@ -216,7 +216,10 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     const { topicId, startsQuorum } = message.importFinished;
     return { kind: 'import-finished', topicId: topicId ?? '', ...(startsQuorum === true && { startsQuorum }) };
   }
-  if (message.topicRemoved) return { kind: 'topic-removed', topicId: message.topicRemoved.topicId ?? '' };
+  if (message.topicRemoved) {
+    const { topicId, nextIdBase } = message.topicRemoved;
+    return { kind: 'topic-removed', topicId: topicId ?? '', ...(nextIdBase ? { nextIdBase } : {}) };
+  }
   if (message.configSet) {
     const { scope, key, value } = message.configSet;
     return { kind: 'config-set', scope: readScope(scope), key: key ?? '', value: value ?? '' };
@@ -229,7 +232,10 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     const { life, next } = message.producerIdsAllocated;
     return { kind: 'producer-ids-allocated', ...readLife(life), next: next ?? 0 };
   }
-  if (message.featureLevelSet) return { kind: 'feature-level-set', level: message.featureLevelSet.level ?? 0 };
+  if (message.featureLevelSet) {
+    const { level, upgradedAt } = message.featureLevelSet;
+    return { kind: 'feature-level-set', level: level ?? 0, ...(upgradedAt ? { upgradedAt } : {}) };
+  }
   if (message.security) return readSecurityRecord(message.security);
   if (message.routing) return { kind: 'routing-changed', change: readRoutingChange(message.routing) };
   if (message.subscriptionSet) {

@@ -31,7 +31,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
     return level >= FeatureLevel.V4;
   if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')
     return level >= FeatureLevel.V3;
-  if ('startsQuorum' in record) return level >= FeatureLevel.V5;
+  if ('startsQuorum' in record || 'nextIdBase' in record) return level >= FeatureLevel.V5;
   if (kind === 'import-finished' || 'importing' in record) return level >= FeatureLevel.V3;
   if (kind === 'gaps-set' || kind === 'cluster-event') return level >= FeatureLevel.V5;
   if (kind === 'backups-set' || 'machine' in record) return level >= FeatureLevel.V3;

@@ -59,7 +59,7 @@ export type MetadataRecord =
   /** The first record of a cluster's life. */
   | { readonly kind: 'cluster-created'; readonly clusterId: string }
   /** Raises the cluster feature level. */
-  | { readonly kind: 'feature-level-set'; readonly level: number }
+  | { readonly kind: 'feature-level-set'; readonly level: number; readonly upgradedAt?: number }
   /** A broker's new life; it begins fenced and not leaving. Replaces an older registration of that node. */
   | {
       readonly kind: 'broker-registered';
@@ -101,7 +101,7 @@ export type MetadataRecord =
   /** An importing topic becomes writable. With `startsQuorum`, the ISR of each partition becomes its first voters. */
   | { readonly kind: 'import-finished'; readonly topicId: string; readonly startsQuorum?: true }
   /** With its partitions, configs and subscriptions. */
-  | { readonly kind: 'topic-removed'; readonly topicId: string }
+  | { readonly kind: 'topic-removed'; readonly topicId: string; readonly nextIdBase?: number }
   /** `partition` is the topic's partition count before this record. The partition's version is 0. */
   | {
       readonly kind: 'partition-created';

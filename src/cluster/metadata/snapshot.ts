@@ -84,6 +84,8 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     mirrors: writeMirrors(image.mirrors),
     backups: image.backups === NO_BACKUPS ? null : writeBackups(image.backups),
     events: image.events.map(writeEvent),
+    idBases: [...image.idBases].map(([number, base]) => ({ queueNumber: Number(number), base })),
+    upgradedAt: image.upgradedAt || null,
   };
   return wire.Image.encode(message).finish();
 }
@@ -153,6 +155,8 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     mirrors: readMirrors(message.mirrors),
     backups: readBackups(message.backups),
     events: (message.events ?? []).map(readEvent),
+    idBases: PersistentMap.from(message.idBases.map(({ queueNumber, base }) => [String(queueNumber ?? 0), base ?? 0])),
+    upgradedAt: message.upgradedAt,
   };
 }
 

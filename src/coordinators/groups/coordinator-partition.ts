@@ -34,6 +34,7 @@ import { emptyGroup } from './classic/group-state.ts';
 import type { Group, RequestNumber } from './classic/group-state.ts';
 import type { GroupAnswer, GroupEffect, GroupInput, StepContext } from './classic/group-step.ts';
 import { findExpired } from './offsets/offset-expiry.ts';
+import type { ExpiryContext } from './offsets/offset-expiry.ts';
 import type { RebalanceHistory } from './rebalance-history.ts';
 import type { CoordinatorSettings } from './settings.ts';
 import { ShareGroups } from './share/share-groups.ts';
@@ -51,7 +52,7 @@ export interface CoordinatorPartitionOptions {
   readonly rebalances?: RebalanceHistory;
   readonly topics: () => TopicsView;
   readonly featureLevel?: () => number;
-  readonly mayBeRocketMq?: (group: string, topic: string) => boolean;
+  readonly mayBeRocketMq?: ExpiryContext['mayBeRocketMq'];
 }
 
 export class CoordinatorPartition {

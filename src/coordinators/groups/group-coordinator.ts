@@ -17,6 +17,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
+import type { NamedOffset } from './coordinator-image.ts';
 import { CoordinatorPartition } from './coordinator-partition.ts';
 import { suggestsRocketMq } from './offsets/offset-expiry.ts';
 import { RebalanceHistory } from './rebalance-history.ts';
@@ -42,6 +43,7 @@ export interface GroupCoordinatorOptions {
   /** How an offset commit in a transaction is verified: see `TransactionVerifier` of the handlers. */
   readonly verify: VerifyOffsets;
   readonly rpc: RpcClient;
+  readonly servesRocketMq?: boolean;
 }
 
 export type VerifyOffsets = (request: {
@@ -98,12 +100,13 @@ export class GroupCoordinator {
   }
 
   #make(log: PartitionLog): CoordinatorPartition {
-    const { settings, clock, random, sink, patterns, image } = this.options;
+    const { settings, clock, random, sink, patterns, image, servesRocketMq = false } = this.options;
     const forked = random.fork(`groups ${log.partition} ${log.term}`);
     const [codec, topics] = [this.#codec, () => topicsView(image())];
     const around = { settings, clock, random: forked, sink, codec, patterns, topics };
     const featureLevel = (): number => image().featureLevel;
-    const mayBeRocketMq = (group: string, topic: string): boolean => suggestsRocketMq(image(), group, topic);
+    const mayBeRocketMq = (group: string, stored: NamedOffset): boolean =>
+      suggestsRocketMq(image(), servesRocketMq, group, stored);
     return new CoordinatorPartition({ log, ...around, featureLevel, mayBeRocketMq, rebalances: this.rebalances });
   }
 

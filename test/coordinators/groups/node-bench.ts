@@ -103,6 +103,8 @@ export function image(topics: readonly Topic[]): MetadataImage {
     nextProducerId: 0,
     uncleanElections: 0,
     uncomparedElections: 0,
+    idBases: new Map(),
+    upgradedAt: 0,
     events: [],
   };
 }

@@ -13,6 +13,7 @@
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { WireCodec } from '../../../kafka-wire/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group-state.ts';
 import type { CoordinatorImage, NamedOffset, RecordName } from '../coordinator-image.ts';
 import type { Group } from '../classic/group-state.ts';
@@ -27,15 +28,28 @@ export function isRocketMqOffset(stored: { readonly metadata: string } | null): 
   return stored?.metadata === ROCKETMQ_MARK || stored?.metadata === RESET_MARK;
 }
 
-/** Offsets from below feature level 5 have no mark. RocketMQ's clients create their topics with subscriptions. */
-export function suggestsRocketMq(image: MetadataImage, group: string, topic: string): boolean {
+/** A coordinator learns of an upgrade later than the controller, and its clock may be ahead. */
+const UPGRADE_MARGIN_MS = 3_600_000;
+
+/**
+ * Offsets from below feature level 5 have no mark. A restore or a mirror commits them again later, so the group and the topic count
+ * too: RocketMQ's clients create their topics with subscriptions.
+ */
+export function suggestsRocketMq(
+  image: MetadataImage,
+  servesRocketMq: boolean,
+  group: string,
+  { topic, committedAt }: NamedOffset,
+): boolean {
+  const isEarly = image.featureLevel < FeatureLevel.V5 || committedAt < image.upgradedAt + UPGRADE_MARGIN_MS;
+  if (servesRocketMq && isEarly) return true;
   if (image.groupConfigs.get(group)?.get('rocketmq.group') === 'true') return true;
   const found = image.topicsByName.get(topic);
   return found !== undefined && queueMode(found) === 'subscriptions';
 }
 
 export interface ExpiryContext {
-  readonly mayBeRocketMq?: ((group: string, topic: string) => boolean) | undefined;
+  readonly mayBeRocketMq?: ((group: string, stored: NamedOffset) => boolean) | undefined;
   readonly image: CoordinatorImage;
   /** Milliseconds since 1970. */
   readonly wallNow: number;
@@ -88,7 +102,7 @@ function isExpired(rule: Rule, stored: NamedOffset, context: ExpiryContext): boo
   if (rule.reads.has(stored.topic)) return false;
   if (isRocketMqOffset(stored)) return false;
   const isBare = stored.metadata === '' && stored.leaderTerm === null && stored.expiresAt === null;
-  if (isBare && rule.hasOnlyOffsets === true && mayBeRocketMq?.(rule.id, stored.topic) === true) return false;
+  if (isBare && rule.hasOnlyOffsets === true && mayBeRocketMq?.(rule.id, stored) === true) return false;
   return stored.expiresAt === null ? wallNow - rule.since(stored) >= retentionMs : wallNow >= stored.expiresAt;
 }
 

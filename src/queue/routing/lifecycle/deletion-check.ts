@@ -17,6 +17,8 @@ export interface Seal {
   readonly partitions: number;
   /** The decision holds only while the queue has `queue.transient`. */
   readonly ifTransient?: true;
+  /** With `ifTransient`: the end of the log when it was sealed. */
+  readonly logEnd?: number;
 }
 
 export interface Check {

@@ -90,11 +90,11 @@ export class QueueDeletions {
   #apply(
     topic: string,
     instance: string,
-    { partitions, ifTransient }: Terms & Pick<Seal, 'partitions'>,
+    { partitions, ifTransient, logEnd = 0 }: Terms & Pick<Seal, 'partitions' | 'logEnd'>,
   ): Promise<RoutingResult<boolean>> {
     return this.#writer.apply(
       { kind: 'delete-queue', topic },
-      { instance, partitions, ...(ifTransient && { ifTransient }) },
+      { instance, partitions, ...(ifTransient && { ifTransient, logEnd }) },
     );
   }
 
@@ -165,7 +165,8 @@ export class QueueDeletions {
   /** Adds the partition's ready messages to those of `seal`. */
   async #checkAndSeal(leader: QueueLeader, check: Check, seal: Seal): Promise<Result<Seal>> {
     const onClear = (messages: number): boolean => {
-      if (!this.#setSeal(leader, { ...seal, messages: seal.messages + messages })) return false;
+      const end = seal.ifTransient && { logEnd: leader.partition.logEnd };
+      if (!this.#setSeal(leader, { ...seal, ...end, messages: seal.messages + messages })) return false;
       // Whoever asked for the decision tells the controller. The leader steps in if that does not happen.
       void this.#resolveSeal(leader, leader.partition.id.index === 0 ? RETRY_MS : 0);
       return true;
