@@ -72,7 +72,7 @@ try {
       samples.push(sizes);
       if (day % 10 === 0)
         console.log(
-          `day ${day}: ${[...JUDGED, 'logs MiB', 'journal MiB', 'queue-index MiB'].map((name) => `${sizes.get(name)?.toFixed(1)} ${name}`).join(', ')}`,
+          `day ${day}: ${[...JUDGED, 'compiled code MiB', 'logs MiB', 'queue-index MiB'].map((name) => `${sizes.get(name)?.toFixed(1)} ${name}`).join(', ')}`,
         );
     }
   } finally {

@@ -16,11 +16,13 @@ if (require('node:worker_threads').isMainThread) {
   const path = __dirname + '/' + process.pid;
   const write = () => {
     collect();
-    fs.writeFileSync(path + '.tmp', JSON.stringify(process.memoryUsage()));
+    const sizes = require('node:v8').getHeapCodeStatistics();
+    const code = sizes.code_and_metadata_size + sizes.bytecode_and_metadata_size;
+    fs.writeFileSync(path + '.tmp', JSON.stringify({ ...process.memoryUsage(), code }));
     fs.renameSync(path + '.tmp', path);
   };
   write();
-  setInterval(write, 5300).unref();
+  setInterval(write, 10_300).unref();
 }`;
 
 /** Returns a wrapper of `program` whose child processes write their memory use after a full collection into `directory`. */
@@ -41,9 +43,10 @@ export async function sample(cluster: RealCluster, probes: string): Promise<Read
   const add = (name: string, size: number): void => void sizes.set(name, (sizes.get(name) ?? 0) + size);
   for (const { id, admin, dataDir } of cluster.nodes) {
     const pid = present(cluster.pid(id), `the process of node ${id}`);
-    const memory = JSON.parse(readFileSync(join(probes, String(pid)), 'utf8')) as NodeJS.MemoryUsage;
+    const memory = JSON.parse(readFileSync(join(probes, String(pid)), 'utf8')) as NodeJS.MemoryUsage & { code: number };
     add('disk MiB', diskMiB(dataDir));
     add('heap MiB', memory.heapUsed / MIB);
+    add('compiled code MiB', memory.code / MIB);
     add('descriptors', readdirSync(`/proc/${pid}/fd`).length);
     add('buffers MiB', memory.arrayBuffers / MIB);
     add('resident MiB', residentBytes(pid) / MIB);

@@ -19,6 +19,7 @@ const SMALLEST = {
   workSlice: 4,
   assignmentSlice: 1,
   largeCommit: 1,
+  trace: 1 << 20,
   checkpoint: 65_536,
   append: 4096,
   inflight: 65_536,

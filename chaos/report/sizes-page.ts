@@ -6,6 +6,8 @@ export interface SizeSeries {
   readonly unit: string;
   /** One for each day. */
   readonly values: readonly number[];
+  /** What the live contents of each day explain. */
+  readonly explained: readonly number[];
   readonly limit: number;
 }
 
@@ -20,14 +22,17 @@ svg{display:block;border:1px solid #d0d7de;fill:none}
 small{display:flex;justify-content:space-between;color:#57606a}
 `;
 
-function plot({ name, unit, values, limit }: SizeSeries): string {
+function plot({ name, unit, values, explained, limit }: SizeSeries): string {
   const peak = Math.max(...values);
-  const y = (value: number): string => (HEIGHT - 2 - (0.9 * HEIGHT * value) / Math.max(peak, limit)).toFixed(1);
-  const points = values.map((value, day) => `${((WIDTH * (day + 1)) / values.length).toFixed(1)},${y(value)}`);
-  const colour = (values.at(-1) ?? 0) > limit ? '#cf222e' : '#0969da';
+  const top = Math.max(peak, limit, ...explained);
+  const y = (value: number): string => (HEIGHT - 2 - (0.9 * HEIGHT * value) / top).toFixed(1);
+  const points = (sizes: readonly number[]): string =>
+    sizes.map((value, day) => `${((WIDTH * (day + 1)) / values.length).toFixed(1)},${y(value)}`).join(' ');
+  const colour = (values.at(-1) ?? 0) > Math.min(limit, explained.at(-1) ?? 0) ? '#cf222e' : '#0969da';
   return `<figure><figcaption><b>${escaped(name)}</b> peak ${peak.toLocaleString('en')} ${unit}</figcaption>
 <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="size by day">
-<path d="M0 ${y(limit)}H${WIDTH}" stroke="#6e7781" stroke-dasharray="4"/><polyline points="${points.join(' ')}" stroke="${colour}"/></svg>
+<path d="M${points(explained)}" stroke="#1a7f37"/>
+<path d="M0 ${y(limit)}H${WIDTH}" stroke="#6e7781" stroke-dasharray="4"/><polyline points="${points(values)}" stroke="${colour}"/></svg>
 <small><span>day 0</span><span>limit ${limit.toLocaleString('en')}</span><span>day ${values.length}</span></small></figure>`;
 }
 
@@ -35,7 +40,8 @@ export function sizesPage(title: string, notes: readonly string[], series: reado
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>${escaped(title)}</title><style>${STYLE}</style></head>
 <body><h1>${escaped(title)}</h1><p>${escaped(notes.join('\n'))}</p>
-<p>Sizes are summed over the nodes. One that stays above its dashed limit for 30 days fails the run.</p>
+<p>Sizes are summed over the nodes. A run fails if one exceeds what its live contents explain (green) for 7 days,
+or its dashed limit for 30.</p>
 <main>${series.map(plot).join('\n')}</main></body></html>
 `;
 }

@@ -13,6 +13,7 @@ export const LIFETIMES = {
   record: { kept: 7, gone: 17 },
   overwrittenValue: { kept: 0, gone: 17 },
   finishedJob: { kept: 0, gone: 17 },
+  abortedTransaction: { kept: 0, gone: 25 },
   group: { kept: 7, gone: 11 },
   transactionalId: { kept: 7, gone: 11 },
   producer: { kept: 1, gone: 4 },
@@ -23,6 +24,7 @@ export const LIFETIMES = {
 } satisfies Record<string, Lifetime>;
 
 interface Expected extends Lifetime {
+  readonly lifetime: Lifetime;
   readonly what: string;
   readonly exists: () => boolean;
   days: number;
@@ -33,12 +35,17 @@ export class Expiries {
   readonly #expected = new Set<Expected>();
 
   expect(what: string, lifetime: Lifetime, exists: () => boolean): void {
-    this.#expected.add({ ...lifetime, what, exists, days: 0, outageDays: 0 });
+    this.#expected.add({ ...lifetime, lifetime, what, exists, days: 0, outageDays: 0 });
   }
 
   /** Days without a running node may count towards an expiry, but need not. */
   pass(days: number, kind: 'days' | 'outageDays'): void {
     for (const each of this.#expected) each[kind] += days;
+  }
+
+  /** How many of this kind have yet to expire. */
+  count(kind: keyof typeof LIFETIMES): number {
+    return [...this.#expected].filter(({ lifetime }) => lifetime === LIFETIMES[kind]).length;
   }
 
   hasOverdue(): boolean {

@@ -1,13 +1,16 @@
 /**
- * Y2: steady use takes steady space. The workload repeats, so the live contents of every month are those of the second. A size
- * whose smallest value in a later month is well above its largest in the second one holds something that is dead.
+ * Y2: steady use takes steady space. No size stays above what its live contents explain. A slow leak can hide in their fixed costs,
+ * but the workload repeats: a size whose smallest value in a month is well above its largest in the first two has one.
  */
 import { nodeSizes } from '../../src/protocols/http/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import type { SizeSeries } from '../report/index.ts';
 import type { SimNode } from '../sim/disk-tree.ts';
 import { violated } from '../workload/index.ts';
+import { logDirectory } from './live-contents.ts';
 
+/** What is dead may wait so long for a checkpoint, a rewrite or the end of its segment. */
+const WEEK = 7;
 const MONTH = 30;
 const FACTOR = 1.25;
 /** It keeps the few files that its largest burst needed. */
@@ -24,6 +27,8 @@ type Unit = keyof typeof SLACK;
 export class Growth {
   readonly #cluster: SimCluster;
   readonly #series = new Map<string, { readonly name: string; readonly unit: Unit; readonly values: number[] }>();
+  /** For each day. */
+  readonly #explained: ReadonlyMap<string, number>[] = [];
   #days = 0;
 
   constructor(cluster: SimCluster) {
@@ -36,12 +41,14 @@ export class Growth {
     return [...this.#series.values()].map(({ name, unit, values }) => {
       const steady =
         (name === 'journal/' ? JOURNAL_FACTOR : FACTOR) * Math.max(...values.slice(0, 2 * MONTH)) + nodes * SLACK[unit];
-      return { name, unit, values, limit: Math.ceil(steady) + nodes * (IMAGES[name] ?? 0) * eventBytes };
+      const explained = this.#explained.map((sizes) => sizes.get(name) ?? 0);
+      return { name, unit, values, explained, limit: Math.ceil(steady) + nodes * (IMAGES[name] ?? 0) * eventBytes };
     });
   }
 
   /** Once a day. Sizes are summed over the nodes, because some move with leaderships. */
-  sample(): void {
+  sample(explained: ReadonlyMap<string, number>): void {
+    this.#explained.push(explained);
     this.#days += 1;
     for (const { values } of this.#series.values()) values.push(0);
     for (const { node } of this.#cluster.nodes()) {
@@ -53,6 +60,12 @@ export class Growth {
   }
 
   check(): void {
+    const days = this.#explained.slice(-WEEK);
+    for (const { name, unit, values } of days.length < WEEK ? [] : this.#series.values()) {
+      const explained = days.map((sizes) => sizes.get(name) ?? 0);
+      if (values.slice(-WEEK).every((value, day) => value > (explained[day] ?? 0)))
+        violated('Y2', `${name} has ${values.at(-1)} ${unit}, of which its live contents explain ${explained.at(-1)}`);
+    }
     if (this.#days < 3 * MONTH) return;
     const grown = this.series.flatMap(({ name, unit, values, limit }) => {
       const least = Math.min(...values.slice(-MONTH));
@@ -63,7 +76,7 @@ export class Growth {
 
   /** The disk also shows what a node has lost track of. Directories that differ only in numbers and ids count as one. */
   #addFiles(path: readonly string[], entry: SimNode | null): void {
-    const name = path[0] === 'logs' ? `logs/${path[1]?.replace(/[-.\d].*/, '')}` : `${path[0]}/`;
+    const name = path[0] === 'logs' ? logDirectory(path[1] ?? '') : `${path[0]}/`;
     if (path.length > 0) this.#add('data directory', 'files', 1);
     if (entry?.kind === 'file') this.#add(name, 'bytes', entry.cache.size);
     else for (const [part, child] of entry?.entries ?? []) this.#addFiles([...path, part], child);

@@ -7,6 +7,7 @@ import { Flow } from '../lasting/flow.ts';
 import { RemotingClient } from '../wire/index.ts';
 import { violated } from '../workload/index.ts';
 import { LIFETIMES } from './expiries.ts';
+import { shareGroup } from './share-member.ts';
 import { DAY_MS } from './site.ts';
 import type { Site } from './site.ts';
 
@@ -95,6 +96,7 @@ export const RESIDENTS: Readonly<Record<string, Resident>> = {
   ...Object.fromEntries(CLIENT_NAMES.map((name) => [name, pair(name)])),
   remoting,
   bulk,
+  share: (site) => shareGroup(site, site.user('share-consumer'), 'idle_share'),
 };
 
 export const RESIDENT_NAMES = Object.keys(RESIDENTS);

@@ -16,6 +16,7 @@ import { serveHttp } from '../wire/index.ts';
 import { violated } from '../workload/index.ts';
 import { dailyJobs } from './daily-jobs.ts';
 import { Growth } from './growth.ts';
+import { LiveContents, SIZES, SNAPSHOT_BYTES } from './live-contents.ts';
 import { RESIDENTS } from './residents.ts';
 import { drawYearShape } from './shape.ts';
 import type { YearShape } from './shape.ts';
@@ -32,10 +33,8 @@ const SETTINGS = [
   'amqp.guest.loopback.only=false',
   'group.initial.rebalance.delay.ms=0',
   'log.level=info',
-  // These and `SIZES` end entries by size. The workload reaches them every few days.
-  'metadata.snapshot.bytes=16384',
+  `metadata.snapshot.bytes=${SNAPSHOT_BYTES}`,
 ];
-const SIZES = { metadataSegment: 8192, coordinatorRewrite: 2048, checkpoint: 262_144 };
 const REOPEN_AFTER_BATCHES = 100;
 /** Skipping a day does not end the grace periods after leader changes, so the last day of a lifetime may take this long. */
 const LAST_DAY_MS = 20_000;
@@ -113,6 +112,7 @@ class YearRun {
     const residents = new Map<string, () => Promise<void>>();
     for (const name of new Set(shape.residents))
       residents.set(name, await cluster.wait(present(RESIDENTS[name], name)(site)));
+    const contents = new LiveContents(site);
     for (; this.day < shape.days; this.day += 1) {
       const returning = this.day % shape.idleDays === 0 ? [...residents] : [];
       await this.#finish([
@@ -123,7 +123,7 @@ class YearRun {
       if (this.day > 0 && this.day < shape.calmFromDay && this.day % shape.restartEveryDays === 0)
         await this.#restart();
       if (this.day === shape.outageDay && shape.faults.includes('outage')) await this.#outage();
-      await this.#night();
+      await this.#night(contents);
     }
   }
 
@@ -175,14 +175,14 @@ class YearRun {
     await cluster.run(WORK_MS);
   }
 
-  async #night(): Promise<void> {
+  async #night(contents: LiveContents): Promise<void> {
     const [cluster, site] = [this.#cluster, this.#site];
     site.skip(1, 'days');
     await cluster.run(this.#shape.milliseconds);
     for (let ms = 0; ms < LAST_DAY_MS && site.expiries.hasOverdue(); ms += 200) await cluster.run(200);
     await this.#settle();
-    this.growth.sample();
     site.expiries.check();
+    this.growth.sample(contents.explain());
     this.growth.check();
   }
 

@@ -27,4 +27,6 @@ export interface Thresholds {
   readonly assignmentSlice: number;
   /** The metadata leader announces a commit of so many records before it applies it. */
   readonly largeCommit: number;
+  /** Of a node's message traces. */
+  readonly trace: number;
 }

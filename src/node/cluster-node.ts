@@ -388,6 +388,7 @@ export class ClusterNode implements NodeServices {
     return {
       ...{ clock, log, cron, disk, keyValues },
       dataDirectory: this.options.config.dataDirectory,
+      traceBytesMax: this.options.config.thresholds?.trace,
       engine: this.queueEngine,
       holes: this.queueHoles,
       queues: this.queues,

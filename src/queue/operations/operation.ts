@@ -9,6 +9,7 @@ import type { AdminContext, NodeQueues, QueueError, Result } from '../service/in
 /** What operations need from their node. */
 export interface OperationContext extends AdminContext, Pick<Ports, 'clock' | 'log' | 'cron' | 'disk' | 'keyValues'> {
   readonly dataDirectory: string;
+  readonly traceBytesMax?: number | undefined;
   readonly image: () => MetadataImage;
   readonly engine: QueueEngine;
   readonly holes: Pick<QueueHoles, 'beforeErasure'>;

@@ -40,7 +40,14 @@ export class Lookup {
     this.#context = context;
     const { engine, image, queues, clock, log, disk, keyValues } = context;
     const path = `${context.dataDirectory}/${QUEUE_TRACE_DIRECTORY}`;
-    this.#store = new TraceStore({ clock, log, disk, keyValues, path, bytesMax: TRACE_BYTES_MAX });
+    this.#store = new TraceStore({
+      clock,
+      log,
+      disk,
+      keyValues,
+      path,
+      bytesMax: context.traceBytesMax ?? TRACE_BYTES_MAX,
+    });
     const recorder = new TraceRecorder(this.#store);
     engine.observe(({ id }) => isTraced(image().topicsById.get(id.topicId)), recorder);
     this.#find = queues.leaders.define('find', async (partition, { key, max }: FindRequest) =>
