@@ -22,7 +22,7 @@ if (require('node:worker_threads').isMainThread) {
     fs.renameSync(path + '.tmp', path);
   };
   write();
-  setInterval(write, 10_300).unref();
+  setInterval(write, 20_300).unref();
 }`;
 
 /** Returns a wrapper of `program` whose child processes write their memory use after a full collection into `directory`. */
