@@ -20,6 +20,7 @@ const DAY_TAKES_MS = 4000;
 const RESTART_EVERY_DAYS = 5;
 const GROWTH_MAX = 1.1;
 const JUDGED = ['disk MiB', 'heap MiB', 'descriptors'];
+const PROGRESS = [...JUDGED, 'compiled code MiB', 'logs MiB', 'queue-index MiB'];
 /** Ids of the last days have not expired when the run ends. */
 const WINDOW_DAYS = 4;
 
@@ -71,9 +72,7 @@ try {
       const sizes = await sample(cluster, probes);
       samples.push(sizes);
       if (day % 10 === 0)
-        console.log(
-          `day ${day}: ${[...JUDGED, 'compiled code MiB', 'logs MiB', 'queue-index MiB'].map((name) => `${sizes.get(name)?.toFixed(1)} ${name}`).join(', ')}`,
-        );
+        console.log(`day ${day}: ${PROGRESS.map((name) => `${sizes.get(name)?.toFixed(1)} ${name}`).join(', ')}`);
     }
   } finally {
     await workload.close();
