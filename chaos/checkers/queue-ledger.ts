@@ -42,6 +42,9 @@ export interface LedgerMessage {
   state: MessageState | 'done';
   cause: Cause;
   priority: number;
+  /** Its offset, or the log end at which it became ready after it had yielded. */
+  place: number;
+  yields: boolean;
   dueAt: number;
   attempts: number;
   /** The attempts that ended without a failure, and those that were lost together with other messages. */
@@ -62,7 +65,7 @@ const DEAD_LETTER_STATES = { topic: 'forwarding', bury: 'buried', drop: 'done' }
 const REQUESTS: Readonly<Partial<Record<Cause, string>>> = { acked: 'ack', rejected: 'reject', buried: 'bury' };
 
 const isFirst = (left: LedgerMessage, right: LedgerMessage): boolean =>
-  left.priority < right.priority || (left.priority === right.priority && left.offset < right.offset);
+  (left.priority - right.priority || left.place - right.place || left.offset - right.offset) < 0;
 
 export class QueueLedger {
   readonly name: string;
@@ -114,6 +117,8 @@ export class QueueLedger {
       state: delay > 0 ? 'delayed' : 'ready',
       cause: 'published',
       priority,
+      place: offset,
+      yields: false,
       dueAt: timestamp + delay,
       attempts: 0,
       requeues: 0,
@@ -143,6 +148,7 @@ export class QueueLedger {
     if (state === 'forwarding' || cause === 'refused') message.forwardCause = state === 'forwarding' ? cause : null;
     if (state === 'delayed') message.dueAt = mark;
     if (state === 'done') this.unfinished.delete(message);
+    this.#place(message, change);
     message.state = state;
     message.cause = cause;
     message.priority = change.priority ?? message.priority;
@@ -180,6 +186,14 @@ export class QueueLedger {
       if (order === 'strict' || earlier.key === message.key) return earlier;
     }
     return null;
+  }
+
+  #place(message: LedgerMessage, { state, cause, mark, yields }: Change): void {
+    const goesLast = state === 'ready' && (yields === true || (message.yields && cause === 'due'));
+    message.yields = yields === true;
+    message.place = state === 'ready' && message.yields ? mark : message.offset;
+    if (goesLast && message.place <= this.#indexed)
+      violated('Q8', `${message.name} came back from its delay before the message at ${this.#indexed}`);
   }
 
   #acquire(message: LedgerMessage, { mark: token, holder }: Change): void {

@@ -19,13 +19,15 @@ class Model {
   messages = [];
   finished = 0;
 
-  constructor(policy, clock) {
+  constructor(policy, clock, logEnd) {
+    this.logEnd = logEnd;
     this.policy = policy;
     this.clock = clock;
   }
 
   move(message, state, more = {}) {
-    Object.assign(message, { state, holder: null, dueAt: null }, more);
+    Object.assign(message, { state, holder: null, dueAt: null, yields: false, place: null }, more);
+    if (state === 'ready' && message.yields && this.policy.hasYields) message.place = this.logEnd();
     if (state !== null) return;
     this.messages = this.messages.filter((each) => each !== message);
     this.finished += 1;
@@ -37,7 +39,7 @@ class Model {
 
   fail(message, delayMs) {
     if (message.attempts >= (this.policy.deliveryLimit ?? Infinity)) this.deadLetter(message);
-    else if (delayMs > 0) this.move(message, 'delayed', { dueAt: this.clock.time + delayMs });
+    else if (delayMs > 0) this.move(message, 'delayed', { dueAt: this.clock.time + delayMs, yields: true });
     else this.move(message, 'ready');
   }
 
@@ -46,8 +48,8 @@ class Model {
     else if (kind === 'release') this.fail(message, delayMs);
     else if (kind === 'retry') this.fail(message, RETRY_MS[Math.min(message.attempts, 2) - 1]);
     else if (kind === 'return' && delayMs > 0)
-      this.move(message, 'delayed', { attempts: message.attempts - 1, dueAt: this.clock.time + delayMs });
-    else if (kind === 'return') this.move(message, 'ready', { attempts: message.attempts - 1 });
+      this.move(message, 'delayed', { attempts: message.attempts - 1, dueAt: this.clock.time + delayMs, yields: true });
+    else if (kind === 'return') this.move(message, 'ready', { attempts: message.attempts - 1, yields: delayMs === 0 });
     else if (kind === 'reject') this.deadLetter(message);
     else if (kind === 'bury') this.move(message, 'buried');
     else message.deadline = this.clock.time + LOCK_MS;
@@ -57,7 +59,7 @@ class Model {
     const { time } = this.clock;
     for (const message of this.messages) {
       if (message.state === 'acquired' && message.deadline <= time) this.fail(message, 0);
-      if (message.state === 'delayed' && message.dueAt <= time) this.move(message, 'ready');
+      if (message.state === 'delayed' && message.dueAt <= time) this.move(message, 'ready', { yields: message.yields });
       if (['ready', 'delayed'].includes(message.state) && message.expiresAt <= time) this.deadLetter(message);
     }
   }
@@ -72,7 +74,7 @@ class Model {
         (each, index) => each.state === 'ready' && !this.messages.slice(0, index).some((other) => blocks(other, each)),
       )
       .filter(({ offset }) => holder !== 'even' || offset % 2 === 0)
-      .toSorted((left, right) => left.priority - right.priority || left.offset - right.offset)
+      .toSorted((left, right) => left.priority - right.priority || (left.place ?? left.offset) - (right.place ?? right.offset))
       .slice(0, Math.max(0, Math.min(count, prefetch - held, inFlightMax - acquired.length)));
     for (const message of taken)
       this.move(message, 'acquired', { holder, attempts: message.attempts + 1, deadline: this.clock.time + LOCK_MS });
@@ -97,11 +99,12 @@ class System {
   replicas = [pagedState(), pagedState()];
   receipts = [];
   end = 0;
+  published = 0;
   term = 0;
 
   constructor(policy) {
     this.policy = policy;
-    this.model = new Model(policy, this.clock);
+    this.model = new Model(policy, this.clock, () => this.end);
     this.lead();
   }
 
@@ -109,7 +112,7 @@ class System {
     this.term += 1;
     const now = () => this.clock.time;
     const environment = { now, wallNow: now, term: this.term, headers: (_location, offset) => [offset] };
-    this.machine = new SubscriptionMachine(this.replicas[0].state, this.policy, environment);
+    this.machine = new SubscriptionMachine(this.replicas[0].state, this.policy, { ...environment, logEnd: () => this.end });
     this.consumers = new Map();
   }
 
@@ -127,6 +130,7 @@ class System {
     const keyed = this.policy.order === 'key' && key !== null;
     const first = this.end;
     this.end += keyed ? 1 : count;
+    this.published += this.end - first;
     const state = delayMs > 0 ? 'delayed' : 'ready';
     const dueAt = delayMs > 0 ? this.clock.time + delayMs : null;
     const expiresAt = this.clock.time + (ttlMs ?? 1e9);
@@ -196,6 +200,8 @@ class System {
     const [leader, follower] = this.replicas;
     const record = buildQueueControl([{ kind: 'changes', id: 0, changes: this.machine.takeChanges() }], 0);
     for (const change of readQueueControl(record)[0].changes) follower.state.apply(change);
+    // The record takes an offset.
+    if (readQueueControl(record)[0].changes.length > 0) this.end += 1;
     leader.checkpoint();
     const brief = ({ offset, state, attempts, dueAt }) => `${offset} ${state} ${attempts} ${dueAt}`;
     expect(this.machine.list(null, 0, Infinity).map(brief).join()).toBe(this.model.messages.map(brief).join());
@@ -219,7 +225,7 @@ const commands = fc.oneof(
     from: small(4),
     count: small(4),
     kind: fc.constantFrom('ack', 'release', 'retry', 'return', 'reject', 'bury', 'renew'),
-    delayMs: ms,
+    delayMs: fc.option(ms, { nil: undefined }),
   }),
   command(1, 'decide', { index: small(20), to: fc.constantFrom('ready', 'done', 'forwarding') }),
   command(1, 'detach', { holder }),
@@ -231,6 +237,7 @@ const policies = fc
     order: fc.constantFrom('none', 'key', 'strict'),
     deadLetter: fc.constantFrom('topic', 'bury', 'drop'),
     deliveryLimit: fc.constantFrom(null, 1, 3),
+    hasYields: fc.constantFrom(true, true, false),
     inFlightMax: fc.constantFrom(3, 100),
   })
   .map((drawn) => ({ ...drawn, lockMs: LOCK_MS, graceMs: GRACE_MS, retryScheduleMs: RETRY_MS, forwardTopic: null }));
@@ -244,10 +251,11 @@ it('behaves like the model, and its changes give a follower the same state', () 
     }
     const [leader, follower] = system.replicas.map(({ state }) => [state.totals, state.bytes()]);
     expect(follower).toEqual(leader);
+    expect(system.replicas.map(({ state }) => state.inconsistency())).toEqual([null, null]);
     const { counts, events, finished } = system.machine.stats();
     const sum = (values) => Object.values(values).reduce((total, value) => total + value, 0);
     expect([events.published, sum(counts), sum(finished)]).toEqual([
-      system.end,
+      system.published,
       system.model.messages.length,
       system.model.finished,
     ]);

@@ -42,7 +42,7 @@ export function engineSettlement(settlement: Settlement): engine.Settlement {
   if (settlement.kind !== 'release') return settlement;
   if (settlement.uncounted === true)
     return settlement.wasStarted === true
-      ? { kind: 'return', wasStarted: true, delayMs: settlement.delayMs ?? 0 }
+      ? { kind: 'return', wasStarted: true, ...(settlement.delayMs !== undefined && { delayMs: settlement.delayMs }) }
       : { kind: 'return' };
   if (settlement.failed === false) return settlement;
   return settlement.delayMs === undefined && settlement.priority === undefined ? { kind: 'retry' } : settlement;

@@ -1,7 +1,7 @@
 /**
  * A sorted table of fixed-width rows of non-negative integers: a B+ tree on a {@link Pager}.
  *
- * The key is the first two columns. A row of an inner page is (key, child id, child version), where the key is a lower
+ * The key is the first two or three columns. A row of an inner page is (key, child id, child version), where the key is a lower
  * bound of the child; that of the first row is never compared. Pages are not merged, only freed when they are empty.
  */
 import type { Page, Pager } from './pager.ts';
@@ -10,39 +10,41 @@ export type Row = readonly number[];
 /** Page id and version; id 0 is an empty table. */
 export type TableRoot = readonly [id: number, version: number];
 
-const INNER_WIDTH = 4;
+/** The columns of an inner row after its key. */
+const POINTER_WIDTH = 2;
 
-/** The position of the first row from `from` whose key is at least (a, b). */
-function lowerBound({ cells, width }: Page, a: number, b: number, from = 0): number {
+/** The position of the first row from `from` whose key is at least (a, b, c). With a key of two columns, `c` is 0. */
+function lowerBound({ cells, width }: Page, a: number, b: number, c = 0, from = 0): number {
   let low = from;
   let high = cells.length / width;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    const major = cells[middle * width] ?? 0;
-    if (major < a || (major === a && (cells[middle * width + 1] ?? 0) < b)) low = middle + 1;
+    const at = middle * width;
+    const major = cells[at] ?? 0;
+    const minor = cells[at + 1] ?? 0;
+    if (major < a || (major === a && (minor < b || (c > 0 && minor === b && (cells[at + 2] ?? 0) < c)))) low = middle + 1;
     else high = middle;
   }
   return low * width;
 }
 
-/** The position of the inner row whose child covers (a, b). */
-function childPosition(page: Page, a: number, b: number): number {
-  return lowerBound(page, a, b + 1, 1) - INNER_WIDTH;
-}
-
-function pointerTo({ cells, id, version }: Page): number[] {
-  return [cells[0] ?? 0, cells[1] ?? 0, id, version];
+/** The position of the inner row whose child covers (a, b, c). */
+function childPosition(page: Page, a: number, b: number, c = 0): number {
+  const hasThird = page.width - POINTER_WIDTH === 3;
+  return (hasThird ? lowerBound(page, a, b, c + 1, 1) : lowerBound(page, a, b + 1, 0, 1)) - page.width;
 }
 
 export class Table {
   readonly #pager: Pager;
   readonly #width: number;
+  readonly #keyWidth: 2 | 3;
   #rootId: number;
   #rootVersion: number;
 
-  constructor(pager: Pager, width: number, [id, version]: TableRoot = [0, 0]) {
+  constructor(pager: Pager, width: number, [id, version]: TableRoot = [0, 0], keyWidth: 2 | 3 = 2) {
     this.#pager = pager;
     this.#width = width;
+    this.#keyWidth = keyWidth;
     this.#rootId = id;
     this.#rootVersion = version;
   }
@@ -51,9 +53,9 @@ export class Table {
     return [this.#rootId, this.#rootVersion];
   }
 
-  /** A copy of the first row whose key is at least (a, b). */
-  seek(a = 0, b = 0): Row | null {
-    return this.#rootId === 0 ? null : this.#seek(this.#rootPage(), a, b);
+  /** A copy of the first row whose key is at least (a, b, c). */
+  seek(a = 0, b = 0, c = 0): Row | null {
+    return this.#rootId === 0 ? null : this.#seek(this.#rootPage(), a, b, c);
   }
 
   /** A copy of the last row whose key is below (a, b). */
@@ -72,14 +74,15 @@ export class Table {
     const root = this.#rootPage();
     const sibling = this.#put(root, row);
     if (sibling === null) return this.#setRoot(root);
-    this.#setRoot(this.#pager.create(false, INNER_WIDTH, [...pointerTo(root), ...pointerTo(sibling)]));
+    const cells = [...this.#pointerTo(root), ...this.#pointerTo(sibling)];
+    this.#setRoot(this.#pager.create(false, this.#keyWidth + POINTER_WIDTH, cells));
   }
 
-  delete(a: number, b: number): void {
+  delete(a: number, b: number, c = 0): void {
     if (this.#rootId === 0) return;
     let root = this.#rootPage();
-    if (!this.#delete(root, a, b)) return;
-    while (!root.leaf && root.cells.length === INNER_WIDTH) {
+    if (!this.#delete(root, a, b, c)) return;
+    while (!root.leaf && root.cells.length === root.width) {
       this.#pager.free(root);
       root = this.#child(root, 0);
     }
@@ -103,21 +106,29 @@ export class Table {
   }
 
   #child({ cells }: Page, at: number): Page {
-    return this.#pager.get(cells[at + 2] ?? 0, cells[at + 3] ?? 0);
+    return this.#pager.get(cells[at + this.#keyWidth] ?? 0, cells[at + this.#keyWidth + 1] ?? 0);
+  }
+
+  #pointerTo({ cells, id, version }: Page): number[] {
+    return [...cells.slice(0, this.#keyWidth), id, version];
+  }
+
+  #hasKey({ cells }: Page, at: number, a: number, b: number, c: number): boolean {
+    return at < cells.length && cells[at] === a && cells[at + 1] === b && (this.#keyWidth === 2 || cells[at + 2] === c);
   }
 
   #cells(page: Page): readonly number[] {
     if (page.leaf) return page.cells;
-    return page.cells.flatMap((_cell, at) => (at % INNER_WIDTH === 0 ? this.#cells(this.#child(page, at)) : []));
+    return page.cells.flatMap((_cell, at) => (at % page.width === 0 ? this.#cells(this.#child(page, at)) : []));
   }
 
-  #seek(page: Page, a: number, b: number): Row | null {
+  #seek(page: Page, a: number, b: number, c: number): Row | null {
     if (page.leaf) {
-      const at = lowerBound(page, a, b);
+      const at = lowerBound(page, a, b, c);
       return at < page.cells.length ? page.cells.slice(at, at + page.width) : null;
     }
-    for (let at = childPosition(page, a, b); at < page.cells.length; at += INNER_WIDTH) {
-      const row = this.#seek(this.#child(page, at), a, b);
+    for (let at = childPosition(page, a, b, c); at < page.cells.length; at += page.width) {
+      const row = this.#seek(this.#child(page, at), a, b, c);
       if (row !== null) return row;
     }
     return null;
@@ -128,7 +139,7 @@ export class Table {
       const at = lowerBound(page, a, b);
       return at > 0 ? page.cells.slice(at - page.width, at) : null;
     }
-    for (let at = childPosition(page, a, b); at >= 0; at -= INNER_WIDTH) {
+    for (let at = childPosition(page, a, b); at >= 0; at -= page.width) {
       const row = this.#seekBefore(this.#child(page, at), a, b);
       if (row !== null) return row;
     }
@@ -139,19 +150,20 @@ export class Table {
   #put(page: Page, row: Row): Page | null {
     const a = row[0] ?? 0;
     const b = row[1] ?? 0;
+    const c = this.#keyWidth === 2 ? 0 : (row[2] ?? 0);
     const { cells } = page;
     this.#pager.touch(page);
     if (page.leaf) {
-      const at = lowerBound(page, a, b);
-      if (at === cells.length || cells[at] !== a || cells[at + 1] !== b) return this.#insert(page, at, row);
+      const at = lowerBound(page, a, b, c);
+      if (!this.#hasKey(page, at, a, b, c)) return this.#insert(page, at, row);
       for (let column = 2; column < row.length; column += 1) cells[at + column] = row[column] ?? 0;
       return null;
     }
-    const at = childPosition(page, a, b);
+    const at = childPosition(page, a, b, c);
     const child = this.#child(page, at);
     const sibling = this.#put(child, row);
-    cells[at + 3] = child.version;
-    return sibling === null ? null : this.#insert(page, at + INNER_WIDTH, pointerTo(sibling));
+    cells[at + this.#keyWidth + 1] = child.version;
+    return sibling === null ? null : this.#insert(page, at + page.width, this.#pointerTo(sibling));
   }
 
   #insert(page: Page, at: number, row: Row): Page | null {
@@ -167,16 +179,16 @@ export class Table {
   }
 
   /** Returns whether the row existed. */
-  #delete(page: Page, a: number, b: number): boolean {
+  #delete(page: Page, a: number, b: number, c: number): boolean {
     const { cells, width } = page;
-    const at = page.leaf ? lowerBound(page, a, b) : childPosition(page, a, b);
+    const at = page.leaf ? lowerBound(page, a, b, c) : childPosition(page, a, b, c);
     if (page.leaf) {
-      if (at === cells.length || cells[at] !== a || cells[at + 1] !== b) return false;
+      if (!this.#hasKey(page, at, a, b, c)) return false;
       cells.splice(at, width);
     } else {
       const child = this.#child(page, at);
-      if (!this.#delete(child, a, b)) return false;
-      cells[at + 3] = child.version;
+      if (!this.#delete(child, a, b, c)) return false;
+      cells[at + this.#keyWidth + 1] = child.version;
       if (child.cells.length === 0) {
         this.#pager.free(child);
         cells.splice(at, width);
@@ -187,7 +199,7 @@ export class Table {
   }
 
   #freeTree(page: Page): void {
-    if (!page.leaf) for (let at = 0; at < page.cells.length; at += INNER_WIDTH) this.#freeTree(this.#child(page, at));
+    if (!page.leaf) for (let at = 0; at < page.cells.length; at += page.width) this.#freeTree(this.#child(page, at));
     this.#pager.free(page);
   }
 }

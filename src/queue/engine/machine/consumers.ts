@@ -1,6 +1,8 @@
 /** The consumers of one subscription on one partition: which of them wait for messages, and which go first. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { ownerOf, succeeds } from './holders.ts';
+import { FRONT } from './ready-line.ts';
+import type { Position } from './ready-line.ts';
 import type { Receipt } from './types.ts';
 
 export interface MachineConsumerOptions {
@@ -83,7 +85,7 @@ export interface MachineConsumer {
   /** The receipts of `reclaim` that were no longer valid. */
   readonly lost: Receipt[];
   /** It cannot take any ready message before this position. */
-  searchFrom: readonly [priority: number, offset: number];
+  searchFrom: Position;
 }
 
 export class Consumers {
@@ -169,7 +171,7 @@ export class Consumers {
       isStuck: false,
       tookSuspect: false,
       lost: [],
-      searchFrom: [0, 0],
+      searchFrom: FRONT,
     };
     const earlier = this.#byOwner.get(consumer.owner);
     if (earlier !== undefined) this.#forget(earlier);

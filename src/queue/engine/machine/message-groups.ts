@@ -4,6 +4,7 @@
  * The ready line has only the first unfinished message of each key, as with `queue.order=key`. This class finds the *followers*:
  * the ready messages directly behind those that are held. Pins are not replicated. A new leader restores them from the acquisitions.
  */
+import { isBefore } from './ready-line.ts';
 import type { Run } from './run.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import type { MessageState } from './types.ts';
@@ -25,10 +26,6 @@ export interface GroupHost {
   isAvailable(owner: number): boolean;
   /** Any consumer may now take the group that starts with this message. */
   onUnpinned(head: Run): void;
-}
-
-export function isBefore(left: Run, right: Run): boolean {
-  return left.priority < right.priority || (left.priority === right.priority && left.first < right.first);
 }
 
 export class MessageGroups {

@@ -12,6 +12,8 @@ export interface Run {
   last: number;
   state: MessageState;
   cause: Cause;
+  /** As in `Change`. */
+  yields: boolean;
   /** Deliveries so far. */
   attempts: number;
   /** The deliveries that do not count (attempts.ts). Each is at most {@link UNCOUNTED_MAX}. */
@@ -44,8 +46,9 @@ export interface Run {
 }
 
 export const RUN_WIDTH = 15;
-/** One cell holds the state and the cause in 10 bits, then the interruptions and the requeues in 21 bits each. */
+/** One cell holds the state, the cause and `yields` in 10 bits, then the interruptions and the requeues in 21 bits each. */
 export const UNCOUNTED_MAX = 2 ** 21 - 1;
+const YIELDS_BIT = 2 ** 9;
 const INTERRUPTIONS_UNIT = 2 ** 10;
 const REQUEUES_UNIT = 2 ** 31;
 /** Both sizes are below this, and share a column. */
@@ -75,6 +78,7 @@ export function rowOf(run: Run): Row {
     run.last - run.first,
     STATE_CODES[run.state] +
       8 * CAUSE_CODES[run.cause] +
+      (run.yields ? YIELDS_BIT : 0) +
       INTERRUPTIONS_UNIT * run.interruptions +
       REQUEUES_UNIT * run.requeues,
     run.attempts,
@@ -102,7 +106,8 @@ export function runOf(row: Row): Run {
     first: last - (row[2] ?? 0),
     last,
     state: MESSAGE_STATES[codes & 7] ?? 'ready',
-    cause: CAUSES[(codes >> 3) & 127] ?? 'published',
+    cause: CAUSES[(codes >> 3) & 63] ?? 'published',
+    yields: (codes & YIELDS_BIT) !== 0,
     attempts: row[4] ?? 0,
     requeues: Math.floor(codes / REQUEUES_UNIT),
     interruptions: (codes >> 10) & UNCOUNTED_MAX,

@@ -3,7 +3,9 @@ import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { isSuspect } from './attempts.ts';
 import type { Consumers, MachineConsumer } from './consumers.ts';
 import { GroupLookahead } from './group-lookahead.ts';
-import { isBefore, MessageGroups } from './message-groups.ts';
+import { MessageGroups } from './message-groups.ts';
+import { FRONT, isBefore, positionAfter, positionOf, precedes } from './ready-line.ts';
+import type { Position } from './ready-line.ts';
 import type { Run } from './run.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 import type { MessageState } from './types.ts';
@@ -102,7 +104,7 @@ export class Selection {
 
   /** Forgets which messages the consumer has passed over. */
   restart(consumer: MachineConsumer): void {
-    consumer.searchFrom = [0, 0];
+    consumer.searchFrom = FRONT;
     this.#searching.delete(consumer);
     this.#lookaheads.delete(consumer);
   }
@@ -114,25 +116,23 @@ export class Selection {
   }
 
   /** The ready run at or after a position in the delivery order. */
-  ready(priority = 0, offset = 0): Run | null {
+  ready(from: Position = FRONT): Run | null {
     const { policy, state } = this.#transitions;
     if (policy.order === 'strict') {
       const oldest = state.from(0);
       if (oldest?.state !== 'ready') return null;
-      const wasPassed = oldest.priority < priority || (oldest.priority === priority && oldest.first < offset);
+      const wasPassed = precedes(positionOf(oldest), from);
       return wasPassed ? null : { ...oldest, last: oldest.first };
     }
-    const run = state.first('ready', priority, offset);
-    if (run?.priority === priority) run.first = Math.max(run.first, offset);
-    return run;
+    return state.firstReady(from);
   }
 
   /** The next messages for `consumer`, ignoring filters and expiry. Changes no message. */
   peek(consumer: MachineConsumer): Run | null {
-    let run = this.ready(consumer.searchFrom[0], consumer.searchFrom[1]);
+    let run = this.ready(consumer.searchFrom);
     if (this.#groups === null && !consumer.status.skipsSuspects && this.#environment.damage?.hasHoles !== true)
       return run;
-    for (; run !== null && !this.#isFor(run, consumer); run = this.ready(run.priority, run.last + 1)) {
+    for (; run !== null && !this.#isFor(run, consumer); run = this.ready(positionAfter(run))) {
       if (this.steps <= 0 || this.#environment.damage?.awaitsRepair(run.location) === true) return null;
       this.steps -= 1;
       this.#pass(consumer, run);
@@ -181,7 +181,7 @@ export class Selection {
     if (this.#groups === null || state.count('ready') === 0 || state.lowest('keys') === Infinity) return next;
     const lookahead = this.#lookaheads.get(consumer) ?? new GroupLookahead(state, this.#groups, consumer.owner);
     if (this.#consumers.has(consumer)) this.#lookaheads.set(consumer, lookahead);
-    const found = lookahead.next(next?.first ?? Infinity, this);
+    const found = lookahead.next(next === null ? Infinity : positionOf(next)[1], this);
     return found !== null && this.#isFor(found, consumer) ? earlier(next, found) : next;
   }
 
@@ -196,21 +196,21 @@ export class Selection {
   #refuseInGroup(consumer: MachineConsumer, run: Run): void {
     if (consumer.options.looksAhead === true) this.#lookaheads.get(consumer)?.pass(run);
     else this.#groups?.end(run.key);
-    if (this.ready(consumer.searchFrom[0], consumer.searchFrom[1])?.first === run.first) this.#pass(consumer, run);
+    if (this.ready(consumer.searchFrom)?.first === run.first) this.#pass(consumer, run);
   }
 
   #pass(consumer: MachineConsumer, run: Run): void {
-    consumer.searchFrom = [run.priority, run.last + 1];
+    consumer.searchFrom = positionAfter(run);
     this.#searching.add(consumer);
   }
 
-  #onReady({ priority, first, key }: Run): void {
+  #onReady(run: Run): void {
     if (this.#searching.size === 0) return;
-    const owner = this.#groups?.ownerOf(key);
+    const owner = this.#groups?.ownerOf(run.key);
+    const position = positionOf(run);
     for (const consumer of this.#searching) {
-      const [fromPriority, fromOffset] = consumer.searchFrom;
-      const wasPassed = priority < fromPriority || (priority === fromPriority && first < fromOffset);
-      if (wasPassed && (owner ?? consumer.owner) === consumer.owner) consumer.searchFrom = [priority, first];
+      const wasPassed = precedes(position, consumer.searchFrom);
+      if (wasPassed && (owner ?? consumer.owner) === consumer.owner) consumer.searchFrom = position;
     }
   }
 

@@ -10,6 +10,7 @@ import { Consumers } from './consumers.ts';
 import type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';
 import { graceOf, isWorker, ownerOf, succeeds } from './holders.ts';
 import { among } from './locks.ts';
+import { FRONT } from './ready-line.ts';
 import type { Run } from './run.ts';
 import { Selection, STEPS_MAX } from './selection.ts';
 import type { HeaderTest, MachineEnvironment } from './selection.ts';
@@ -406,7 +407,7 @@ export class SubscriptionMachine extends SubscriptionView {
     if (credited.size > 0) this.#surplus.beforeAcquiring();
     const isGrouped = this.#selection.groups !== null;
     let bytesLeft = bytesMax;
-    const hasReady = (): boolean => (isGrouped ? this.state.count('ready') > 0 : this.state.lowest('ready') < Infinity);
+    const hasReady = (): boolean => (isGrouped ? this.state.count('ready') > 0 : this.state.ready.seek(FRONT) !== null);
     for (let before = -1; pushes.length > before && credited.size > 0 && this.#room() > 0 && hasReady();) {
       before = pushes.length;
       for (const able of this.#tiers()) {
@@ -452,7 +453,7 @@ export class SubscriptionMachine extends SubscriptionView {
       () => (state.lowest('delayed') <= wallNow ? state.first('delayed') : null),
       (run) => {
         if (run.expiresAt !== 0 && run.expiresAt < run.mark) this.#transitions.deadLetter(run, 'expired');
-        else this.#transitions.force(run, 'ready', 'due');
+        else this.#transitions.makeDue(run);
       },
     );
     this.#surplus.beforeDispatch(wallNow);
@@ -627,6 +628,7 @@ export class SubscriptionMachine extends SubscriptionView {
       holder,
       uncounted: undefined,
       runMs: undefined,
+      yields: undefined,
     });
     const expiry = expiryOf(consumer);
     this.locks.set(first, last, {

@@ -9,6 +9,8 @@ import { Pager, Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, TableRoot } from '../index-store/index.ts';
 import { History } from './history.ts';
 import { ownerOf } from './holders.ts';
+import { FRONT, positionAfter, ReadyLine } from './ready-line.ts';
+import type { Position } from './ready-line.ts';
 import {
   CAUSE_CODES,
   historyAfter,
@@ -53,7 +55,6 @@ export function readTotals(decoder: Decoder): Totals {
 }
 
 function sortValue(run: Run): number {
-  if (run.state === 'ready') return run.priority;
   if (run.state === 'uncommitted') return run.owner;
   return run.state === 'acquired' ? 0 : run.mark;
 }
@@ -92,6 +93,7 @@ function problemOf({ first, last, key, state, owner, mark, attempts, requeues, i
 export class SubscriptionState {
   totals: Totals;
   readonly history: History;
+  readonly ready: ReadyLine;
   /** Called when messages join the `ready` line. */
   onReady: ((run: Run) => void) | null = null;
   /** Called after a message with a key was added (from null) or changed. */
@@ -113,6 +115,7 @@ export class SubscriptionState {
     this.history = new History(pager, hasHistory ? saved : undefined);
     this.#runs = new Table(pager, RUN_WIDTH, root());
     this.#lines = Object.fromEntries(LINES.map((line) => [line, new Table(pager, 2, root())])) as Record<Line, Table>;
+    this.ready = new ReadyLine(pager, this.#lines.ready);
     this.#counts = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
     this.#bytes = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
     this.#urgent = saved?.number() ?? 0;
@@ -134,6 +137,7 @@ export class SubscriptionState {
   /** Frees all pages. The state must not be used afterwards. */
   destroy(): void {
     for (const table of this.#tables()) table.clear();
+    this.ready.yielded.clear();
     this.history.destroy();
   }
 
@@ -200,17 +204,30 @@ export class SubscriptionState {
 
   /** The first run of a line, from the position (`value`, `offset`) on. */
   first(line: Line, value = 0, offset = 0): Run | null {
+    if (line === 'ready') return this.firstReady([value, offset, 0]);
     const entry = this.#lines[line].seek(value, offset);
     return entry === null ? null : present(this.from(entry[1] ?? 0), 'the run of a line entry');
   }
 
+  /** The first run of the `ready` line, without its messages before `from`. */
+  firstReady(from: Position = FRONT): Run | null {
+    const last = this.ready.seek(from);
+    if (last === null) return null;
+    const run = present(this.from(last), 'the run of a line entry');
+    if (run.priority !== from[0]) return run;
+    if (!run.yields) run.first = Math.max(run.first, from[1]);
+    else if (run.mark === from[1]) run.first = Math.max(run.first, from[2]);
+    return run;
+  }
+
   /** The run that follows `run` in the line of its state. */
   after(run: Run): Run | null {
+    if (run.state === 'ready') return this.firstReady(positionAfter(run));
     return this.first(run.state, sortValue(run), run.last + 1);
   }
 
   /** The lowest sort value of a line; Infinity if it is empty. */
-  lowest(line: Line): number {
+  lowest(line: Exclude<Line, 'ready'>): number {
     return this.#lines[line].seek()?.[0] ?? Infinity;
   }
 
@@ -229,7 +246,7 @@ export class SubscriptionState {
   restore(run: Run): void {
     if (run.key !== 0) {
       const head = this.first('keys', run.key);
-      if (head?.key === run.key && head.last > run.last) this.#lines.ready.delete(head.priority, head.last);
+      if (head?.key === run.key && head.last > run.last) this.ready.delete(head);
       this.#lines.keys.put([run.key, run.last]);
     }
     this.#insert(run);
@@ -239,8 +256,8 @@ export class SubscriptionState {
 
   /** Changes are applied to the messages that are present; others are ignored. */
   apply(change: Change): void {
-    const { state, cause, mark } = change;
-    if (state !== 'delayed' && state !== 'done' && mark > this.totals.sequence) this.totals.sequence = mark;
+    const { state, cause, mark, yields = false } = change;
+    if (state !== 'delayed' && state !== 'done' && !yields && mark > this.totals.sequence) this.totals.sequence = mark;
     const owner = change.holder === null ? 0 : ownerOf(change.holder);
     for (let next = change.first; next <= change.last;) {
       const run = this.#extract(next, change.last, state === 'done');
@@ -266,6 +283,7 @@ export class SubscriptionState {
         run.state = state;
         run.cause = cause;
         run.mark = mark;
+        run.yields = yields;
         run.owner = owner;
         run.priority = change.priority ?? run.priority;
         run.history = historyAfter(run.history, cause);
@@ -318,6 +336,7 @@ export class SubscriptionState {
 
   #derived(): ReadonlyMap<string, readonly number[]> {
     return new Map(LINES.map((line): [string, readonly number[]] => [line, this.#lines[line].cells()]))
+      .set('yielded', this.ready.yielded.cells())
       .set('runs', this.#runs.cells())
       .set('counts', this.#counts)
       .set('bytes', this.#bytes)
@@ -362,13 +381,14 @@ export class SubscriptionState {
   }
 
   #unlink(run: Run): void {
-    this.#lines[run.state].delete(sortValue(run), run.last);
+    if (run.state === 'ready') this.ready.delete(run);
+    else this.#lines[run.state].delete(sortValue(run), run.last);
     if (canExpire(run)) this.#lines.expiring.delete(run.expiresAt, run.last);
     if (run.location > run.last) this.#lines.copied.delete(run.location, run.last);
   }
 
   #offer(run: Run): void {
-    this.#lines.ready.put([run.priority, run.last]);
+    this.ready.add(run);
     this.onReady?.(run);
   }
 

@@ -41,6 +41,8 @@ export interface MachineClock {
   readonly term: number;
   /** Below 2^31, and the first token of each term. It keeps the receipts of a deleted subscription from matching a new one's. */
   readonly incarnation?: number;
+  /** The place of a message that yields now (ready-line.ts). Without it, every message keeps its place. */
+  readonly logEnd?: () => number;
 }
 
 /** Is told before the state changes. */
@@ -109,6 +111,7 @@ export class Transitions {
       previous.priority === change.priority &&
       previous.uncounted === change.uncounted &&
       previous.runMs === change.runMs &&
+      previous.yields === change.yields &&
       previous.holder === change.holder;
     if (continues) this.#changes[this.#changes.length - 1] = { ...previous, last: change.last };
     else this.#changes.push(change);
@@ -118,6 +121,10 @@ export class Transitions {
   force(run: Run, state: Target, cause: Cause): void {
     if (run.state === 'acquired') for (let offset = run.first; offset <= run.last; offset += 1) this.#revoke(offset);
     this.#move(run, state, cause);
+  }
+
+  makeDue(run: Run): void {
+    this.#move(run, 'ready', 'due', undefined, 0, undefined, run.yields);
   }
 
   /** Moves each of these messages that is in one of the states `from`. */
@@ -229,7 +236,7 @@ export class Transitions {
   #settleRange(range: Range, settlement: Settlement, cause: Cause, ending: Ending): void {
     if (settlement.kind === 'ack')
       return this.#move(range, 'done', settlement.filtered === true ? 'filtered' : 'acked');
-    if (settlement.kind === 'return') return this.#return(range, clamp(settlement.delayMs ?? 0, DELAY_MS_MAX));
+    if (settlement.kind === 'return') return this.#return(range, settlement.delayMs);
     if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
     if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);
     const { policy } = this;
@@ -244,25 +251,33 @@ export class Transitions {
       const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
       const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
       const lostMs = settlement === DELAYED_RELEASE && ending !== 'requeued' ? lostDelay(run, policy) : 0;
-      const delayMs =
-        (isScheduled ? scheduledDelay(run, policy) : asked || lostMs) ||
-        backoffDelay(run, policy, count === 'requeued');
+      const retryMs = isScheduled ? scheduledDelay(run, policy) : asked || lostMs;
+      const delayMs = retryMs || backoffDelay(run, policy, count === 'requeued');
+      // A release with a priority is beanstalkd's, which orders by priority and id alone.
+      const yields = retryMs > 0 && release?.priority === undefined;
       const jitter = isScheduled ? jitterOf(run, policy) : lostMs > 0 ? LOST_JITTER : 0;
       const uncounted = count === 'failed' ? undefined : count;
       const wallNow = Math.ceil(this.#clock.wallNow());
       const state = delayMs === 0 ? 'ready' : 'delayed';
-      if (jitter === 0) this.#move(run, state, cause, release?.priority, delayMs && wallNow + delayMs, uncounted);
+      if (jitter === 0) this.#move(run, state, cause, release?.priority, delayMs && wallNow + delayMs, uncounted, yields);
       else
         for (let offset = run.first; offset <= run.last; offset += 1) {
           const dueAt = wallNow + Math.ceil(delayMs * (1 - jitter * randomShare(offset, run.mark)));
-          this.#move({ first: offset, last: offset }, state, cause, release?.priority, dueAt, uncounted);
+          this.#move({ first: offset, last: offset }, state, cause, release?.priority, dueAt, uncounted, yields);
         }
     }
   }
 
-  #return(range: Range, delayMs: number): void {
-    if (delayMs === 0) this.#move(range, 'ready', 'returned');
-    else this.#move(range, 'delayed', 'returned', undefined, Math.ceil(this.#clock.wallNow()) + delayMs);
+  #return(range: Range, postponedMs: number | undefined): void {
+    if (postponedMs === undefined) return this.#move(range, 'ready', 'returned');
+    const delayMs = clamp(postponedMs, DELAY_MS_MAX);
+    const dueAt = Math.ceil(this.#clock.wallNow()) + delayMs;
+    this.#move(range, delayMs === 0 ? 'ready' : 'delayed', 'returned', undefined, dueAt, undefined, true);
+  }
+
+  /** The place behind all messages so far. Undefined if messages do not yield. */
+  #lastPlace(): number | undefined {
+    return this.policy.hasYields === true && this.policy.order !== 'strict' ? this.#clock.logEnd?.() : undefined;
   }
 
   #runMs(acquiredAt: number | undefined): number | undefined {
@@ -283,15 +298,18 @@ export class Transitions {
     newPriority?: number,
     dueAt = 0,
     uncounted?: Uncounted,
+    mayYield = false,
   ): void {
+    const place = mayYield ? this.#lastPlace() : undefined;
+    const yields = place !== undefined || undefined;
     const mark =
       state === 'buried' || state === 'forwarding'
         ? this.nextMark()
         : state === 'done'
           ? this.#finishMark(cause)
-          : dueAt;
+          : state === 'ready' ? (place ?? 0) : dueAt;
     const priority = newPriority === undefined ? null : clamp(newPriority, PRIORITY_MAX);
     const runMs = state === 'done' && mark !== 0 ? this.#runMs(acquiredAt) : undefined;
-    this.record({ first, last, state, cause, mark, priority, holder: null, uncounted, runMs });
+    this.record({ first, last, state, cause, mark, priority, holder: null, uncounted, runMs, yields });
   }
 }

@@ -90,6 +90,8 @@ export interface SubscriptionPolicy {
   readonly hasRequeues?: boolean;
   /** Whether the history may store run times and causes of forwarding, which needs feature level 4. */
   readonly hasRunTimes?: boolean;
+  /** Whether messages may yield (ready-line.ts), which needs feature level 5. */
+  readonly hasYields?: boolean;
   /** How long the outcomes of finished messages are kept; null: not set. */
   readonly resultsMs?: number | null;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
@@ -145,7 +147,7 @@ export type Settlement =
     }
   /** Like `release`, with the delay of the retry schedule. */
   | { readonly kind: 'retry' }
-  /** Ready after `delayMs`, and the attempt does not count. Unless `wasStarted`, neither does the delivery against a rate limit. */
+  /** The attempt does not count. Unless `wasStarted`, neither does the delivery against a rate limit. Any `delayMs` postpones it. */
   | { readonly kind: 'return'; readonly wasStarted?: boolean; readonly delayMs?: number }
   | { readonly kind: 'reject' }
   | { readonly kind: 'bury'; readonly priority?: number | undefined }
@@ -236,4 +238,6 @@ export interface Change {
   readonly uncounted?: Uncounted | undefined;
   /** From feature level 4, set when the messages enter the history: how long their consumer held them, or 0. */
   readonly runMs?: number | undefined;
+  /** From feature level 5. A ready message has its place in `mark` (ready-line.ts), and a delayed one gets a place when it is due. */
+  readonly yields?: true | undefined;
 }

@@ -52,6 +52,8 @@ const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 
 const TARGETS: readonly Change['state'][] = ['done', ...MESSAGE_STATES];
 /** From feature level 3, a multiple of this is added to the cause of a delivery that does not count. */
 const UNCOUNTED_UNIT = 128;
+/** From feature level 5, this is added to the cause of a change that yields. */
+const YIELDS_BIT = 64;
 
 function writeChanges(encoder: Encoder, changes: readonly Change[]): void {
   encoder.number(changes.length);
@@ -62,7 +64,7 @@ function writeChanges(encoder: Encoder, changes: readonly Change[]): void {
     encoder.number(change.last - change.first);
     encoder.number(TARGETS.indexOf(change.state));
     const uncounted = change.uncounted === undefined ? 0 : UNCOUNTED.indexOf(change.uncounted) + 1;
-    encoder.number(CAUSE_CODES[change.cause] + UNCOUNTED_UNIT * uncounted);
+    encoder.number(CAUSE_CODES[change.cause] + (change.yields === true ? YIELDS_BIT : 0) + UNCOUNTED_UNIT * uncounted);
     encoder.number(change.mark - (previous?.mark ?? 0));
     // A finished message has no priority, so its run time takes that place.
     encoder.number(change.priority ?? change.runMs ?? -1);
@@ -83,7 +85,7 @@ function readChanges(decoder: Decoder): readonly Change[] {
     last = first + decoder.number();
     const state = present(TARGETS[decoder.number()], 'a message state');
     const code = decoder.number();
-    const cause = present(CAUSES[code % UNCOUNTED_UNIT], 'a cause');
+    const cause = present(CAUSES[code % YIELDS_BIT], 'a cause');
     const uncounted =
       code < UNCOUNTED_UNIT
         ? undefined
@@ -101,6 +103,7 @@ function readChanges(decoder: Decoder): readonly Change[] {
       holder: state === 'acquired' ? holder : null,
       uncounted,
       runMs: priority >= 0 && state === 'done' ? priority : undefined,
+      yields: (code & YIELDS_BIT) !== 0 || undefined,
     };
   });
 }

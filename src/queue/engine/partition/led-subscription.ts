@@ -504,6 +504,7 @@ export class LedSubscription implements Subscription {
       longNow: () => longNow(clock),
       wallNow: () => clock.wallNow(),
       term,
+      logEnd: () => partition.logEnd,
       reportsSends: true,
       incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),

@@ -134,6 +134,7 @@ export class PartitionState {
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
     if (added !== null) loaded.notes = readNotes(added);
     if (!decoder.done) loaded.gaps = decoder.list(() => ({ base: decoder.number(), end: decoder.number() }));
+    if (!decoder.done) for (const { state } of subscriptions) state.ready.loadYielded([decoder.number(), decoder.number()]);
     return loaded;
   }
 
@@ -160,8 +161,11 @@ export class PartitionState {
     writeNotes(encoder, this.notes);
     // Releases that know no gaps stop reading here.
     this.gaps = this.gaps.filter(({ end }) => end > this.#options.logStart());
-    if (this.gaps.length > 0) encoder.number(this.gaps.length);
+    const yielded = [...this.subscriptions.values()].map(({ state }) => state.ready.yielded.root);
+    const hasYielded = yielded.some(([id]) => id !== 0);
+    if (this.gaps.length > 0 || hasYielded) encoder.number(this.gaps.length);
     for (const { base, end } of this.gaps) for (const value of [base, end]) encoder.number(value);
+    if (hasYielded) for (const value of yielded.flat()) encoder.number(value);
     return { bytes: encoder.finish(), position, writes };
   }
 

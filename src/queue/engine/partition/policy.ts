@@ -83,5 +83,6 @@ export function subscriptionPolicy(
     resultsMs: resultsMsOf(image, topic, group),
     hasRequeues: image.featureLevel >= FeatureLevel.V3,
     hasRunTimes: image.featureLevel >= FeatureLevel.V4,
+    hasYields: image.featureLevel >= FeatureLevel.V5,
   };
 }

@@ -24,7 +24,7 @@ type ConsumerName = Pick<SettleRequest, 'topic' | 'group' | 'consumerId'>;
 const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
 const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
-const INTERRUPTED: Settlement = { kind: 'release', delayMs: 0, uncounted: true, wasStarted: true };
+const INTERRUPTED: Settlement = { kind: 'release', uncounted: true, wasStarted: true };
 const WITHHOLDING_ACK: Settlement = { ...WORKER_ACK, withholdsResult: true };
 /** An older leader would ignore the delay. */
 const CANNOT_POSTPONE = queueError('unsupported', 'postpone needs feature level 4: run `flotilla cluster upgrade`');
