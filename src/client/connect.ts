@@ -43,6 +43,7 @@ export type * from './api/transaction-types.ts';
 export { ClientError };
 
 const REQUEST_TIMEOUT_MS = 5000;
+const TOKEN_TIMEOUT_MS = 30_000;
 
 /** Resolves once a node has answered. `bootstrap` is `host:port`, several of them separated by commas, or an array. */
 export async function connect(bootstrap: string | readonly string[], options: ConnectOptions = {}): Promise<Client> {
@@ -121,6 +122,16 @@ async function socketSecurity(tls: NonNullable<ConnectOptions['tls']>): Promise<
   return (await loadTls()).clientSecurity(Object.fromEntries(credentials));
 }
 
+/** A connection waits for its login, and every request to that node waits for the connection. */
+function tokenInTime(token: () => string | Promise<string>): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const pending = Promise.resolve(token());
+    const expire = (): void => reject(new Error(`sasl.token did not resolve within ${TOKEN_TIMEOUT_MS} ms`));
+    const timer = setTimeout(expire, TOKEN_TIMEOUT_MS).unref();
+    pending.finally(() => clearTimeout(timer)).then(resolve, reject);
+  });
+}
+
 function login(sasl: SaslOptions): SaslLogin {
   checkOptions('sasl', sasl, ['username', 'password', 'mechanism', 'token']);
   if (!('token' in sasl)) {
@@ -131,7 +142,7 @@ function login(sasl: SaslOptions): SaslLogin {
   const { token } = sasl;
   return tokenLogin(async () => {
     try {
-      return text('sasl.token', typeof token === 'function' ? await token() : token);
+      return text('sasl.token', typeof token === 'function' ? await tokenInTime(token) : token);
     } catch (cause) {
       // Retriable: an identity provider that is briefly down must not stop workers.
       throw new ClientError('unreachable', `could not get a SASL token: ${String(cause)}`, { cause });

@@ -62,6 +62,8 @@ export interface ConsumerOptions extends Pick<OpenOptions, 'isVerified'> {
   /** `committed`: nothing of transactions that are open or were aborted; default `uncommitted`. */
   readonly isolation?: 'committed' | 'uncommitted';
   readonly onEvent?: (event: ConsumerEvent) => void;
+  /** Called when a partition could not be read for the call timeout, and again after each further one. */
+  readonly onOutage?: (error: ClientError) => void;
   /** A paused partition is not fetched. Call `wake` when one may have resumed. */
   readonly isPaused?: (partition: number, topic: string) => boolean;
 }
@@ -92,6 +94,8 @@ interface Reading {
   highWatermark: number;
   lastStableOffset: number;
   fetching: boolean;
+  /** Null while its fetches succeed. */
+  failingSince: number | null;
 }
 
 type FetchAnswer = Decoded<typeof API_TABLE.fetch.schema.response>;
@@ -107,9 +111,12 @@ const PAUSED_WAIT_MS = 100;
 export class Consumer {
   readonly #client: KafkaClient;
   readonly #admin: AdminClient;
-  readonly #options: Required<Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'isVerified' | 'isPaused'>>;
+  readonly #options: Required<
+    Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'onOutage' | 'isVerified' | 'isPaused'>
+  >;
   readonly #isPaused: (reading: Reading) => boolean;
   #wake: (() => void) | null = null;
+  readonly #onOutage: ConsumerOptions['onOutage'];
   readonly #isVerified: OpenOptions['isVerified'];
   /** Whoever gave records goes to the end: an answer is bounded, and those behind must get their share. */
   readonly #readings: Reading[] = [];
@@ -129,6 +136,7 @@ export class Consumer {
     this.#client = client;
     this.#admin = new AdminClient(client);
     this.#onEvent = options.onEvent ?? ((): void => undefined);
+    this.#onOutage = options.onOutage;
     this.#isVerified = options.isVerified;
     this.#isPaused = ({ partition, topic }): boolean => options.isPaused?.(partition, topic) === true;
     this.#options = {
@@ -156,6 +164,7 @@ export class Consumer {
       highWatermark: Number.POSITIVE_INFINITY,
       lastStableOffset: Number.POSITIVE_INFINITY,
       fetching: false,
+      failingSince: null,
     });
   }
 
@@ -273,11 +282,23 @@ export class Consumer {
       byLeader.set(leader, [...(byLeader.get(leader) ?? []), reading]);
     }
     for (const [node, readings] of byLeader)
-      this.#fetches.set(node, node === NOBODY ? this.#askForLeaders() : this.#fetch(node, readings));
+      this.#fetches.set(node, node === NOBODY ? this.#askForLeaders(readings) : this.#fetch(node, readings));
+  }
+
+  #noteFailure(readings: readonly Reading[], reason: string): void {
+    const now = this.#client.ports.clock.now();
+    const limitMs = Math.max(this.#client.callTimeoutMs, this.#options.requestTimeoutMs);
+    const overdue = readings.filter((reading) => now - (reading.failingSince ??= now) >= limitMs);
+    for (const reading of overdue) reading.failingSince = now;
+    const [first] = overdue;
+    if (first === undefined || this.#client.closed) return;
+    const message = `${first.topic}-${first.partition} could not be read for ${limitMs} ms: ${reason}`;
+    this.#onOutage?.(new ClientError('timeout', message));
   }
 
   /** No failure tells when somebody leads again. */
-  async #askForLeaders(): Promise<number> {
+  async #askForLeaders(readings: readonly Reading[]): Promise<number> {
+    this.#noteFailure(readings, 'no leader is available');
     await this.#client.sleep(BACKOFF_MAX_MS);
     await this.#refreshQuietly(null);
     return NOBODY;
@@ -287,6 +308,7 @@ export class Consumer {
   async #fetch(node: number, readings: readonly Reading[]): Promise<number> {
     for (const reading of readings) reading.fetching = true;
     let stale = false;
+    let reason = `node ${node} does not serve it`;
     try {
       const troubles = await this.#locate(readings);
       const located = readings.filter(({ position }) => position !== null);
@@ -297,8 +319,10 @@ export class Consumer {
       if (!(error instanceof ClientError)) throw error;
       if (!error.retriable) this.#failure = error;
       stale = true;
+      reason = error.message;
     }
     if (stale) {
+      this.#noteFailure(readings, reason);
       const avoid = this.#failures === 0 ? null : node;
       await this.#client.sleep(this.#client.backoffMs(this.#failures));
       this.#failures += 1;
@@ -363,6 +387,7 @@ export class Consumer {
       if (!error.retriable) this.#failure = error;
       return false;
     }
+    reading.failingSince = null;
     const { divergingEpoch } = answer;
     if (divergingEpoch.epoch >= 0 && divergingEpoch.endOffset >= 0) {
       const to = Math.min(divergingEpoch.endOffset, position);

@@ -74,7 +74,7 @@ function parsed(text: string): unknown {
 /** Bytes stay bytes, and anything else is JSON. Throws if the value has no JSON form or exceeds its limit. */
 export function encodeReport(field: 'result' | 'progress', value: unknown): Uint8Array {
   if (value === undefined) return UNDEFINED;
-  const bytes = value instanceof ArrayBuffer ? Buffer.from(value) : ArrayBuffer.isView(value) ? view(value) : null;
+  const bytes = ArrayBuffer.isView(value) ? view(value) : null;
   const body = bytes ?? (JSON.stringify(value) as string | undefined);
   if (body === undefined) throw new TypeError(`${field} must be bytes or a JSON value, got ${typeof value}`);
   const size = Buffer.byteLength(body);

@@ -1,6 +1,5 @@
 /** The object that the callback of `atomically` fills. A call that throws fails the transaction, also if the callback catches it. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
-import { encodeReport } from '../../message/index.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { checkOptions, invalid } from './arguments.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
@@ -44,14 +43,14 @@ export class AtomicDraft implements AtomicTransaction {
 
   send<Data>(queue: Sender<Data>, value: Data, options: SendOptions = {}): void {
     this.#add(() => {
-      const { senders, kafka } = this.#context;
+      const { senders } = this.#context;
       if (!senders.has(queue)) throw invalid('queue', 'a queue or fanout of this client', queue);
-      this.#addSend(queueRecord(queue.name, value, options, kafka.ports.clock.wallNow()), true);
+      this.#addSend(queueRecord(queue.name, value, options, this.#context), true);
     });
   }
 
   produce(topic: string, value: unknown, options: ProduceOptions = {}): void {
-    this.#add(() => this.#addSend(topicRecord(topic, value, options), false));
+    this.#add(() => this.#addSend(topicRecord(topic, value, options, this.#context.values), false));
   }
 
   ack(job: QueueMessage, options: { readonly result?: unknown } = {}): void {
@@ -62,7 +61,11 @@ export class AtomicDraft implements AtomicTransaction {
       if (!(job instanceof HeldMessage) || !job.belongsTo(this.#context)) throw invalid('job', OWN_JOB, job);
       if (acks.length === QUEUE_LIMITS.messages)
         throw new RangeError(`a transaction has at most ${QUEUE_LIMITS.messages} acks`);
-      acks.push(job.enlist(options.result === undefined ? undefined : encodeReport('result', options.result)));
+      acks.push(
+        job.enlist(
+          options.result === undefined ? undefined : this.#context.values.report(job.topic, 'result', options.result),
+        ),
+      );
     });
   }
 

@@ -6,6 +6,7 @@ import { describeError } from '../queue/thrown-error.ts';
 import { checkFunction, checkOptions, milliseconds } from './arguments.ts';
 import type { Pacer } from './pacer.ts';
 import type { ErrorListener, Runner, StopOptions } from './topic-types.ts';
+import type { ValueEncoder } from './value-encoder.ts';
 import { Wakeup } from './wakeup.ts';
 
 const STOP_TIMEOUT_MS = 30_000;
@@ -20,11 +21,12 @@ export function stopTimeout(options: StopOptions): number {
 export interface TaskHost {
   readonly kafka: KafkaClient;
   readonly pacer: Pacer;
+  readonly values: ValueEncoder;
   readonly onWarning: (message: string) => void;
 }
 
 /** A listener that throws or rejects must not end the loop that called it. */
-function guarded(listener: ErrorListener, { onWarning }: TaskHost): ErrorListener {
+export function guarded(listener: ErrorListener, { onWarning }: TaskHost): ErrorListener {
   const summary = (error: unknown): string => errorSummary(describeError(error));
   return (...reported) =>
     void new Promise((resolve) => resolve(listener(...reported))).catch((failure: unknown) =>
@@ -43,6 +45,7 @@ export abstract class BackgroundTask implements Runner {
   /** Like `done`, but never rejects. Waiting for it leaves a failure unhandled, so that it cannot pass unnoticed. */
   readonly ended: Promise<void>;
   #hasEnded = false;
+  #abandoning: Promise<void> | null = null;
 
   constructor(host: TaskHost, onError: ErrorListener) {
     checkFunction('onError', onError);
@@ -59,7 +62,8 @@ export abstract class BackgroundTask implements Runner {
     const timeoutMs = stopTimeout(options);
     this.stopping = true;
     this.wakeup.notify();
-    if (!(await this.wakeup.until(() => this.#hasEnded, timeoutMs))) await this.abandon();
+    if (!(await this.wakeup.until(() => this.#hasEnded, timeoutMs)))
+      await (this.#abandoning ??= Promise.resolve(this.abandon()));
     await this.ended;
   }
 

@@ -66,6 +66,6 @@ export interface Client {
   atomically<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value>;
   /** Joins a producer group, to send transactionally and to answer the group's check-backs. */
   transactions(group: string, options: TransactionOptions): Transactions;
-  /** Stops consumers and workers gracefully, waits for pending sends and disconnects. */
+  /** Stops consumers and workers gracefully, waits for pending sends and disconnects: at most 3 seconds after a `timeout`. */
   close(options?: StopOptions): Promise<void>;
 }

@@ -1,6 +1,7 @@
 /** The public client on top of a {@link KafkaClient}. It has no ports of its own, so it also runs in the virtual cluster. */
 import type { NewTopic } from '../admin-client.ts';
 import { ClientError } from '../client-error.ts';
+import { afterInput } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OffsetPlace } from '../log-offsets.ts';
 import { Producer } from '../producer.ts';
@@ -33,14 +34,18 @@ import { NO_TRACER } from './tracing.ts';
 import type { FindTracer } from './tracing.ts';
 import type { TransactionOptions, Transactions } from './transaction-types.ts';
 import { senderPlan, TransactionalSender } from './transactional-sender.ts';
+import { ValueEncoder } from './value-encoder.ts';
+import { Wakeup } from './wakeup.ts';
+import { ABANDON_MS } from './worker.ts';
 
 const INT32_MAX = 0x7fff_ffff;
 /** Large enough that a node writes a full batch once instead of journaling it, and below the default `max.message.bytes`. */
 const BATCH_BYTES_MAX = 512 << 10;
+const FLUSH_MIN_MS = 30_000;
 
 type WarningListener = (message: string) => void;
 
-/** Takes over `kafka`: closing the result closes it. `onWarning` hears of options that have no effect. */
+/** Takes over `kafka`: closing the result closes it. `onWarning` hears of options that have no effect, and of values that lose content. */
 export function openClient(
   kafka: KafkaClient,
   onError: ErrorListener,
@@ -68,12 +73,16 @@ class ClusterClient implements Client {
   readonly #queues: QueueContext;
   readonly #commits: AtomicCommits;
   readonly #tasks = new Set<BackgroundTask>();
+  /** Settlements of messages from `receive` that have no outcome yet. */
+  #settling = 0;
+  readonly #settled: Wakeup;
   #closing: Promise<void> | null = null;
 
   constructor(kafka: KafkaClient, onError: ErrorListener, onWarning: WarningListener, findTracer: FindTracer) {
     this.#kafka = kafka;
     this.#onError = onError;
     this.#onWarning = onWarning;
+    this.#settled = new Wakeup(kafka.ports.clock);
     const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX, splitsBatches: true };
     this.#producer = new Producer(kafka.fork(), { ...sending, createTopics: true });
     const producer = new Producer(kafka.fork(), sending);
@@ -84,6 +93,8 @@ class ClusterClient implements Client {
       senders: new WeakSet(),
       idlePollers: [],
       pacer: new Pacer(kafka.ports),
+      values: new ValueEncoder(kafka.ports.clock, onWarning),
+      beginSettling: () => this.#beginSettling(),
       onWarning,
       onError,
       findTracer,
@@ -108,7 +119,7 @@ class ClusterClient implements Client {
   }
 
   async produce(topic: string, value: unknown, options: ProduceOptions = {}): Promise<Sent> {
-    return sendRecord(this.#producer, topicRecord(topic, value, options));
+    return sendRecord(this.#producer, topicRecord(topic, value, options, this.#queues.values));
   }
 
   atomically<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value> {
@@ -133,15 +144,36 @@ class ClusterClient implements Client {
 
   async close(options: StopOptions = {}): Promise<void> {
     const timeout = stopTimeout(options);
-    this.#closing ??= this.#close(timeout);
-    return this.#closing;
+    // A later call can shorten the wait of an earlier one.
+    const stopped = Promise.all([...this.#tasks].map((task) => task.stop({ timeout })));
+    if (options.timeout !== undefined) this.#disconnectAfter(timeout);
+    await (this.#closing ??= this.#close(stopped));
   }
 
-  async #close(timeout: number): Promise<void> {
-    await Promise.all([...this.#tasks].map((task) => task.stop({ timeout })));
+  /** Pending calls then reject as `closed`. */
+  #disconnectAfter(timeoutMs: number): void {
+    const kafka = this.#kafka;
+    if (kafka.closed) return;
+    const timer = afterInput(kafka.ports.clock, timeoutMs + ABANDON_MS, () => kafka.close());
+    kafka.onClose(() => timer.cancel());
+  }
+
+  #beginSettling(): () => void {
+    this.#settling += 1;
+    return () => {
+      this.#settling -= 1;
+      if (this.#settling === 0) this.#settled.notify();
+    };
+  }
+
+  async #close(stopped: Promise<unknown>): Promise<void> {
+    await stopped;
+    // The calls so far end within this time, but the application may never stop making more.
+    this.#disconnectAfter(Math.max(this.#kafka.callTimeoutMs, FLUSH_MIN_MS));
     await Promise.all([this.#producer.close(), this.#queues.producer.close()]);
     await this.#queues.dedupe.flush();
     await this.#commits.flush();
+    while (this.#settling > 0) await this.#settled.wait();
     this.#kafka.close();
   }
 

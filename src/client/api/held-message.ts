@@ -1,7 +1,6 @@
 /** The messages of queues. One that this client has locked has a signal and the calls that settle it. */
 import {
   DURATION_MAX_MS,
-  encodeReport,
   HEADERS,
   headerText,
   readDeadLetter,
@@ -22,6 +21,7 @@ import { RecordMessage } from './message.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
 import type { ScheduledRun } from './schedule-types.ts';
 import type { Duration } from './topic-types.ts';
+import type { ValueEncoder } from './value-encoder.ts';
 
 export type Settle = (
   received: ReceivedMessage,
@@ -34,7 +34,7 @@ export type Settle = (
 /** The worker or queue handle that a message came from. */
 export interface Holder {
   /** Identifies the client. */
-  readonly host: object;
+  readonly host: { readonly values: ValueEncoder };
   readonly settle: Settle;
   /** Hears of a failed settlement, so one that nobody awaits need not end the process. */
   readonly onFailure?: (error: ClientError, message: HeldMessage) => void;
@@ -220,6 +220,15 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     return this.#controller !== null && this.#abortReason !== null && this.#abortReason.kind !== 'timeout';
   }
 
+  /** Whether its handler was ended with the reason of such an interruption, as a thread is. */
+  isInterruption(thrown: unknown): boolean {
+    return this.#abortReason !== null && thrown === this.#abortReason && this.#abortReason.kind !== 'timeout';
+  }
+
+  get isAborted(): boolean {
+    return this.#abortReason !== null;
+  }
+
   /** The signal keeps the first reason. Listeners get each, since a timeout can follow a lost lock. */
   abort(reason: JobAbortedError): void {
     this.#abortReason ??= reason;
@@ -241,7 +250,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
 
   ack(options?: { readonly result?: unknown }): Promise<boolean> {
     const result = optionOf(options, 'result');
-    const report = result === undefined ? undefined : encodeReport('result', result);
+    const report = result === undefined ? undefined : this.#holder.host.values.report(this.topic, 'result', result);
     return this.#result ?? this.#settled(this.#send('ack', undefined, report));
   }
 
@@ -276,7 +285,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   progress(value: unknown): Promise<boolean> {
-    const report = encodeReport('progress', value);
+    const report = this.#holder.host.values.report(this.topic, 'progress', value);
     const earlier = this.#progress;
     if (earlier?.isSent === false) return Object.assign(earlier, { report }).stored;
     const send = async (): Promise<boolean> => {

@@ -23,6 +23,7 @@ import type { AttemptError, Job, JobState, ResultOptions } from './result-types.
 
 const LONG_WAIT_MS = 1000;
 const SHORT_WAIT_MS = 25;
+const OUTAGE_REPORT_MS = 10_000;
 /** How long a finished job without an outcome is asked for again. Its worker hears within one poll that results are kept. */
 const LATE_RESULT_MS = 4000;
 
@@ -113,11 +114,14 @@ export class ResultWaiter {
   readonly #kafka: KafkaClient;
   readonly #source: QueueSource;
   readonly #withPoller: WithPoller;
+  readonly #onOutage: (error: unknown) => void;
+  #reportedAt = Number.NEGATIVE_INFINITY;
   readonly #partitions = new Map<number, PartitionWaits>();
   /** Whether the queue is known to keep results. */
   #areKept = false;
 
-  constructor(kafka: KafkaClient, source: QueueSource, withPoller: WithPoller) {
+  constructor(kafka: KafkaClient, source: QueueSource, withPoller: WithPoller, onOutage: (error: unknown) => void) {
+    this.#onOutage = onOutage;
     this.#kafka = kafka;
     this.#source = source;
     this.#withPoller = withPoller;
@@ -161,8 +165,18 @@ export class ResultWaiter {
           ? caller.reject(noResult(JSON.stringify(jobId), UNKNOWN))
           : this.#join(found.value, caller);
       if (!isOutage(found.reason)) return caller.reject(found.reason);
-      await this.#kafka.sleep(SHORT_WAIT_MS);
+      await this.#pauseAfter(found.reason);
     }
+  }
+
+  /** A request has failed for a whole call timeout. The callers keep waiting, and many of them share one report. */
+  #pauseAfter(outage: unknown): Promise<void> {
+    const now = this.#kafka.ports.clock.now();
+    if (now - this.#reportedAt >= OUTAGE_REPORT_MS) {
+      this.#reportedAt = now;
+      this.#onOutage(outage);
+    }
+    return this.#kafka.sleep(SHORT_WAIT_MS);
   }
 
   #join({ partition, offset }: MessagePlace, caller: Caller): void {
@@ -202,7 +216,7 @@ export class ResultWaiter {
     try {
       await this.#ask(partition, batch, waitMs);
     } catch (error) {
-      if (isOutage(error)) return this.#kafka.sleep(SHORT_WAIT_MS);
+      if (isOutage(error)) return this.#pauseAfter(error);
       // One damaged result fails the whole request.
       if (batch.size > 1 && error instanceof ClientError && error.code === 'INVALID_REQUEST')
         for (const job of batch) await this.#askOrReject(partition, new Map([job]), 0);

@@ -5,21 +5,9 @@ import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
 import { checkOptions, instant, integer, invalid, text } from './arguments.ts';
 import type { Message, MessageHeaders, ProduceOptions, Sent } from './topic-types.ts';
+import type { ValueEncoder } from './value-encoder.ts';
 
 const view = (bytes: ArrayBufferView): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-
-export function encodeValue(value: unknown): Uint8Array | null {
-  if (value === null) return null;
-  if (typeof value === 'string' || ArrayBuffer.isView(value)) return encodeText('value', value);
-  // Not `instanceof`: under Jest, a buffer may come from another realm.
-  const type = (value as { readonly [Symbol.toStringTag]?: string } | undefined)?.[Symbol.toStringTag];
-  if (type === 'ArrayBuffer' || type === 'SharedArrayBuffer') return Buffer.from(new Uint8Array(value as ArrayBuffer));
-  const json = JSON.stringify(value) as string | undefined;
-  if (json === undefined) throw invalid('value', 'bytes, a string, null or a JSON value', value);
-  if (json === '{}' && type !== undefined && (type === 'Promise' || Number(Reflect.get(value as object, 'size')) > 0))
-    throw new TypeError(`value is a ${type}, which would be stored as {}; pass bytes, a string or a JSON value`);
-  return Buffer.from(json);
-}
 
 /** Copies bytes, because the caller may reuse its buffer before they are sent. */
 export function encodeText(field: string, value: unknown): Uint8Array {
@@ -39,13 +27,18 @@ export function encodeHeaders(headers: MessageHeaders | undefined): RecordHeader
   return Object.entries(headers).map(([key, value]) => ({ key, value: encodeText(`headers.${key}`, value) }));
 }
 
-export function topicRecord(topic: string, value: unknown, options: ProduceOptions): OutgoingRecord {
+export function topicRecord(
+  topic: string,
+  value: unknown,
+  options: ProduceOptions,
+  values: ValueEncoder,
+): OutgoingRecord {
   checkOptions('produce', options, ['key', 'headers', 'partition', 'timestamp']);
   const { partition, timestamp } = options;
   return {
     topic: text('topic', topic),
     key: encodeKey(options.key),
-    value: encodeValue(value),
+    value: values.message(topic, value),
     headers: encodeHeaders(options.headers),
     ...(partition !== undefined && { partition: integer('partition', partition, 0, 0x7fff_ffff) }),
     ...(timestamp !== undefined && { timestamp: instant('timestamp', timestamp) }),

@@ -17,6 +17,7 @@ import { receiveWithin } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
 import { handlerModule, THREADS_MAX } from '../threads/thread-pool.ts';
 import { checkOptions, durationWithin, flag, integer, invalid, milliseconds, oneOf, text } from './arguments.ts';
+import { guarded } from './background-task.ts';
 import type { BackgroundTask, TaskHost } from './background-task.ts';
 import { onlyIdHeaders } from './dedupe-sender.ts';
 import type { DedupeSender } from './dedupe-sender.ts';
@@ -27,7 +28,7 @@ import { readHistory, replayHistory } from './history.ts';
 import { checkedJobId, findJob } from './job-ids.ts';
 import { getJob, ResultWaiter } from './job-results.ts';
 import type { MessagePlace } from './message.ts';
-import { encodeHeaders, encodeKey, encodeValue, parseMessageId, sendRecord } from './message.ts';
+import { encodeHeaders, encodeKey, parseMessageId, sendRecord } from './message.ts';
 import { peek } from './peek.ts';
 import type {
   BulkMessage,
@@ -67,6 +68,8 @@ export interface QueueContext extends TaskHost {
   readonly senders: WeakSet<object>;
   /** Connections that no long poll is using. */
   readonly idlePollers: KafkaClient[];
+  /** Call it for a settlement that `close` has to wait for, and its result once that has ended. */
+  readonly beginSettling: () => () => void;
   readonly onError: ErrorListener;
   readonly findTracer: FindTracer;
   start(create: () => BackgroundTask): Runner;
@@ -94,10 +97,16 @@ const SEND_OPTIONS = [
 const IDLE_POLLERS_MAX = 4;
 
 /** Throws for options that the broker would refuse, which would also fail the other messages of the batch. */
-export function queueRecord(topic: string, value: unknown, options: SendOptions, now: number): OutgoingRecord {
+export function queueRecord(
+  topic: string,
+  value: unknown,
+  options: SendOptions,
+  { kafka, values }: TaskHost,
+): OutgoingRecord {
   checkOptions('send', options, SEND_OPTIONS);
   const onlyId = onlyIdHeaders(options);
-  if (onlyId !== null) return { topic, key: encodeKey(options.key), value: encodeValue(value), headers: onlyId };
+  if (onlyId !== null)
+    return { topic, key: encodeKey(options.key), value: values.message(topic, value), headers: onlyId };
   if (options.jobId !== undefined) checkedJobId(options.jobId);
   const headers = encodeHeaders(options.headers);
   if (Object.keys(options).some((name) => name !== 'key' && name !== 'headers'))
@@ -107,9 +116,9 @@ export function queueRecord(topic: string, value: unknown, options: SendOptions,
         backoff: options.backoff === undefined ? undefined : backoffText(options.backoff),
       }),
     );
-  const fault = headers.length === 0 ? null : invalidHeaders(headers, now);
+  const fault = headers.length === 0 ? null : invalidHeaders(headers, kafka.ports.clock.wallNow());
   if (fault !== null) throw new TypeError(fault);
-  return { topic, key: encodeKey(options.key), value: encodeValue(value), headers };
+  return { topic, key: encodeKey(options.key), value: values.message(topic, value), headers };
 }
 
 /** Every message of `send` and `sendBulk` passes through here. */
@@ -126,22 +135,20 @@ function storeTraced(context: QueueContext, record: OutgoingRecord): Promise<Sen
 function send(context: QueueContext, topic: string, value: unknown, options: SendOptions = {}): Promise<Sent> {
   // Not `async`, which would add a promise for each message.
   try {
-    return storeTraced(context, queueRecord(topic, value, options, context.kafka.ports.clock.wallNow()));
+    return storeTraced(context, queueRecord(topic, value, options, context));
   } catch (error) {
     return Promise.reject(error);
   }
 }
 
 function sendAll(context: QueueContext, topic: string, messages: readonly BulkMessage[]): Promise<Sent[]> {
-  const now = context.kafka.ports.clock.wallNow();
-  const encode = ({ value, options = {} }: BulkMessage): OutgoingRecord => queueRecord(topic, value, options, now);
+  const encode = ({ value, options = {} }: BulkMessage): OutgoingRecord => queueRecord(topic, value, options, context);
   return sendBulk(messages, encode, (record) => storeTraced(context, record));
 }
 
-function scheduleTarget({ kafka }: QueueContext, topic: string): ScheduleTarget {
-  const encode: ScheduleTarget['encode'] = (value, options) =>
-    queueRecord(topic, value, options, kafka.ports.clock.wallNow());
-  return { kafka, topic, sendOptions: SEND_OPTIONS, encode };
+function scheduleTarget(context: QueueContext, topic: string): ScheduleTarget {
+  const encode: ScheduleTarget['encode'] = (value, options) => queueRecord(topic, value, options, context);
+  return { kafka: context.kafka, topic, sendOptions: SEND_OPTIONS, encode };
 }
 
 class SourceHandle implements Receiver {
@@ -158,7 +165,12 @@ class SourceHandle implements Receiver {
     const settler = new Settler(context.kafka, source);
     const deadlines = new Deadlines(context.kafka.ports.clock, context.kafka.strictTimeoutMs);
     const settle: Settle = (receipt, action, durationMs, settled, report) => {
-      const done: typeof settled = (outcome) => void (deadlines.end(pending) && settled(outcome));
+      const endSettling = context.beginSettling();
+      const done: typeof settled = (outcome) => {
+        if (!deadlines.end(pending)) return;
+        settled(outcome);
+        endSettling();
+      };
       const pending = deadlines.start(() => done(context.kafka.timeoutError()));
       settler.push({ receipt, action, durationMs, report, done });
     };
@@ -198,7 +210,12 @@ class SourceHandle implements Receiver {
   }
 
   async result(job: JobRef, options: ResultOptions = {}): Promise<unknown> {
-    this.#waiter ??= new ResultWaiter(this.context.kafka, this.#source, (poll) => this.#withPoller(poll));
+    this.#waiter ??= new ResultWaiter(
+      this.context.kafka,
+      this.#source,
+      (poll) => this.#withPoller(poll),
+      guarded(this.context.onError, this.context),
+    );
     return this.#waiter.wait(this.#parse('job', job), options);
   }
 

@@ -118,6 +118,8 @@ export class TopicConsumer extends BackgroundTask {
 
   /** Joining again meanwhile would rebalance the members that read other topics. */
   async #untilTopicExists(): Promise<void> {
+    const message = `topic ${this.#plan.topic} does not exist; the consumer waits until it is created`;
+    this.onError(new ClientError('refused', message, { code: 'UNKNOWN_TOPIC_OR_PARTITION' }));
     while (!this.#interrupted() && this.#idKnownTo(this.kafka) === null) {
       await this.wakeup.wait(MISSING_TOPIC_MS);
       await this.kafka.refresh([this.#plan.topic]);
@@ -155,7 +157,13 @@ export class TopicConsumer extends BackgroundTask {
     const onEvent = ({ kind, topic, partition, from, to }: ConsumerEvent): void =>
       this.onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`));
     const isPaused = (partition: number): boolean => this.#isFull(this.#runner(partition));
-    const consumer = new Consumer(this.#fetcher, { assignments: [], isolation: 'committed', onEvent, isPaused });
+    const consumer = new Consumer(this.#fetcher, {
+      assignments: [],
+      isolation: 'committed',
+      onEvent,
+      isPaused,
+      onOutage: this.onError,
+    });
     this.#consumer = consumer;
     this.#active.clear();
     try {

@@ -44,6 +44,7 @@ export function senderPlan(group: string, options: TransactionOptions, fallback:
 }
 
 export class TransactionalSender extends BackgroundTask implements Transactions {
+  readonly #host: TaskHost;
   readonly #plan: SenderPlan;
   /** A connection overlaps only requests of one type, so each type has its own. */
   readonly #preparer = this.kafka.fork();
@@ -56,6 +57,7 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
 
   constructor(host: TaskHost, plan: SenderPlan) {
     super(host, plan.onError);
+    this.#host = host;
     this.#plan = plan;
   }
 
@@ -66,7 +68,7 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
     options: SendOptions = {},
   ): ReturnType<Transactions['send']> {
     checkFunction('transaction', transaction);
-    const record = queueRecord(text('topic', topic), value, options, this.kafka.ports.clock.wallNow());
+    const record = queueRecord(text('topic', topic), value, options, this.#host);
     if (this.stopping) throw new ClientError('closed', 'the transactional sender was stopped');
     let id = '';
     this.#sending += 1;

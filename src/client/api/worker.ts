@@ -26,6 +26,7 @@ import { Settler } from '../queue/settler.ts';
 import type { ConsumerSession, Report, SettleOutcome } from '../queue/settler.ts';
 import { describeError } from '../queue/thrown-error.ts';
 import { WorkerResults } from '../queue/worker-results.ts';
+import { THREAD_LOST } from '../threads/handler-thread.ts';
 import { ThreadPool } from '../threads/thread-pool.ts';
 import type { HandlerModule } from '../threads/thread-pool.ts';
 import { BackgroundTask } from './background-task.ts';
@@ -46,6 +47,12 @@ const BACKLOG_POLL_WAIT_MS = 200;
 const HOARD_MS = 500;
 /** For handlers to react to their signal, after the timeout of `stop`. */
 const ABORT_GRACE_MS = 1000;
+/** For a node to confirm the last settlements, after that. */
+const RETURN_WAIT_MS = 2000;
+/** A worker ends at most this long after the timeout of `stop`. */
+export const ABANDON_MS = ABORT_GRACE_MS + RETURN_WAIT_MS;
+/** A job whose handler cannot be stopped waits this long for the process to exit. */
+const EXIT_MS = 3000;
 /** A lock is looked at this often during its duration, and renewed once that fraction has passed. */
 const RENEWALS_PER_LOCK = 8;
 /** After a new thread has failed to load the handler. */
@@ -109,6 +116,8 @@ export class QueueWorker extends BackgroundTask {
   #isStarting = false;
   #polledAt = Number.POSITIVE_INFINITY;
   #settling = 0;
+  /** Until the last poll has ended, and the jobs that were not started are returned. */
+  #isPolling = false;
   #session: Session | null = null;
   /** Starts the id of each session, so that leaders know when this worker is back. */
   #id: string | null = null;
@@ -127,7 +136,11 @@ export class QueueWorker extends BackgroundTask {
     }
     this.#settler = new Settler(this.kafka, plan.source);
     this.#backup = new BackupRenewals(this.kafka, plan.source);
-    this.#results = new WorkerResults(this.#settler, () => this.#now());
+    this.#results = new WorkerResults(
+      this.#settler,
+      () => this.#now(),
+      (value) => host.values.returned(plan.source.topic, value),
+    );
     this.#settler.results = this.#results;
     this.#holder = {
       host,
@@ -148,6 +161,7 @@ export class QueueWorker extends BackgroundTask {
   protected async run(): Promise<void> {
     // A module that cannot be loaded stops the worker before it costs any job an attempt.
     if (!this.kafka.closed) this.#threads?.release(await this.#threads.acquire());
+    this.#isPolling = true;
     let isConfigured = false;
     const polling = this.repeat(async () => {
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
@@ -159,15 +173,30 @@ export class QueueWorker extends BackgroundTask {
     await Promise.allSettled([polling]);
     // The last poll may have brought more.
     if (this.#nextWaiting < this.#waiting.length) await this.#leave();
+    this.#isPolling = false;
+    this.wakeup.notify();
     while (!this.#isIdle()) await this.wakeup.wait();
     await polling;
   }
 
+  /** Returns every job before it disconnects, because a node counts an attempt for what a lost consumer held. */
   protected override async abandon(): Promise<void> {
     this.#abortRunning();
-    if ([...this.#slots].some(({ message }) => message?.usesSignal))
-      await this.wakeup.until(() => this.#isIdle(), ABORT_GRACE_MS);
+    const mayGiveUp = (): boolean => [...this.#slots].some(({ message }) => message?.usesSignal);
+    await this.wakeup.until(() => !mayGiveUp(), ABORT_GRACE_MS);
+    this.#returnRunning();
+    await this.wakeup.until(() => this.kafka.closed || (!this.#isPolling && this.#settling === 0), RETURN_WAIT_MS);
     await super.abandon();
+  }
+
+  #returnRunning(): void {
+    const running = new Set([...this.#slots].map(({ message }) => message));
+    if (running.size > 0) this.#threads?.close();
+    for (const { received, message } of this.#leases.values()) {
+      if (!running.has(message) || message.transaction?.state === 'committing') continue;
+      if (this.#threads === null) this.#settle(received, 'postpone', EXIT_MS, () => undefined);
+      else this.#return(received, true);
+    }
   }
 
   #timed(handler: Handler<HeldMessage>): Handler<HeldMessage> {
@@ -175,14 +204,23 @@ export class QueueWorker extends BackgroundTask {
     return timeoutMs === undefined ? handler : withTimeout(handler, timeoutMs, this.kafka.ports.clock, this.onError);
   }
 
-  /** The start of a thread does not count towards the timeout, and its failure is not the job's. */
-  async #runInThread(threads: ThreadPool, message: HeldMessage): Promise<unknown> {
-    const [thread] = await Promise.allSettled([threads.acquire()]);
+  /**
+   * The start of a thread does not count towards the timeout, and its failure is not the job's. Neither is a crash by what an earlier
+   * job left running: the job starts again in a new thread, where a crash can only be its own.
+   */
+  async #runInThread(threads: ThreadPool, message: HeldMessage, isRerun = false): Promise<unknown> {
+    const [thread] = await Promise.allSettled([isRerun ? threads.start() : threads.acquire()]);
     if (thread.status === 'rejected') {
-      this.onError(thread.reason);
-      await this.wakeup.until(() => this.stopping, RELOAD_PAUSE_MS);
-    } else if (message.isLockLost) threads.release(thread.value);
-    else return this.#timed((job) => threads.run(thread.value, job))(message);
+      if (!message.isAborted) this.onError(thread.reason);
+    } else if (message.isAborted) threads.release(thread.value);
+    else {
+      const value = await this.#timed((job) => threads.run(thread.value, job))(message);
+      if (value !== THREAD_LOST) return value;
+      const isHeld = [...this.#leases.values()].some((lease) => lease.message === message);
+      if (!isHeld || message.isAborted) return NOT_STARTED;
+      if (!isRerun) return this.#runInThread(threads, message, true);
+    }
+    await this.wakeup.until(() => this.stopping || message.isAborted, RELOAD_PAUSE_MS);
     return NOT_STARTED;
   }
 
@@ -382,6 +420,7 @@ export class QueueWorker extends BackgroundTask {
     const { received, message } = lease;
     if (value === NOT_STARTED) this.#return(received);
     else if (message.wasInterrupted) this.#return(received, true);
+    else if (hasFailed && message.isInterruption(value)) this.#return(received, true);
     // An ack without its transaction would lose the sends.
     else if (!hasFailed && message.transaction !== null) this.#finish(lease, true, message.transaction.error);
     else {

@@ -5,10 +5,9 @@
  * `result()` turns that on, and its job may finish before the worker hears of it. So the worker remembers the small values of its
  * last jobs, and then acknowledges those jobs again with their results.
  */
-import { droppedReport, encodeReport } from '../../message/index.ts';
+import { findLoss, JsonCopy } from '../api/json-loss.ts';
 import type { Receipt } from './queue-requests.ts';
 import type { Settler } from './settler.ts';
-import { describeError } from './thrown-error.ts';
 
 const RECENT_JOBS = 1024;
 const RECENT_MS = 10_000;
@@ -20,15 +19,6 @@ const POOL_BYTES = 64 << 10;
 /** Partition, offset, token and time. */
 const FIELDS = 4;
 const UNFIT = Symbol('unfit');
-
-/** A job does not fail because of its value. The caller of `result()` gets the reason instead. */
-function resultReport(value: unknown): Uint8Array {
-  try {
-    return encodeReport('result', value);
-  } catch (error) {
-    return droppedReport(describeError(error).message);
-  }
-}
 
 /**
  * Subtracts the size of a value from `room`. It stops below 0, so a huge or circular value costs no more than a small one.
@@ -63,8 +53,8 @@ function roomAfter(value: unknown, room: number, withInstances: boolean): number
 /** The value or a copy, or {@link UNFIT}. An instance is copied, because its private fields may hold a socket or much memory. */
 function remembered(value: unknown): unknown {
   try {
-    if (roomAfter(value, RECENT_BYTES, false) >= 0) return value;
-    return roomAfter(value, RECENT_BYTES, true) >= 0 ? JSON.parse(JSON.stringify(value)) : UNFIT;
+    if (roomAfter(value instanceof JsonCopy ? value.value : value, RECENT_BYTES, false) >= 0) return value;
+    return roomAfter(value, RECENT_BYTES, true) >= 0 ? new JsonCopy(JSON.stringify(value), findLoss(value)) : UNFIT;
   } catch {
     return UNFIT;
   }
@@ -73,20 +63,22 @@ function remembered(value: unknown): unknown {
 export class WorkerResults {
   readonly #settler: Settler;
   readonly #now: () => number;
+  readonly #encode: (value: unknown) => Uint8Array;
   /** A ring. Receipts are copied, because they hold on to their messages. */
   readonly #receipts = new Float64Array(RECENT_JOBS * FIELDS);
   readonly #values: unknown[] = [];
   #next = 0;
   #areKept = false;
 
-  constructor(settler: Settler, now: () => number) {
+  constructor(settler: Settler, now: () => number, encode: (value: unknown) => Uint8Array) {
     this.#settler = settler;
     this.#now = now;
+    this.#encode = encode;
   }
 
   /** Undefined while the queue keeps no results. */
   report({ partition, offset, token }: Receipt, value: unknown): Uint8Array | undefined {
-    if (this.#areKept) return resultReport(value);
+    if (this.#areKept) return this.#encode(value);
     const kept = remembered(value);
     if (kept === UNFIT) return undefined;
     const at = this.#next * FIELDS;
@@ -115,7 +107,7 @@ export class WorkerResults {
         this.#settler.push({
           receipt: { partition, offset, token },
           action: 'ack',
-          report: resultReport(value),
+          report: this.#encode(value),
           done: () => undefined,
         });
     }

@@ -11,12 +11,17 @@ const LOAD_TIMEOUT_MS = 60_000;
 /** For a handler to react to its signal, and for an idle thread to flush its output. */
 const GRACE_MS = 1000;
 
+/** The result of a run whose thread has ended through no fault of its job. */
+export const THREAD_LOST = Symbol('thread lost');
+
 interface Task {
   /** Null while the module loads. */
   readonly job: HeldMessage | null;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
   abortReason?: JobAbortedError;
+  /** What its calls with invalid arguments have thrown, by the id of the call. */
+  refusals?: Map<number, unknown>;
 }
 
 export class HandlerThread implements ThreadListener {
@@ -27,6 +32,8 @@ export class HandlerThread implements ThreadListener {
   #thread: Thread | null = null;
   #task: Task | null = null;
   #runs = 0;
+  /** The run whose code has ended the thread; null if that is not known. */
+  #endedBy: number | null = null;
   #deadline: Timer | null = null;
 
   constructor(clock: Clock, onIdleFailure: (error: unknown) => void) {
@@ -46,16 +53,19 @@ export class HandlerThread implements ThreadListener {
   /** Settles when the handler does, or when the thread ends. */
   run(job: HeldMessage): Promise<unknown> {
     return new Promise((resolve, reject) => {
+      if (!this.isUsable) return resolve(THREAD_LOST);
       const task: Task = { job, resolve, reject };
       const run = (this.#runs += 1);
       this.#task = task;
       this.#post({ kind: 'run', run, fields: jobFields(job) });
       job.onAbort((reason) => {
         if (this.#task !== task) return;
-        task.abortReason = reason;
+        task.abortReason ??= reason;
         this.#post({ kind: 'abort', run, reason: errorFields(reason) });
-        if (reason.kind !== 'timeout') return;
-        if (job.usesSignal) this.#terminateAfter(GRACE_MS, reason);
+        // The worker closes its threads itself.
+        if (reason.kind === 'shutdown') return;
+        // A handler may watch `lockLost` instead of its signal.
+        if (job.usesSignal || reason.kind === 'lock-lost') this.#terminateAfter(GRACE_MS, reason);
         else this.#terminate(reason);
       });
     });
@@ -80,8 +90,14 @@ export class HandlerThread implements ThreadListener {
         return void this.#jobOf(message.run)?.signal;
       case 'call':
         return this.#call(message);
-      case 'returned':
-        return this.#takeTask()?.resolve(unpack(message.value));
+      case 'exiting':
+        return void (this.#endedBy = message.run);
+      case 'returned': {
+        const task = this.#takeTask();
+        // A call that was refused, and that the handler did not await, must not turn into an acknowledgement.
+        const refused = message.unawaited.find((id) => task?.refusals?.has(id));
+        return refused === undefined ? task?.resolve(unpack(message.value)) : task?.reject(task.refusals?.get(refused));
+      }
       case 'threw': {
         const task = this.#takeTask();
         return task?.reject(message.isAbort ? task.abortReason : unpack(message.value));
@@ -90,6 +106,8 @@ export class HandlerThread implements ThreadListener {
   }
 
   onEnd(error: unknown): void {
+    const isStray = this.#endedBy !== null && this.#endedBy !== this.#runs;
+    if (isStray) this.#takeTask()?.resolve(THREAD_LOST);
     if (this.isUsable && this.#task === null) this.#onIdleFailure(error);
     this.isUsable = false;
     this.#takeTask()?.reject(error);
@@ -101,10 +119,15 @@ export class HandlerThread implements ThreadListener {
   }
 
   #call({ run, id, method, argument }: JobCall): void {
-    new Promise<boolean>((resolve) => resolve(this.#jobOf(run)?.[method](unpack(argument) as never) ?? false)).then(
-      (value) => this.#post({ kind: 'reply', id, value }),
-      (error: unknown) => this.#post({ kind: 'reply', id, error: errorFields(error) }),
-    );
+    const fail = (error: unknown, isRefused = false): void =>
+      this.#post({ kind: 'reply', id, error: errorFields(error), isRefused });
+    try {
+      const result = this.#jobOf(run)?.[method](unpack(argument) as never) ?? Promise.resolve(false);
+      result.then((value) => this.#post({ kind: 'reply', id, value }), fail);
+    } catch (error) {
+      if (this.#task !== null) (this.#task.refusals ??= new Map()).set(id, error);
+      fail(error, true);
+    }
   }
 
   #takeTask(): Task | null {

@@ -1,4 +1,6 @@
 /** What a worker exchanges with `thread-script.ts`. Values travel as JSON, so `toJSON` has the same effect as without threads. */
+import { JsonCopy } from '../api/json-loss.ts';
+import type { Loss } from '../api/json-loss.ts';
 import type { QueueMessage } from '../api/queue-types.ts';
 
 export const JOB_METHODS = ['ack', 'retry', 'postpone', 'reject', 'bury', 'renew', 'progress'] as const;
@@ -10,9 +12,17 @@ type JobFields = Omit<QueueMessage, JobMethod | 'text' | 'json' | 'signal' | 'lo
 
 type ErrorFields = Readonly<Record<string, unknown>>;
 
+/** Stand-ins for the values that `JSON.stringify` turns into `undefined`. */
+const FORMLESS = {
+  function: (): void => undefined,
+  symbol: Symbol('value'),
+  object: { toJSON: (): void => undefined },
+};
+
 export type Packed =
   | { readonly kind: 'plain'; readonly value: unknown }
-  | { readonly kind: 'json'; readonly text: string }
+  | { readonly kind: 'json'; readonly text: string; readonly loss: Loss | null }
+  | { readonly kind: 'formless'; readonly type: keyof typeof FORMLESS }
   | { readonly kind: 'invalid'; readonly reason: string }
   | { readonly kind: 'options'; readonly entries: readonly (readonly [string, Packed])[] }
   | {
@@ -35,13 +45,17 @@ export type FromThread =
   /** The handler has read `job.signal`. */
   | { readonly kind: 'signal'; readonly run: number }
   | JobCall
-  | { readonly kind: 'returned'; readonly value: Packed }
+  | { readonly kind: 'returned'; readonly value: Packed; readonly unawaited: readonly number[] }
+  /** Code of this run is ending the thread. */
+  | { readonly kind: 'exiting'; readonly run: number }
   | { readonly kind: 'threw'; readonly value: Packed; readonly isAbort: boolean };
 
 export type ToThread =
   | { readonly kind: 'run'; readonly run: number; readonly fields: JobFields }
   | { readonly kind: 'abort'; readonly run: number; readonly reason: ErrorFields }
-  | { readonly kind: 'reply'; readonly id: number; readonly value?: boolean; readonly error?: ErrorFields }
+  | { readonly kind: 'reply'; readonly id: number; readonly value: boolean }
+  /** `isRefused`: outside a thread, the call would have thrown. */
+  | { readonly kind: 'reply'; readonly id: number; readonly error: ErrorFields; readonly isRefused: boolean }
   | { readonly kind: 'exit' };
 
 /** Cloning a view would copy the whole response that it is part of. */
@@ -79,8 +93,13 @@ export function unpack(packed: Packed): unknown {
   switch (packed.kind) {
     case 'plain':
       return packed.value;
-    case 'json':
-      return JSON.parse(packed.text);
+    case 'json': {
+      const parsed = new JsonCopy(packed.text, packed.loss);
+      // An object stays an object, also if its JSON is a string.
+      return parsed.loss === null && parsed.value instanceof Object ? parsed.value : parsed;
+    }
+    case 'formless':
+      return FORMLESS[packed.type];
     case 'invalid':
       // It fails where the original would have: when it is encoded.
       return {
@@ -98,7 +117,7 @@ export function unpack(packed: Packed): unknown {
       } = packed;
       const error = new Error('', cause && { cause: unpack(cause) });
       Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
-      return Object.assign(error, fields, errors && { errors: errors.map(unpack) });
+      return Object.assign(error, { stack: undefined }, fields, errors && { errors: errors.map(unpack) });
     }
   }
 }

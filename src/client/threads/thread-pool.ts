@@ -59,6 +59,11 @@ export class ThreadPool {
       if (idle.thread.isUsable) return idle.thread;
       this.#threads.delete(idle.thread);
     }
+    return this.start();
+  }
+
+  /** Like `acquire`, for a thread that has run no job. */
+  async start(): Promise<HandlerThread> {
     const { url, startThread } = this.#module;
     const thread = new HandlerThread(this.#clock, this.#onError);
     this.#threads.add(thread);

@@ -18,6 +18,10 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
   const replies = new Map();
   let calls = 0;
   let current = null;
+  let latestRun = 0;
+  // The run that has started the code that is executing, also in a timer that outlives it.
+  const origin = new (await import('node:async_hooks')).AsyncLocalStorage();
+  process.on('exit', () => post({ kind: 'exiting', run: origin.getStore() ?? latestRun }));
 
   function packError(error, depth) {
     const { name, message, stack, code, cause, errors } = error;
@@ -32,18 +36,49 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
   }
 
   function packThrown(value, depth = 0) {
-    return typeof value?.message === 'string' ? packError(value, depth) : pack(value);
+    if (typeof value === 'function' || typeof value === 'symbol') return pack(String(value));
+    if (!isObject(value)) return pack(value);
+    return typeof value.message === 'string' ? packError(value, depth) : packJson(value, () => null);
   }
 
-  function pack(value) {
-    if (value === undefined || isPlain(value) || value instanceof ArrayBuffer) return { kind: 'plain', value };
-    if (ArrayBuffer.isView(value)) return { kind: 'plain', value: new Uint8Array(buffer(value)) };
+  // As in json-loss.ts.
+  function findLoss(value) {
+    const lost = (type, isTotal = false) => ({ path: '', type, isTotal });
+    if (typeof value === 'number') return Number.isFinite(value) ? null : lost(String(value));
+    if (!isObject(value)) return null;
+    const isOrdinary = value.constructor === Object || Array.isArray(value);
+    const type = isOrdinary ? 'Object' : Object.prototype.toString.call(value).slice(8, -1);
+    if (type === 'Date' && Number.isNaN(Number(value))) return lost('invalid Date');
+    if (typeof value.toJSON === 'function') return null;
+    if (type !== 'Object') {
+      if (/^(\\w+Array|String|Number|Boolean)$/.test(type) || value.size === 0) return null;
+      const keys = Object.keys(value);
+      if (keys.length === 0) return lost(type, type === 'Promise' || Number(value.size) > 0);
+      if (type === 'Map' || type === 'Set' || (type === 'Error' && !keys.includes('message'))) return lost(type);
+    }
+    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+      const loss = findLoss(value[key]);
+      if (loss !== null) return { ...lost(loss.type), path: (typeof key === 'number' ? '[]' : '.' + key) + loss.path };
+    }
+    return null;
+  }
+
+  function packJson(value, lossOf) {
     try {
       const text = JSON.stringify(value);
-      return text === undefined ? { kind: 'invalid', reason: 'a ' + typeof value + ' has no JSON form' } : { kind: 'json', text };
+      return text === undefined ? { kind: 'formless', type: typeof value } : { kind: 'json', text, loss: lossOf(value) };
     } catch (error) {
       return { kind: 'invalid', reason: String(error?.message) };
     }
+  }
+
+  function pack(value) {
+    if (value === undefined || value === null || isPlain(value)) return { kind: 'plain', value };
+    // The module may have given bigints a JSON form.
+    if (typeof value === 'bigint' && value.toJSON === undefined) return { kind: 'plain', value };
+    if (value instanceof ArrayBuffer || value instanceof SharedArrayBuffer) return pack(new Uint8Array(value));
+    if (ArrayBuffer.isView(value)) return { kind: 'plain', value: new Uint8Array(buffer(value)) };
+    return packJson(value, findLoss);
   }
 
   function packOptions(options) {
@@ -53,21 +88,34 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     return { kind: 'options', entries };
   }
 
+  // A promise that knows whether the handler has awaited it.
+  class Reply extends Promise {
+    static get [Symbol.species]() {
+      return Promise;
+    }
+    then(...listeners) {
+      this.onAwaited?.();
+      return super.then(...listeners);
+    }
+  }
+
   function call(run, method, argument) {
     const id = (calls += 1);
     const settles = method !== 'renew' && method !== 'progress';
-    if (settles) run.settledBy ??= method;
+    if (settles) run.settlements.set(id, method);
     post({ kind: 'call', run: run.id, id, method, argument: settles ? packOptions(argument) : pack(argument) });
-    const reply = new Promise((resolve) => replies.set(id, resolve));
-    if (settles) run.settlements.push(reply);
-    const result = reply.then(({ value, error }) => {
-      // The worker reports a failed settlement, so one that nobody awaits need not end the thread.
-      if (settles && error?.name === 'ClientError') void Promise.allSettled([result]);
-      if (error !== undefined) throw errorOf(error);
-      run.sawLockLost ||= !value;
-      return value;
-    });
-    return result;
+    run.unawaited.add(id);
+    const reply = new Reply((resolve, reject) =>
+      replies.set(id, ({ value, error, isRefused }) => {
+        (isRefused ? run.settlements : run.unawaited).delete(id);
+        run.sawLockLost ||= value === false;
+        if (error === undefined) return resolve(value);
+        // The worker reports these, so one that nobody awaits need not end the thread.
+        if (isRefused ? run !== current : settles) void Promise.allSettled([reply]);
+        reject(errorOf(error));
+      }),
+    );
+    return Object.defineProperty(reply, 'onAwaited', { value: () => run.unawaited.delete(id) });
   }
 
   function jobOf(run, fields) {
@@ -89,7 +137,8 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
       },
       [Symbol.for('flotilla.attempt')]: {
         get isUnfinished() {
-          if (run.settledBy !== undefined) return run.settledBy !== 'ack';
+          const [settledBy] = run.settlements.values();
+          if (settledBy !== undefined) return settledBy !== 'ack';
           return run.sawLockLost === true || (run.usesSignal === true && run.reasons.length > 0);
         },
         onAbort(listener) {
@@ -102,18 +151,15 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
   }
 
   async function handle({ run: id, fields }) {
-    const run = (current = { id, controller: new AbortController(), reasons: [], listeners: [], settlements: [] });
+    const run = (current = { id, controller: new AbortController(), reasons: [], listeners: [], settlements: new Map(), unawaited: new Set() });
+    latestRun = id;
     let outcome;
     try {
-      outcome = { kind: 'returned', value: pack(await handler(jobOf(run, fields))) };
+      outcome = { kind: 'returned', value: pack(await handler(jobOf(run, fields))), unawaited: [...run.unawaited] };
     } catch (error) {
       const isAbort = run.reasons.includes(error) || run.reasons.includes(error?.cause);
       outcome = { kind: 'threw', value: packThrown(error), isAbort };
     }
-    // A settlement that was refused, and that the handler did not await, must not turn into an acknowledgement.
-    const answers = await Promise.all(run.settlements);
-    if (outcome.kind === 'returned' && answers.length > 0 && answers.every(({ error }) => error?.name === 'TypeError'))
-      outcome = { kind: 'threw', value: packThrown(answers[0].error), isAbort: false };
     current = null;
     // An unhandled rejection ends the thread first, and so fails this job instead of the next.
     setImmediate(post, outcome);
@@ -132,7 +178,7 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
   const handler = typeof loaded.default === 'function' ? loaded.default : loaded.default?.default;
   if (typeof handler !== 'function') throw new TypeError('its default export is not a function');
   parentPort.on('message', (message) => {
-    if (message.kind === 'run') handle(message).catch(crash);
+    if (message.kind === 'run') origin.run(message.run, handle, message).catch(crash);
     else if (message.kind === 'abort') abort(message);
     else if (message.kind === 'exit') process.exit();
     else {

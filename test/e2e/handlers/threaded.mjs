@@ -26,6 +26,15 @@ const HANDLERS = {
     for (;;);
   },
   block: (job) => (Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, job.json()), job.attempts),
+  busy: async (job) => {
+    await job.progress(job.json() ? job.signal.aborted : false);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  },
+  litter: (job) => {
+    const fail = { throw: () => JSON.parse('{'), reject: async () => JSON.parse('{') }[job.text()];
+    globalThis.litter = setInterval(() => globalThis.hasVictim && fail(), 5);
+  },
+  victim: (job) => ((globalThis.hasVictim = 'litter' in globalThis) ? never() : job.attempts),
   listen: async (job) => {
     const [{ kind }] = await Promise.all([aborted(job), job.progress('listening')]);
     if (kind === 'lock-lost') throw new Error(`${kind} ${job.lockLost}`);

@@ -82,6 +82,27 @@ describe.concurrent('a handler in a thread', () => {
     expect(await queue.receive({ wait: '20s' })).toMatchObject([{ attempts: 1 }]);
   });
 
+  it.each([false, true])('is ended by a cancellation and by a stop while it is busy (signal: %s)', async (reads) => {
+    const { queue, worker, errors } = await start(`busy-${reads}`);
+    const busy = async () => {
+      const sent = await queue.send(reads, { tag: 'busy' });
+      await until('it is busy', 30_000, async () => (await queue.get(sent)).progress === false);
+      return sent;
+    };
+    await queue.cancel(await busy(), { running: true });
+    await busy();
+    await worker.stop({ timeout: 0 });
+    expect(errors).toMatchObject([{ kind: 'lock-lost' }, { kind: 'shutdown' }]);
+    expect(await queue.receive({ wait: '20s' })).toMatchObject([{ attempts: 1 }]);
+  });
+
+  it('does not fail for what an earlier job has left running', async () => {
+    const { run, errors } = await start('litter');
+    for (const kind of ['throw', 'reject'])
+      expect([await run('litter', kind), await run('victim')]).toEqual([undefined, 1]);
+    expect(errors.map(({ name }) => name)).toEqual(['SyntaxError', 'SyntaxError']);
+  });
+
   it('stops its worker if it cannot be loaded, without using an attempt', async () => {
     const queue = await client.queue('unloadable');
     await queue.send('');
