@@ -74,7 +74,9 @@ class Model {
         (each, index) => each.state === 'ready' && !this.messages.slice(0, index).some((other) => blocks(other, each)),
       )
       .filter(({ offset }) => holder !== 'even' || offset % 2 === 0)
-      .toSorted((left, right) => left.priority - right.priority || (left.place ?? left.offset) - (right.place ?? right.offset))
+      .toSorted(
+        (left, right) => left.priority - right.priority || (left.place ?? left.offset) - (right.place ?? right.offset),
+      )
       .slice(0, Math.max(0, Math.min(count, prefetch - held, inFlightMax - acquired.length)));
     for (const message of taken)
       this.move(message, 'acquired', { holder, attempts: message.attempts + 1, deadline: this.clock.time + LOCK_MS });
@@ -112,7 +114,10 @@ class System {
     this.term += 1;
     const now = () => this.clock.time;
     const environment = { now, wallNow: now, term: this.term, headers: (_location, offset) => [offset] };
-    this.machine = new SubscriptionMachine(this.replicas[0].state, this.policy, { ...environment, logEnd: () => this.end });
+    this.machine = new SubscriptionMachine(this.replicas[0].state, this.policy, {
+      ...environment,
+      logEnd: () => this.end,
+    });
     this.consumers = new Map();
   }
 

@@ -113,3 +113,11 @@ it.each([
   damage(disk, 1, old);
   expect(() => table.seek()).toThrow(IndexDamaged);
 });
+
+it('sorts by a third key column across pages', () => {
+  const table = new Table(new Pager(() => null, undefined, 16), 3, undefined, 3);
+  const rowAt = (at) => [Math.floor(at / 100), Math.floor(at / 50) % 2, at % 50];
+  for (let step = 0; step < 200; step += 1) table.put(rowAt((step * 37) % 200));
+  for (let at = 0; at < 200; at += 2) table.delete(...rowAt(at));
+  for (let at = 0; at < 200; at += 1) expect(table.seek(...rowAt(at))).toEqual(rowAt(at | 1));
+});

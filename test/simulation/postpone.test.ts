@@ -46,3 +46,51 @@ it.each([
     expect(await run(queue.get(sent))).toMatchObject({ state: 'delayed', attempts: 1, errors: [{ message }] });
   }),
 );
+
+it.each([
+  ['postpone', {}, (job) => job.postpone(50)],
+  ['postpone without a delay', {}, (job) => job.postpone(0)],
+  ['postpone among keys', { orderBy: 'key' }, (job) => job.postpone(50)],
+  ['retry', {}, (job) => job.retry({ delay: 50 })],
+  ['the retry schedule', { retry: [50], maxAttempts: 9 }, (job) => job.retry()],
+])('gives every job its turn under %s', (_name, options, putOff) =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q', options));
+    await run([...'abc'].map((key) => queue.send(key, { key })));
+    let order = '';
+    while (order.length < 9) {
+      const [job] = await run(queue.receive());
+      order += job.text();
+      await run(putOff(job));
+      await cluster.run(100);
+    }
+    expect(order).toBe('abcabcabc');
+  }),
+);
+
+it.each([
+  [4, 'uabcd'],
+  [5, 'ucbad'],
+])('keeps the line of feature level %i through a failover, a restart and a rebuilt index', (level, expected) =>
+  withClient({ nodes: 3, settings: [`feature.level.initial=${level}`] }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    await run([...'abcu'].map((name) => queue.send(name, { priority: name === 'u' ? 1 : 2 })));
+    const [u, a, b] = await run(queue.receive({ max: 3 }));
+    await run([b.postpone(100), a.postpone(200), u.postpone(300)]);
+    await cluster.run(3000);
+    await run(queue.send('d', { priority: 2 }));
+    const names = async (jobs) => (await run(jobs)).map((job) => job.text()).join('');
+    cluster.kill(cluster.leader('q', 0));
+    expect(await names(queue.peek())).toBe(expected);
+    await cluster.startAll();
+    for (const losesIndex of [false, true]) {
+      for (const node of cluster.numbers()) {
+        cluster.kill(node);
+        if (losesIndex) cluster.machine(node).damageStore('/data/queue-index');
+      }
+      await cluster.startAll();
+      expect(await names(queue.peek())).toBe(expected);
+    }
+    expect(await names(queue.receive({ max: 5, wait: '5s' }))).toBe(expected);
+  }),
+);

@@ -22,7 +22,8 @@ function lowerBound({ cells, width }: Page, a: number, b: number, c = 0, from = 
     const at = middle * width;
     const major = cells[at] ?? 0;
     const minor = cells[at + 1] ?? 0;
-    if (major < a || (major === a && (minor < b || (c > 0 && minor === b && (cells[at + 2] ?? 0) < c)))) low = middle + 1;
+    if (major < a || (major === a && (minor < b || (c > 0 && minor === b && (cells[at + 2] ?? 0) < c))))
+      low = middle + 1;
     else high = middle;
   }
   return low * width;

@@ -259,7 +259,8 @@ export class Transitions {
       const uncounted = count === 'failed' ? undefined : count;
       const wallNow = Math.ceil(this.#clock.wallNow());
       const state = delayMs === 0 ? 'ready' : 'delayed';
-      if (jitter === 0) this.#move(run, state, cause, release?.priority, delayMs && wallNow + delayMs, uncounted, yields);
+      if (jitter === 0)
+        this.#move(run, state, cause, release?.priority, delayMs && wallNow + delayMs, uncounted, yields);
       else
         for (let offset = run.first; offset <= run.last; offset += 1) {
           const dueAt = wallNow + Math.ceil(delayMs * (1 - jitter * randomShare(offset, run.mark)));
@@ -307,7 +308,9 @@ export class Transitions {
         ? this.nextMark()
         : state === 'done'
           ? this.#finishMark(cause)
-          : state === 'ready' ? (place ?? 0) : dueAt;
+          : state === 'ready'
+            ? (place ?? 0)
+            : dueAt;
     const priority = newPriority === undefined ? null : clamp(newPriority, PRIORITY_MAX);
     const runMs = state === 'done' && mark !== 0 ? this.#runMs(acquiredAt) : undefined;
     this.record({ first, last, state, cause, mark, priority, holder: null, uncounted, runMs, yields });

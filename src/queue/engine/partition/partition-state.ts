@@ -134,7 +134,8 @@ export class PartitionState {
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
     if (added !== null) loaded.notes = readNotes(added);
     if (!decoder.done) loaded.gaps = decoder.list(() => ({ base: decoder.number(), end: decoder.number() }));
-    if (!decoder.done) for (const { state } of subscriptions) state.ready.loadYielded([decoder.number(), decoder.number()]);
+    if (!decoder.done)
+      for (const { state } of subscriptions) state.ready.loadYielded([decoder.number(), decoder.number()]);
     return loaded;
   }
 
