@@ -172,7 +172,11 @@ it("does not touch a handler's value while no results are kept", async () => {
 it('holds on only to small plain values, and only for a few seconds', () => {
   const pushed = [];
   let now = 0;
-  const results = new WorkerResults({ push: ({ receipt }) => pushed.push(receipt.offset) }, () => now);
+  const results = new WorkerResults(
+    { push: ({ receipt }) => pushed.push(receipt.offset) },
+    () => now,
+    () => Buffer.of(0),
+  );
   const finish = (value, offset) => results.report({ partition: 0, offset, token: 1 }, value);
   finish('stale', 9);
   now = 11_000;

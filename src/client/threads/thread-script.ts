@@ -151,7 +151,8 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
   }
 
   async function handle({ run: id, fields }) {
-    const run = (current = { id, controller: new AbortController(), reasons: [], listeners: [], settlements: new Map(), unawaited: new Set() });
+    const controller = new AbortController();
+    const run = (current = { id, controller, reasons: [], listeners: [], settlements: new Map(), unawaited: new Set() });
     latestRun = id;
     let outcome;
     try {
