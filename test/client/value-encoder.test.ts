@@ -1,4 +1,5 @@
 /** A value arrives whole, or its sender is told. */
+/* oxlint-disable no-restricted-globals -- the dates are fixed values and read no clock */
 import { expect, it } from 'vitest';
 import { ValueEncoder } from '../../src/client/api/value-encoder.ts';
 import { decodeReport } from '../../src/message/index.ts';

@@ -1,4 +1,5 @@
 /** A handler that interprets the program in its job, and broadcasts what it sees. It runs in a thread and in the process. */
+/* oxlint-disable no-restricted-globals -- the dates are fixed values and read no clock */
 const channel = new BroadcastChannel('job-programs');
 channel.unref();
 
@@ -65,7 +66,6 @@ export const CALLS = {
 };
 
 const build = ({ name, wrappers }) => wrappers.reduce((value, wrapper) => WRAPPERS[wrapper](value), VALUES[name]());
-// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has no origin
 const note = (job, ...seen) => channel.postMessage([job.topic, seen]);
 
 async function take(job, { call, value, catches }) {
@@ -86,6 +86,7 @@ async function interpret(job) {
     await Promise.all([aborted, interruption === 'timeout' || job.progress('waiting')]);
     note(job, job.signal.reason.name, job.signal.reason.kind, job.lockLost);
   } else for (const step of steps) await take(job, step);
+  // oxlint-disable-next-line typescript/only-throw-error -- handlers can throw anything
   if (ending === 'throw') throw build(value);
   if (ending === 'give up') job.signal.throwIfAborted();
   if (ending in CALLS) void CALLS[ending](job, build(value));

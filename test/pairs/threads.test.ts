@@ -2,6 +2,7 @@
  * Generated handlers do the same in a worker thread as in the process. `PROGRAMS` sets their number.
  * The pair compares what each call gives the handler, the stored job, the errors of `onError`, and the warnings.
  */
+// oxlint-disable-next-line no-restricted-imports -- the simulator has no threads
 import { BroadcastChannel, receiveMessageOnPort } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

@@ -75,7 +75,7 @@ it('ends pending calls soon after its timeout while the cluster is down', () =>
 
 it('tells onError of an outage, whatever is waiting', () =>
   withClient({}, async ({ cluster, run }) => {
-    const told = new Set();
+    const told = new Set<string>();
     const listener = (name) => () => told.add(name);
     const client = openClient(cluster.client('waiter'), listener('result'));
     const [queue] = await run([client.queue('q', { keepResults: '1h' }), client.createTopic('t')]);

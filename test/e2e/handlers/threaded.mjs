@@ -34,7 +34,10 @@ const HANDLERS = {
     const fail = { throw: () => JSON.parse('{'), reject: async () => JSON.parse('{') }[job.text()];
     globalThis.litter = setInterval(() => globalThis.hasVictim && fail(), 5);
   },
-  victim: (job) => ((globalThis.hasVictim = 'litter' in globalThis) ? never() : job.attempts),
+  victim: (job) => {
+    globalThis.hasVictim = 'litter' in globalThis;
+    return globalThis.hasVictim ? never() : job.attempts;
+  },
   listen: async (job) => {
     const [{ kind }] = await Promise.all([aborted(job), job.progress('listening')]);
     if (kind === 'lock-lost') throw new Error(`${kind} ${job.lockLost}`);
