@@ -73,6 +73,7 @@ export class PartitionLedger {
   /** By producer id. */
   readonly #openTransactions = new Map<number, readonly LedgerRecord[]>();
   #leaderTerm = 0;
+  #leader: Replica | null = null;
 
   constructor(id: PartitionId) {
     this.id = id;
@@ -134,11 +135,18 @@ export class PartitionLedger {
   onProgress(replica: Replica): void {
     if (replica.leads && replica.term > this.#leaderTerm) {
       this.#leaderTerm = replica.term;
+      this.#leader = replica;
       for (const batch of this.committed)
         if (batch.end > replica.core.log.start) batch.state = holds(replica, batch) ? 'committed' : 'orphan';
     }
-    for (const batch of this.#uncommitted)
-      if (batch.end <= replica.highWatermark && holds(replica, batch)) this.#commit(batch);
+    // After an unclean election, the deposed leader commits alone until it learns of its successor.
+    const successor = replica.term < this.#leaderTerm ? this.#leader : null;
+    for (const batch of this.#uncommitted) {
+      if (batch.end > replica.highWatermark || !holds(replica, batch)) continue;
+      this.#commit(batch);
+      if (successor !== null && batch.end > successor.core.log.start && !holds(successor, batch))
+        batch.state = 'orphan';
+    }
   }
 
   #commit(batch: LedgerBatch): void {
