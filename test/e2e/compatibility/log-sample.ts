@@ -4,15 +4,17 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { openLog } from '../../../src/log/index.ts';
+import type * as Library from '../../../src/log/index.ts';
 import type { Machine } from '../../../src/log/index.ts';
 import { freeBasePort } from '../free-ports.ts';
+import { verifyVersionsSample, VERSIONS_SAMPLE } from './log-versions-sample.ts';
 
 export const LOG_FIXTURES = 'test/fixtures/embedded-logs';
 
-/** The `openLog` of a built tree. */
-export async function openLogOf(build: string): Promise<typeof openLog> {
+/** `flotilla/log` of a built tree. */
+export async function libraryOf(build: string): Promise<typeof Library> {
   const entry = pathToFileURL(join(build, 'dist/lib/src/log/index.js')).href;
-  return ((await import(entry)) as { openLog: typeof openLog }).openLog;
+  return (await import(entry)) as typeof Library;
 }
 
 type State = Map<string, unknown>;
@@ -126,7 +128,8 @@ export async function verifyLogSample(nodes: Sample): Promise<void> {
       ],
     );
   }
-  const [{ events, store }] = nodes;
+  const [{ root, events, store }] = nodes;
+  if (existsSync(join(root, VERSIONS_SAMPLE))) await verifyVersionsSample(root);
   await events.append(Buffer.from('new'), { after: (await events.bounds()).last });
   assert.equal(await store.submit({ key: 'new', value: 1 }), STATE.flat().length + 1);
 }

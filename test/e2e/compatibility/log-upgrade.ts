@@ -15,7 +15,7 @@ import { openLog } from '../../../src/log/index.ts';
 import type { LogError, LogOptions, Machine } from '../../../src/log/index.ts';
 import { freeBasePort } from '../free-ports.ts';
 import { resolveBuild } from './builds.ts';
-import { openLogOf } from './log-sample.ts';
+import { libraryOf } from './log-sample.ts';
 
 const IDS = [1, 2, 3];
 const WRITERS = 8;
@@ -28,7 +28,7 @@ const second = { ...first, version: 2, minVersion: 1, migrate: (state: unknown) 
 type Request = 'lead' | 'upgrade' | 'pause' | 'read' | 'close';
 
 async function runNode(options: LogOptions, release: string | null): Promise<void> {
-  const open = release === null ? openLog : await openLogOf(release);
+  const open = release === null ? openLog : (await libraryOf(release)).openLog;
   const log = await open({ ...options, machine: release === null ? second : first, snapshotEveryBytes: 16_384 });
   let [count, last] = [0, Infinity];
   const writers = Array.from({ length: WRITERS }, async () => {
@@ -99,7 +99,7 @@ async function upgradeGroup(release: string, root: string): Promise<void> {
   await load(IDS);
   await replace(1, 'close', null);
   await replace(2, 'kill', null);
-  assert.match(String(await ask(1, 'upgrade')), /node 3 runs an older release/);
+  assert.match(String(await ask(1, 'upgrade')), /node 3 (runs an older release|supports only up to version 1)/);
   await replace(1, 'close', release);
   await replace(2, 'kill', release);
   for (const id of IDS) await replace(id, id === 1 ? 'kill' : 'close', null);

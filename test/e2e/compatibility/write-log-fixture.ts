@@ -5,12 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { resolveBuild } from './builds.ts';
-import { LOG_FIXTURES, openLogOf, openSample, writeLogSample } from './log-sample.ts';
+import { libraryOf, LOG_FIXTURES, openSample, writeLogSample } from './log-sample.ts';
+import { writeVersionsSample } from './log-versions-sample.ts';
 
 const archive = `${LOG_FIXTURES}/${process.argv[2] ?? 'new'}.tar.gz`;
 const root = mkdtempSync(join(tmpdir(), 'flotilla-log-fixture-'));
 const build = process.argv[3];
-const nodes = await openSample(root, build === undefined ? undefined : await openLogOf(resolveBuild(build)));
+const library = build === undefined ? undefined : await libraryOf(resolveBuild(build));
+await writeVersionsSample(root, library);
+const nodes = await openSample(root, library?.openLog);
 await writeLogSample(nodes);
 // Snapshots and leadership transfers finish in the background.
 await sleep(2000);

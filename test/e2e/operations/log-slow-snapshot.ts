@@ -17,7 +17,7 @@ import { nodeRequest, openAuthority, writeCertificate } from '../../../src/cli/c
 import { openLog } from '../../../src/log/index.ts';
 import type { LogOptions, Machine } from '../../../src/log/index.ts';
 import { resolveBuild } from '../compatibility/builds.ts';
-import { openLogOf } from '../compatibility/log-sample.ts';
+import { libraryOf } from '../compatibility/log-sample.ts';
 import { freeBasePort } from '../free-ports.ts';
 
 const IDS = [1, 2, 3];
@@ -48,7 +48,7 @@ async function runNode(options: LogOptions, kind: string, release: string | null
     if (process.env['VERBOSE'] === '1')
       console.log(new Date().toISOString(), options.id, message, JSON.stringify(fields));
   };
-  const log = await (release === null ? openLog : await openLogOf(release))({
+  const log = await (release === null ? openLog : (await libraryOf(release)).openLog)({
     ...options,
     machine,
     logger,
