@@ -4,6 +4,7 @@ import type { CallOptions, CommittedBatch } from './contract.ts';
 import { EntryLookups } from './entry-lookups.ts';
 import { LogError } from './errors.ts';
 import type { ReplicatedGroup } from './group.ts';
+import { cancellable } from './iteration.ts';
 import { checkInteger, checkNames, describeValue, invalid } from './options.ts';
 import { abortError } from './pending-calls.ts';
 
@@ -151,23 +152,25 @@ export function logApi(group: ReplicatedGroup): LogCalls {
       return data === undefined ? null : entryAt(batch, offset - batch.base, Buffer.from(data));
     },
 
-    async *read(options: ReadOptions = NO_OPTIONS) {
-      const { from = null, follow, signal } = checkReadOptions(options);
-      const checkRunning = (): void => {
-        if (group.stopped !== null) throw group.stopped;
-      };
-      checkRunning();
-      try {
-        for await (const page of pagesOf(group, from, follow ? Infinity : await group.barrier({ signal }), signal))
-          for (const entry of page) {
-            if (signal?.aborted === true) throw abortError(signal);
-            checkRunning();
-            yield entry;
-          }
-      } catch (error) {
-        if (!(follow && error instanceof LogError && error.code === 'closed')) throw error;
-      }
-    },
+    read: (options: ReadOptions = NO_OPTIONS) =>
+      cancellable(async function* (link) {
+        const { from = null, follow } = checkReadOptions(options);
+        const signal = link(options.signal);
+        const checkRunning = (): void => {
+          if (group.stopped !== null) throw group.stopped;
+        };
+        checkRunning();
+        try {
+          for await (const page of pagesOf(group, from, follow ? Infinity : await group.barrier({ signal }), signal))
+            for (const entry of page) {
+              if (signal.aborted) throw abortError(signal);
+              checkRunning();
+              yield entry;
+            }
+        } catch (error) {
+          if (!(follow && error instanceof LogError && error.code === 'closed')) throw error;
+        }
+      }),
 
     async bounds(options = NO_OPTIONS) {
       checkNames('bounds', options, CALL_OPTIONS);

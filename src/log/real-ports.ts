@@ -42,6 +42,7 @@ export function realClientPorts(): ClientPorts {
     network,
     secure: (policy, log) => secure(network, policy, log),
     log: SILENT,
+    warn: (message) => process.emitWarning(message, 'FlotillaWarning'),
     keepAlive() {
       const timer = setInterval(() => undefined, 1 << 30);
       return () => clearInterval(timer);

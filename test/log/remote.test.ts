@@ -330,3 +330,44 @@ test('a client stops when another group has taken the addresses of its own', asy
   expect((await rig.failure(client.submit(1))).message).toMatch(/another group/);
   expect(await client.closed).toMatchObject({ code: 'refused' });
 });
+
+test('a watch warns of an outage, and fails once only another group responds', async () => {
+  const rig = new Rig('remote lost group');
+  await rig.counters();
+  const warnings: string[] = [];
+  const ports = { ...rig.ports(CLIENT), warn: (message: string) => warnings.push(message) };
+  const client = await rig.run(connectLogOn(ports, { servers: [...rig.servers, 'node4:7000'], timeoutMs: 2000 }));
+  const totals = client.watch('total');
+  await rig.run(totals.next());
+  const failure = rejection(totals.next());
+  await rig.counter(4, { voters: ['4@node4:7000'] });
+  for (const id of [2, 3]) rig.machine(id).kill();
+  await rig.pass(15_000);
+  expect(await rig.run(client.query('total', null, { stale: true }))).toBe(0);
+  expect(warnings).toEqual([expect.stringMatching(/waiting for a server.*node2:7000: cannot connect/)]);
+  rig.machine(1).kill();
+  expect((await rig.run(failure)).message).toMatch(/another group/);
+  expect(await client.closed).toMatchObject({ code: 'refused' });
+});
+
+test.each(['watch', 'read'])('a %s frees its place as soon as it is aborted or returned', async (kind) => {
+  const rig = new Rig('remote abandoned', 1);
+  if (kind === 'watch') await rig.counters();
+  else await rig.run((await rig.open(1)).append(bytes('a')));
+  const client = await rig.connect();
+  const open = async (length: number, signal?: AbortSignal): Promise<AsyncGenerator<unknown, void>[]> => {
+    const all = count(length).map(() =>
+      kind === 'read' ? client.read({ signal }) : client.watch('total', 0, { signal }),
+    );
+    await rig.run(Promise.all(all.map((items) => items.next())));
+    return all;
+  };
+  const abort = new AbortController();
+  const [aborted, returned] = [await open(500, abort.signal), await open(500)];
+  abort.abort();
+  const ends = await rig.run(Promise.all(returned.flatMap((items) => [items.next(), items.return()])));
+  expect(ends.every(({ done }) => done)).toBe(true);
+  await open(1000);
+  expect(await rig.failure(at(aborted, 1).next())).toMatchObject({ code: 'aborted' });
+  expect(await at(aborted, 1).next()).toMatchObject({ done: true });
+});

@@ -5,6 +5,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { CallOptions, Group } from '../contract.ts';
 import { LogError, untilClosed } from '../errors.ts';
+import { cancellable } from '../iteration.ts';
 import { checkNames, describeValue, invalid } from '../options.ts';
 import { abortError, PendingCalls } from '../pending-calls.ts';
 import type { Call } from '../pending-calls.ts';
@@ -66,10 +67,13 @@ export class NamedQueries<State> {
     return decodePlain(await this.encoded(name, argument, options)) as never;
   }
 
-  async *watch(name: string, argument: unknown, options: CallOptions = {}): AsyncGenerator<never, void> {
-    checkNames('watch', options, ['signal']);
-    for await (const bytes of untilClosed(this.#group, this.changes(name, argument, options.signal)))
-      yield decodePlain(bytes) as never;
+  watch(name: string, argument: unknown, options: CallOptions = {}): AsyncGenerator<never, void> {
+    const changes = (signal: AbortSignal): AsyncIterable<Buffer> =>
+      untilClosed(this.#group, this.changes(name, argument, signal));
+    return cancellable(async function* (link) {
+      checkNames('watch', options, ['signal']);
+      for await (const bytes of changes(link(options.signal))) yield decodePlain(bytes) as never;
+    });
   }
 
   encoded(name: string, argument: unknown, options: QueryOptions | undefined): Promise<Buffer> {

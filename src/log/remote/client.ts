@@ -6,13 +6,14 @@ import { UserCall } from '../machine/index.ts';
 import { abortError, PendingCalls } from '../pending-calls.ts';
 import type { ClientSettings } from './client-options.ts';
 import type { Link, LinkReply } from './link.ts';
-import { modeError } from './methods.ts';
+import { modeError, READ } from './methods.ts';
 import type { RemoteMethod } from './methods.ts';
 import { ServerChoice } from './server-choice.ts';
 import { CALLS_MAX, fromWire, STREAMS_MAX } from './wire.ts';
 import type { ServerState, WireError } from './wire.ts';
 
 export const RETRY_DELAY = millis(25);
+const WARNING_INTERVAL_MS = 600_000;
 
 /** Where a request runs. A stream keeps it from item to item. */
 interface Cursor {
@@ -31,8 +32,9 @@ interface Exchange extends UserCall {
   readonly list: PendingCalls<UserCall>;
 }
 
-function isRetriable({ hasBegun }: Cursor, { code }: WireError): boolean {
-  return code === 'timeout' || (code === 'overloaded' && hasBegun === true);
+/** A read times out on its server only at damaged entries, and may have no deadline of its own. */
+function isRetriable({ method, hasBegun }: Cursor, { code }: WireError): boolean {
+  return (code === 'timeout' && method !== READ) || (code === 'overloaded' && hasBegun === true);
 }
 
 export function lostError(reason: string): LogError {
@@ -53,11 +55,14 @@ export class LogClient {
   readonly #following: PendingCalls<UserCall>;
   readonly #queue = new Set<Exchange>();
   readonly #inFlight = new Set<Exchange>();
+  readonly #warn: ((message: string) => void) | undefined;
+  #warnAt = 0;
   #streams = 0;
   #state: ServerState | null = null;
   #onClosed: (error: LogError | null) => void = () => undefined;
 
-  constructor(clock: Clock, network: Network, settings: ClientSettings) {
+  constructor(clock: Clock, network: Network, settings: ClientSettings, warn?: (message: string) => void) {
+    this.#warn = warn;
     this.settings = settings;
     this.clock = clock;
     this.closed = new Promise((resolve) => (this.#onClosed = resolve));
@@ -73,6 +78,7 @@ export class LogClient {
       clock,
       network,
       onRefused: (error) => this.#stop(error),
+      onOutage: () => this.#warnOfWait(this.servers.diagnosis()),
       onChange: () => {
         this.#state = this.servers.current?.state ?? this.#state;
         this.#send();
@@ -157,6 +163,13 @@ export class LogClient {
     this.#onClosed(error.code === 'closed' ? null : error);
   }
 
+  /** A stream outlasts any outage, so its reader could not tell one from a quiet log. */
+  #warnOfWait(reason: string): void {
+    if (this.#following.size === 0 || this.clock.now() < this.#warnAt) return;
+    this.#warnAt = this.clock.now() + WARNING_INTERVAL_MS;
+    this.#warn?.(`watches and reads of log "${this.settings.name}" are waiting for a server: ${reason}`);
+  }
+
   #exchange(
     cursor: Cursor,
     signal: AbortSignal | undefined,
@@ -205,9 +218,10 @@ export class LogClient {
     if (reply.kind !== 'value') cursor.link = null;
     if (reply.kind === 'value') list.resolve(exchange, { value: reply.value });
     else if (reply.kind === 'end') list.resolve(exchange, { done: true });
-    else if (cursor.method.isRepeatable && (reply.kind === 'lost' || isRetriable(cursor, reply.error)))
+    else if (cursor.method.isRepeatable && (reply.kind === 'lost' || isRetriable(cursor, reply.error))) {
+      if (reply.kind === 'error' && list === this.#following) this.#warnOfWait(reply.error.message);
       this.clock.setTimer(RETRY_DELAY, () => this.#enqueue(exchange));
-    else list.reject(exchange, reply.kind === 'lost' ? lostError(reply.reason) : fromWire(reply.error));
+    } else list.reject(exchange, reply.kind === 'lost' ? lostError(reply.reason) : fromWire(reply.error));
     this.#send();
   }
 }

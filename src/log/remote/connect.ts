@@ -1,6 +1,7 @@
 /** `connectLog` on given ports, real or simulated: connects, and puts the handle together. */
 import type { CallOptions, LogPorts } from '../contract.ts';
 import { untilClosed } from '../errors.ts';
+import { cancellable } from '../iteration.ts';
 import { appendCalls, checkReadOptions } from '../log-api.ts';
 import type { Entry, ReadOptions } from '../log-api.ts';
 import { checkQueryName, decodePlain, InputEncoder, isStale } from '../machine/index.ts';
@@ -17,6 +18,7 @@ import { RemoteSubmitter } from './remote-submitter.ts';
 export interface ClientPorts extends Pick<LogPorts, 'clock' | 'network' | 'log' | 'secure'> {
   /** Keeps the process running until the returned function is called. Timers do not, and there may be no socket. */
   readonly keepAlive?: () => () => void;
+  readonly warn?: (message: string) => void;
 }
 
 const CALL_OPTIONS = ['signal'];
@@ -31,7 +33,7 @@ export async function openClient(ports: ClientPorts, options: ConnectOptions): P
   const settings = checkConnectOptions(options);
   const secured = await securedNetwork(ports, settings);
   const release = ports.keepAlive?.();
-  const client = new LogClient(ports.clock, secured.network, settings);
+  const client = new LogClient(ports.clock, secured.network, settings, ports.warn);
   void client.closed.then(() => {
     secured.close();
     release?.();
@@ -85,25 +87,29 @@ export function remoteLog<Command, Result>(client: LogClient): RemoteLog<Command
     query: async (name, argument, options) =>
       decodePlain(await client.call(QUERY, named(name, argument, isStale(options)), options?.signal)) as never,
 
-    async *watch(name, argument, options) {
-      const query = named(name, argument, false);
-      let last: Buffer | undefined;
-      for await (const bytes of untilClosed(
-        client,
-        client.stream(WATCH, () => query, signalOf('watch', options), 1),
-      )) {
-        // A new server begins with the current value.
-        if (last?.equals(bytes) !== true) yield decodePlain(bytes) as never;
-        last = bytes;
-      }
-    },
+    watch: (name, argument, options) =>
+      cancellable(async function* (link) {
+        const signal = link(signalOf('watch', options));
+        const query = named(name, argument, false);
+        let last: Buffer | undefined;
+        for await (const bytes of untilClosed(
+          client,
+          client.stream(WATCH, () => query, signal, 1),
+        )) {
+          // A new server begins with the current value.
+          if (last?.equals(bytes) !== true) yield decodePlain(bytes) as never;
+          last = bytes;
+        }
+      }),
 
     ...appendCalls((entries, options) => appender.append(entries, options)),
     get: async (offset, options) => await client.call(GET, checkInteger('offset', offset), signalOf('get', options)),
-    async *read(options = {}) {
-      const { follow } = checkReadOptions(options);
-      yield* follow ? untilClosed(client, entriesOf(client, options)) : entriesOf(client, options);
-    },
+    read: (options = {}) =>
+      cancellable(async function* (link) {
+        const { from, follow, signal } = checkReadOptions(options);
+        const entries = entriesOf(client, { from, follow, signal: link(signal) });
+        yield* follow ? untilClosed(client, entries) : entries;
+      }),
     bounds: async (options) => await client.call(BOUNDS, null, signalOf('bounds', options)),
     async trim(before, options) {
       await client.call(TRIM, checkInteger('before', before), signalOf('trim', options));

@@ -16,12 +16,17 @@ const GRACE = millis(100);
 const RECOVERY = millis(600);
 const REDIAL_MIN_MS = 50;
 const REDIAL_MAX_MS = 1000;
+/** Covers a few attempts on each server, also with a short `timeoutMs`. */
+const PATIENCE_MIN_MS = 5000;
 
 export interface ChoiceOptions {
   readonly clock: Clock;
   readonly network: Network;
   readonly name: string;
   readonly servers: readonly Endpoint[];
+  readonly timeoutMs: number;
+  /** Called repeatedly once no server has been healthy for `timeoutMs`. */
+  onOutage(): void;
   /** There is a new link, or news of its health. */
   onChange(): void;
   onRefused(error: LogError): void;
@@ -40,6 +45,9 @@ export class ServerChoice {
   readonly #links = new Map<Endpoint, Link>();
   readonly #failures = new Map<Endpoint, { readonly reason: string; readonly isFinal: boolean }>();
   #group: string | null = null;
+  #outageSince: number | null = null;
+  /** Since then, only servers of another group have responded. */
+  #replacedSince: number | null = null;
   #redial: Timer | null = null;
   #redialMs = REDIAL_MIN_MS;
   #grace: Timer | null = null;
@@ -86,10 +94,16 @@ export class ServerChoice {
   #dial(): void {
     this.#redial = null;
     if (this.healthy !== null) return;
+    if (this.#isOverdue((this.#outageSince ??= this.#options.clock.now()))) this.#options.onOutage();
     for (const server of this.#options.servers)
       if (!this.#links.has(server)) this.#links.set(server, new Link(this.#owner, server));
     this.#redial = this.#options.clock.setTimer(millis(this.#redialMs), () => this.#dial());
     this.#redialMs = Math.min(2 * this.#redialMs, REDIAL_MAX_MS);
+  }
+
+  #isOverdue(since: number): boolean {
+    const { clock, timeoutMs } = this.#options;
+    return clock.now() - since >= Math.max(timeoutMs, PATIENCE_MIN_MS);
   }
 
   #onState(link: Link, { group }: ServerState): void {
@@ -98,6 +112,7 @@ export class ServerChoice {
       return link.close('belongs to another group than before; after a restore, connect again', true);
     }
     this.#failures.delete(link.server);
+    this.#replacedSince = null;
     this.#review();
   }
 
@@ -108,7 +123,10 @@ export class ServerChoice {
     // A running client outlasts a wrong certificate or setting on the servers, but not the end of its group.
     const isHopeless = isFinal && (this.#group === null || link.state !== null);
     this.#failures.set(link.server, { reason, isFinal: isHopeless });
-    if (this.#options.servers.every((server) => this.#failures.get(server)?.isFinal === true))
+    // Servers that were lost with the old group never respond again.
+    const isReplaced =
+      isHopeless && this.#group !== null && this.#isOverdue((this.#replacedSince ??= this.#options.clock.now()));
+    if (isReplaced || this.#options.servers.every((server) => this.#failures.get(server)?.isFinal === true))
       this.#options.onRefused(new LogError('refused', `no server can be used: ${this.diagnosis()}`));
     else this.#review();
   }
@@ -128,6 +146,7 @@ export class ServerChoice {
     if (this.healthy !== null) {
       this.#group = this.healthy.state?.group ?? null;
       this.#redialMs = REDIAL_MIN_MS;
+      this.#outageSince = null;
       this.#grace?.cancel();
       this.#grace = null;
       this.#failures.clear();

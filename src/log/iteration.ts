@@ -1,0 +1,63 @@
+/**
+ * Lets a watch or a read end at any moment. By itself, a generator notices an abort only while it waits, and `return()` only while
+ * it does not, so it would keep its place and its request on the server.
+ */
+import { LogError } from './errors.ts';
+import { abortError } from './pending-calls.ts';
+
+/** One listener serves all iterations of a signal, because Node warns of more than ten. */
+const bySignal = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly listener: () => void }>();
+
+/** Returns the function that stops listening. */
+function listen(signal: AbortSignal, onAbort: () => void): () => void {
+  const all = bySignal.get(signal)?.all ?? new Set();
+  const listener = bySignal.get(signal)?.listener ?? ((): void => all.forEach((each) => each()));
+  if (all.size === 0) signal.addEventListener('abort', listener);
+  bySignal.set(signal, { all: all.add(onAbort), listener });
+  return () => {
+    if (all.delete(onAbort) && all.size === 0) signal.removeEventListener('abort', listener);
+  };
+}
+
+/** `link` takes the caller's signal, and returns one that `return()` and `throw()` also abort. The generator calls it first. */
+export function cancellable<Item>(
+  generate: (link: (signal: AbortSignal | undefined) => AbortSignal) => AsyncGenerator<Item, void>,
+): AsyncGenerator<Item, void> {
+  type Result = IteratorResult<Item, void>;
+  // oxlint-disable-next-line no-restricted-globals -- only the caller aborts it
+  const ending = new AbortController();
+  let unlisten: (() => void) | undefined;
+  let unreported: LogError | null = null;
+  let isReturned = false;
+  const items = generate((signal) => {
+    if (signal?.aborted === true) ending.abort(signal.reason);
+    else if (signal !== undefined)
+      unlisten = listen(signal, () => {
+        unreported = abortError(signal);
+        ending.abort(signal.reason);
+        void finish();
+      });
+    return ending.signal;
+  });
+  const [next, finish, raise] = [items.next.bind(items), items.return.bind(items), items.throw.bind(items)];
+  const onError = (error: unknown): Result => {
+    unlisten?.();
+    unreported = null;
+    if (isReturned && error instanceof LogError && error.code === 'aborted') return { done: true, value: undefined };
+    throw error;
+  };
+  const onResult = (result: Result): Result => {
+    if (result.done !== true) return result;
+    unlisten?.();
+    return unreported === null ? result : onError(unreported);
+  };
+  const leave = (): void => {
+    isReturned = true;
+    unlisten?.();
+    ending.abort('the iteration has ended');
+  };
+  items.next = () => next().then(onResult, onError);
+  items.return = (value) => (leave(), finish(value));
+  items.throw = (error: unknown) => (leave(), raise(error));
+  return items;
+}
