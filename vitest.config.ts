@@ -60,7 +60,7 @@ const simulation = [
   'test/simulation/**/*.test.ts',
   // The slowest simulated clusters in other folders.
   'test/security/{queue-operations,acl-matrix,fair-shares,tls,quotas,slow-and-many}.test.ts',
-  'test/log/{remote,failures,backup,machine/health,machine/versions,admin/membership}.test.ts',
+  'test/log/{remote,failures,backup,machine/health,machine/versions,machine/deployments,admin/membership}.test.ts',
   'test/mirror/{live-source,operator,credentials,promotion}.test.ts',
   'test/schema/registry/{commands,reimport,import}.test.ts',
   'test/{backup/create,cli/queue-names,replication/rpc/streams}.test.ts',

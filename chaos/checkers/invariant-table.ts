@@ -113,6 +113,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   S11: 'a restored log has all that was finished before its backup, and reuses no term, index or member',
   S12: 'a replica that the majority contradicts says so, gives up leading, and passes its state to nobody',
   S13: 'one wrong clock among three voters or more does not move the time of a log',
+  S14: 'a failed migration, or a rollback before the upgrade, leaves the group serving the old version',
   B1: 'a backup is the committed state of the whole cluster at one instant after it began',
   B2: "a backup, and its restore, hold that state's records at their offsets, and no others",
   B3: 'a restored transaction is wholly in or out, with its offsets, and no commit points beyond its log',

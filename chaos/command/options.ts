@@ -217,6 +217,8 @@ function checkLogShape(shape: Partial<LogShape>): void {
       'padding',
       'upgrades',
       'divergences',
+      'migrations',
+      'canaries',
       'recoveries',
       'stallMs',
       'blockMs',

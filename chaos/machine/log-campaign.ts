@@ -6,6 +6,7 @@ import type { RunResult } from '../nemesis/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import type { Decision, Schedule } from '../schedule/index.ts';
 import { DivergedReplica } from './diverged-replica.ts';
+import { FailingMigrations } from './failing-migrations.ts';
 import { KeyValueWorkload } from './key-value-workload.ts';
 import type { KeyValueShape } from './key-value-workload.ts';
 import { checkHealed, ROT_SCRUB_MS, startRot } from './log-rot.ts';
@@ -19,6 +20,7 @@ import { watchLogTime } from './log-time.ts';
 import { PlainWorkload } from './plain-workload.ts';
 import { closeClients, connectClients } from './remote-clients.ts';
 import { checkRecovery, checkRestore } from './restore-check.ts';
+import { RolledBackCanary } from './rolled-back-canary.ts';
 import { drawRollout } from './rollout.ts';
 import type { Call } from './workload.ts';
 
@@ -32,6 +34,10 @@ export interface LogShape extends FaultPlan, KeyValueShape {
   readonly clients: number;
   /** 1: with three voters or more, a further log has a diverged replica. */
   readonly divergences: number;
+  /** 1: a further log is upgraded repeatedly, and its `migrate` often throws. */
+  readonly migrations: number;
+  /** 1: with three voters or more, faulty code is rolled back on one voter of a further log. */
+  readonly canaries: number;
   /** 1: the run ends with a power loss of all nodes, and `recoverLog`. */
   readonly recoveries: number;
   /** Mean virtual milliseconds between two bursts of calls to one log. */
@@ -108,6 +114,8 @@ export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): Log
     clients: oneOf(random, 0, 2, 2, 3),
     blockMs: oneOf(random, 0, 0, 0, 1500),
     rotEveryMs: fixed.faults === undefined ? oneOf(random, 0, 0, 0, 0, 900, 1700) : 0,
+    migrations: fixed.faults === undefined ? oneOf(random, 0, 0, 0, 1) : 0,
+    canaries: fixed.faults === undefined ? oneOf(random, 0, 0, 0, 1) : 0,
     ...fixed,
   };
 }
@@ -123,6 +131,8 @@ export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShap
     () => ({ stallMs: 0 }),
     () => ({ blockMs: 0 }),
     () => ({ divergences: 0 }),
+    () => ({ migrations: 0 }),
+    () => ({ canaries: 0 }),
     () => ({ recoveries: 0 }),
     ({ everyMs }) => ({ everyMs: 4 * everyMs }),
     ...Object.keys(sizes).map((name) => (shape: LogShape) => ({
@@ -188,24 +198,28 @@ export async function logCampaign({
     ...Array.from({ length: shape.plainLogs }, (_, index) => new PlainWorkload(nodes, `plain${index + 1}`, padding)),
   ];
   const diverged = shape.divergences > 0 && voters >= 3 ? new DivergedReplica(nodes, voters) : null;
+  const canary = shape.canaries > 0 && voters >= 3 ? new RolledBackCanary(nodes, voters) : null;
+  const migrations = shape.migrations > 0 ? new FailingMigrations(nodes) : null;
+  const others = [diverged, canary, migrations].filter((user) => user !== null);
   const begin = (): void => {
     if (hasRot && decisions !== undefined) startRot(nodes, null, shape);
     watchLogTime(nodes, stores, shape.milliseconds);
     const rollout =
       shape.upgrades > 0 ? drawRollout(world.random.fork('rollout'), shape.nodes, shape.milliseconds) : [];
     for (const step of rollout) world.after(step.at, () => void stores[0]?.roll(step));
-    for (const user of diverged === null ? workloads : [...workloads, diverged]) startBursts(nodes, shape, user);
+    for (const user of [...workloads, ...others]) startBursts(nodes, shape, user);
   };
   const finish = async (): Promise<void> => {
     await closeClients(nodes);
     if (hasRot) await checkHealed(nodes);
-    await diverged?.check();
+    for (const user of others) await user.check();
     if (shape.recoveries > 0) await checkRecovery(nodes, workloads);
     for (const workload of workloads) await checkRestore(nodes, workload);
   };
   const prepare = async (): Promise<void> => {
     await diverged?.prepare();
     await connectClients(nodes, workloads, shape.clients, timeoutMs);
+    await canary?.prepare();
   };
   const rot = { victim: NO_NODE, moreFaults: (schedule: Schedule) => startRot(nodes, schedule, shape) };
   const run = { nodes, workloads, shape, decisions, prepare, begin, finish, victim: diverged?.node };

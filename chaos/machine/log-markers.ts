@@ -27,6 +27,8 @@ export const LOG_MARKERS: Readonly<Record<string, (seen: Seen) => boolean>> = {
   'leadership-transferred': ({ nodes }) => nodes.granted.has('transfer'),
   'version-raised': ({ nodes }) => nodes.granted.has('upgrade'),
   'upgrade-refused': returned('refused'),
+  'migration-failed': ({ nodes }) => nodes.granted.has('failed migration'),
+  'canary-state-replaced': logged('replaces the state that newer code has computed'),
   'backup-restored': ({ nodes }) => nodes.granted.has('restore'),
   'restored-twice': ({ nodes }) => nodes.granted.has('second restore'),
   'survivor-recovered': ({ nodes }) => nodes.granted.has('recovery'),

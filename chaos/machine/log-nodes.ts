@@ -78,7 +78,14 @@ export class LogNodes extends SimNodes {
   readonly clients = new Map<number, Process>();
   /** Requests that the group carried out, by kind. */
   readonly granted = new Set<
-    GroupRequest['request'] | 'upgrade' | 'restore' | 'second restore' | 'recovery' | 'divergence' | 'wrong clock'
+    | GroupRequest['request']
+    | 'upgrade'
+    | 'failed migration'
+    | 'restore'
+    | 'second restore'
+    | 'recovery'
+    | 'divergence'
+    | 'wrong clock'
   >();
   highestTerm = 0;
   /** Voters that somebody has asked to remove. */

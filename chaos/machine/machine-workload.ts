@@ -216,7 +216,8 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     } catch (error) {
       if (!(error instanceof LogError)) throw error;
       if (!error.mayHaveCommitted) this.#upgrades -= count;
-      if (error.code === 'refused') return 'refused';
+      // With a cause, `migrate` has failed.
+      if (error.code === 'refused' && !('cause' in error)) return 'refused';
       throw error;
     }
   }

@@ -179,6 +179,8 @@ export interface SnapshotSource {
 export interface Repair {
   machine: SnapshotSource | null;
   problems(): readonly string[];
+  /** Stores the peer's snapshot, if that ends above the offset. Null: it failed, which is logged. */
+  fetchSnapshot(node: NodeId, above: number): Promise<'stored' | 'none' | 'later' | null>;
 }
 
 /** This node's replica of one log. Every promise rejects with a {@link LogError}. */
@@ -240,6 +242,8 @@ export interface Group {
   reportMachine(report: MachineReport): void;
   /** Of this node or a connected peer. Null: it has not started yet. Undefined: the node reports none. */
   machineOf(node: NodeId): MachineReport | null | undefined;
+  /** This node or a connected peer is trying a migration. */
+  readonly isUpgrading: boolean;
   /** Wrong clocks and duplicate node ids. */
   hostProblems(): readonly string[];
   /** Why calls may not be getting through, for an error message. */

@@ -147,6 +147,11 @@ export class GroupRepair implements Repair {
     return (await this.#orWarn(reading)) ?? 'later';
   }
 
+  fetchSnapshot(node: NodeId, above: number): Promise<'stored' | 'none' | 'later' | null> {
+    const { files, track } = this.#parts;
+    return this.#orWarn(fetchSnapshot(this.#group, node, above, (...chunk) => track(files.receive(...chunk))));
+  }
+
   /** Replaces a damaged snapshot. */
   async rewriteSnapshot(): Promise<void> {
     const { files, track, emptyState } = this.#parts;
@@ -225,12 +230,9 @@ export class GroupRepair implements Repair {
   }
 
   async #fetch({ base }: Hole, unasked: readonly NodeId[]): Promise<'stored' | 'none' | 'later'> {
-    const { files, track } = this.#parts;
     let verdict: 'none' | 'later' = 'none';
     for (const node of this.donors().filter((each) => !unasked.includes(each))) {
-      const result = await this.#orWarn(
-        fetchSnapshot(this.#group, node, base, (...chunk) => track(files.receive(...chunk))),
-      );
+      const result = await this.fetchSnapshot(node, base);
       if (result === 'stored') return result;
       if (result !== 'none') verdict = 'later';
     }

@@ -201,6 +201,10 @@ export class ReplicatedGroup implements Group {
     return this.host.ports.clock.now() - this.#chunkSentAt < SENDING_MS;
   }
 
+  get isUpgrading(): boolean {
+    return this.members.isUpgrading;
+  }
+
   start(connected: Iterable<NodeId>): void {
     this.barriers.onCommit(this.#committed);
     this.members.start(connected);
@@ -401,6 +405,7 @@ export class ReplicatedGroup implements Group {
       leader,
       ...(failure?.kind === 'full' ? ['the disk is full'] : []),
       ...(health === 'ok' ? [] : [`the machine of this node is ${health}`]),
+      ...(this.isUpgrading ? ['commands wait for an upgrade'] : []),
       ...this.repair.problems(),
       ...this.members.problems(),
       ...this.host.duplicateIds.problems(),

@@ -46,8 +46,8 @@ export async function openLogOn(
     closed: group.closed.then((error) => (error.code === 'closed' ? null : error)),
   };
   const service = new ClientService(group);
-  const backups = backupApi(group);
   if (machine === undefined) {
+    const backups = backupApi(group);
     const calls = logApi(group);
     serveLog(service, group, calls);
     const admin = adminApi(group);
@@ -55,8 +55,9 @@ export async function openLogOn(
     return { ...calls, ...admin, ...backups.calls, ...lifetime };
   }
   const runner = new MachineRunner(group, { ...options, machine });
+  const backups = backupApi(group, () => runner.confirmed());
   // Before the state is restored: meanwhile this replica answers for its status, and passes leadership on.
-  const admin = machineAdminApi(group, () => runner.status());
+  const admin = machineAdminApi(group, runner);
   serveMachine(service, runner);
   serveAdmin(service, admin, backups);
   await runner.start();

@@ -89,6 +89,11 @@ export class Peers {
     return this.isLinked(node) ? this.#logOf(node)?.machine : undefined;
   }
 
+  get isUpgrading(): boolean {
+    for (const node of this.#linked.keys()) if (this.#hellos.get(node)?.log.machine?.isUpgrading === true) return true;
+    return this.#machine?.isUpgrading === true;
+  }
+
   linked(): readonly Voter[] {
     return [...this.#linked.values()].map(({ node, directory }) => ({ node, directory }));
   }

@@ -18,6 +18,10 @@ export interface MachineReport {
   readonly health: MachineHealth;
   /** Since it loaded its state, it has once applied all that the leader had committed. */
   readonly hasCaughtUp: boolean;
+  /** Above `maxVersion` until a state that newer code has computed is confirmed. Absent: the release sends no snapshot on request. */
+  readonly codeVersion?: number;
+  /** It is trying a migration, and asks all members to hold their commands back. Absent: the release holds none back. */
+  readonly isUpgrading?: boolean;
 }
 
 export interface PeerLog {

@@ -1,7 +1,7 @@
 /** Puts the admin calls of one log together, and starts what runs behind them: the reconciler and the replicated addresses. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { Group, Host } from '../contract.ts';
-import type { MachineStatus } from '../machine/index.ts';
+import type { MachineRunner, MachineStatus } from '../machine/index.ts';
 import { checkInteger, describeValue, invalid, parseVoter } from '../options.ts';
 import { AdminCalls } from './admin-call.ts';
 import type { GroupAdmin, LogStatus, MachineAdmin } from './api.ts';
@@ -30,12 +30,11 @@ export function statusPages(host: Host): StatusPages {
   return { status: () => ({ logs: logs() }), metrics };
 }
 
-export function machineAdminApi(group: Group, machineStatus: () => MachineStatus): MachineAdmin {
+export function machineAdminApi(group: Group, runner: MachineRunner<unknown>): MachineAdmin {
   const calls = new AdminCalls(group);
   return {
-    ...adminApi(group, machineStatus, calls),
-    upgrade: (version, options) =>
-      calls.run('upgrade', (call) => upgrade(group, call, machineStatus, version), options),
+    ...adminApi(group, () => runner.status(), calls),
+    upgrade: (version, options) => calls.run('upgrade', (call) => upgrade(group, call, runner, version), options),
   };
 }
 

@@ -61,7 +61,7 @@ export interface LogStatus {
 export interface MachineAdmin extends GroupAdmin {
   /**
    * Raises the group's version, by default to `machine.version`, and resolves to it once this node has migrated. It waits for absent
-   * members, and is refused unless all support that version. It cannot be undone.
+   * members, and is refused unless all support that version and a trial of `migrate` on this node succeeds. It cannot be undone.
    */
   upgrade(version?: number, options?: AdminOptions): Promise<number>;
 }

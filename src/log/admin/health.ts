@@ -16,6 +16,8 @@ const DESCRIPTIONS: Readonly<Record<MachineHealth, string | null>> = {
 
 export function healthProblem(group: Group, id: NodeId): string | null {
   const report = group.machineOf(id);
+  if (report?.health === 'restoring' && (report.codeVersion ?? 0) > report.maxVersion)
+    return `the machine of node ${id} is checking a state that version ${report.codeVersion} of the code has computed`;
   const description = report === undefined ? null : DESCRIPTIONS[report?.health ?? 'restoring'];
   return description === null ? null : `the machine of node ${id} ${description}`;
 }

@@ -68,6 +68,7 @@ async function* copy(group: ReplicatedGroup, guard: Guard): AsyncGenerator<Backu
 async function* partsOf(
   group: ReplicatedGroup,
   running: Set<Guard>,
+  confirmed: (() => Promise<void>) | undefined,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<BackupPart, void> {
   if (running.size >= BACKUPS_MAX) throw new LogError('overloaded', `${BACKUPS_MAX} backups are running`);
@@ -78,7 +79,7 @@ async function* partsOf(
   running.add(guard);
   signal?.addEventListener('abort', abort);
   try {
-    do await guard.wait(group.barrier());
+    do await guard.wait(group.barrier().then(confirmed));
     while (!(yield* copy(group, guard)));
   } finally {
     signal?.removeEventListener('abort', abort);
@@ -87,7 +88,8 @@ async function* partsOf(
   }
 }
 
-export function backupApi(group: ReplicatedGroup): Backups {
+/** `confirmed` resolves once the machine's state is not in doubt. */
+export function backupApi(group: ReplicatedGroup, confirmed?: () => Promise<void>): Backups {
   const { ports } = group.host;
   const running = new Set<Guard>();
   const writes = new Set<Promise<unknown>>();
@@ -99,7 +101,7 @@ export function backupApi(group: ReplicatedGroup): Backups {
     void group.host.halted.then((error) => halted.stop(error));
     await Promise.allSettled(writes);
   });
-  const parts: Backups['parts'] = (signal) => partsOf(group, running, signal);
+  const parts: Backups['parts'] = (signal) => partsOf(group, running, confirmed, signal);
   const backup: BackupCalls['backup'] = async (file, options = {}) => {
     checkNames('backup', options, ['signal']);
     const path = checkPath(ports, 'file', file);

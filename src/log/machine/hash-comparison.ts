@@ -13,6 +13,8 @@ interface Hashes {
 export class HashComparison {
   /** A majority of the voters agreed on another hash. Only a majority for this replica's hash clears it. */
   isContradicted = false;
+  /** The voters that agreed in the newest comparison of this state that had a majority. */
+  majority: readonly number[] = [];
   readonly #voters: () => readonly number[];
   readonly #byOffset = new Map<number, Hashes>();
   readonly #onDivergence: (divergence: Divergence) => void;
@@ -38,6 +40,7 @@ export class HashComparison {
   /** The state was replaced, so the earlier comparisons say nothing about it. */
   reset(isContradicted: boolean): void {
     this.#byOffset.clear();
+    this.majority = [];
     this.isContradicted = isContradicted;
   }
 
@@ -45,7 +48,7 @@ export class HashComparison {
     const hashes = this.#at(own.offset);
     hashes.own = own;
     for (const report of hashes.reports.values()) this.#compare(own, report);
-    this.#count();
+    this.count();
   }
 
   /** A report of this node itself counts too: it differs if replaying the log after a restart gave another state. */
@@ -54,7 +57,7 @@ export class HashComparison {
     if (reports.get(report.node)?.hash === report.hash) return;
     reports.set(report.node, report);
     if (own !== null) this.#compare(own, report);
-    this.#count();
+    this.count();
   }
 
   /** The version of the snapshots that most voters took at this offset. */
@@ -63,11 +66,18 @@ export class HashComparison {
     return versions.find((version) => 2 * versions.filter((each) => each === version).length > versions.length) ?? null;
   }
 
+  /** Whether all these nodes have reported on one of this replica's snapshots. */
+  hasReportsOf(nodes: readonly number[]): boolean {
+    return [...this.#byOffset.values()].some(
+      ({ own, reports }) => own !== null && nodes.every((node) => node === own.node || reports.has(node)),
+    );
+  }
+
   #newestFirst(): Hashes[] {
     return [...this.#byOffset].sort(([left], [right]) => right - left).map(([, hashes]) => hashes);
   }
 
-  #count(): void {
+  count(): void {
     const voters = this.#voters();
     for (const { own, reports } of this.#newestFirst()) {
       if (own === null) continue;
@@ -77,6 +87,7 @@ export class HashComparison {
       const winner = votes.find(({ hash }) => 2 * votes.filter((vote) => vote.hash === hash).length > voters.length);
       if (winner === undefined) continue;
       this.isContradicted = winner.hash !== own.hash;
+      this.majority = votes.filter(({ hash }) => hash === winner.hash).map(({ node }) => node);
       return;
     }
   }

@@ -3,6 +3,7 @@ export type * from './machine.ts';
 export { encodeBatch, encodeControl, indexAfter } from './entries.ts';
 export { checkBatch, InputEncoder } from './input.ts';
 export { MachineRunner } from './machine-runner.ts';
+export type { Trial } from './migration-trials.ts';
 export { checkQueryName } from './named-queries.ts';
 export { checkMachineOptions, MACHINE_SETTINGS } from './options.ts';
 export { isFailure, messageOf, Outcomes } from './outcome.ts';

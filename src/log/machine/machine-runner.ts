@@ -23,6 +23,8 @@ import type {
   MachineStatus,
   QueryOptions,
 } from './machine.ts';
+import { MigrationTrials } from './migration-trials.ts';
+import type { Trial } from './migration-trials.ts';
 import { NamedQueries } from './named-queries.ts';
 import { checkMachineOptions } from './options.ts';
 import type { CheckedSettings } from './options.ts';
@@ -33,6 +35,7 @@ import { Queries } from './queries.ts';
 import { ReplayCheck } from './replay-check.ts';
 import { ReplicatedState } from './replicated-state.ts';
 import type { StateEnvironment } from './replicated-state.ts';
+import { RollbackCheck } from './rollback-check.ts';
 import type { Session } from './sessions.ts';
 import { SnapshotReader } from './snapshot-stream.ts';
 import { Snapshotter } from './snapshotter.ts';
@@ -43,6 +46,9 @@ import { isVersionContested, outvotedError, versionAgreed } from './version-gate
 
 /** After `closeTimeoutMs` no command starts, and the running one has this long to return. */
 const LAST_COMMAND_WAIT = millis(1000);
+
+/** Gets a state that is about to be disposed of. */
+type LastUse<State> = (replicated: ReplicatedState<State>) => Promise<void>;
 
 export class MachineRunner<State> {
   readonly calls: MachineCalls<State, unknown, unknown> = {
@@ -59,6 +65,8 @@ export class MachineRunner<State> {
   readonly queries: Queries<State>;
   readonly named: NamedQueries<State>;
   readonly snapshotter: Snapshotter<State>;
+  readonly trials: MigrationTrials<State>;
+  readonly #rollback: RollbackCheck;
   readonly #group: Group;
   readonly #machine: Machine<State, unknown, unknown>;
   readonly #settings: CheckedSettings;
@@ -98,6 +106,7 @@ export class MachineRunner<State> {
       guard: new Guard(),
       replay: new ReplayCheck(group.appliedFile, (description) => this.#onChangedOutcomes(description)),
       snapshotIdle: () => this.snapshotter.idle,
+      codeVersion: () => this.#rollback.codeVersion,
       budget,
       outcomes,
       listener: this.submitter,
@@ -107,6 +116,12 @@ export class MachineRunner<State> {
       },
     };
     this.snapshotter = new Snapshotter(group, this.#environment, settings, this.#pending, this.#hashes);
+    this.trials = new MigrationTrials(group, this.#environment, () => this.#updateReport());
+    this.#rollback = new RollbackCheck(group, this.#hashes, versionOf(machine), {
+      applied: () => this.#progress.applied,
+      snapshotIdle: () => this.snapshotter.idle,
+      onChange: () => this.#updateReport(),
+    });
   }
 
   /** Resolves once the state is loaded, and a replay that may be refused is checked. If that fails, it closes the group. */
@@ -141,6 +156,11 @@ export class MachineRunner<State> {
   session(id: number): Session | 'unknown' | 'expired' {
     if (this.#replicated === null || id >= this.#replicated.applied) return 'unknown';
     return this.#replicated.sessions.table.get(id) ?? 'expired';
+  }
+
+  /** Resolves once the state is not in doubt, within the time of a call. */
+  async confirmed(): Promise<void> {
+    if (this.#rollback.isPending) await this.queries.query(() => null, { stale: true });
   }
 
   status(): MachineStatus {
@@ -183,8 +203,8 @@ export class MachineRunner<State> {
       .then(() => (this.#replicated === null ? undefined : this.snapshotter.takeLast(this.#replicated)))
       .then(() => this.#dispose())
       .then(undefined, (error: unknown) => sink.log('error', 'machine.dispose failed', { reason: messageOf(error) }));
-    if (await Promise.race([ended.then(() => true), overdue.then(() => false)])) await disposed;
-    else sink.log('warn', 'closing while the machine is stuck', { applied: this.#progress.applied });
+    if (await Promise.race([disposed.then(() => false), overdue.then(() => true)]))
+      sink.log('warn', 'closing while the machine is stuck', { applied: this.#progress.applied });
     this.#timer?.cancel();
   }
 
@@ -203,8 +223,10 @@ export class MachineRunner<State> {
   }
 
   #health(): MachineHealth {
-    if (this.#hashes.isContradicted) return 'diverged';
-    return this.#replicated === null ? 'restoring' : this.#watch.verdict(this.#currentProgress());
+    const rollback = this.#rollback;
+    if (this.#hashes.isContradicted && (!rollback.isPending || rollback.isHopeless)) return 'diverged';
+    const isRestoring = rollback.isPending || (this.#replicated === null && !this.trials.isRunning);
+    return isRestoring ? 'restoring' : this.#watch.verdict(this.#currentProgress());
   }
 
   /** Tells the peers of a change. */
@@ -218,7 +240,9 @@ export class MachineRunner<State> {
     const [health, hasCaughtUp] = [this.#health(), applied >= this.#catchUpEnd];
     const startVersion = this.#startVersion;
     const isSameVersion = last?.version === version && last.startVersion === startVersion;
-    if (isSameVersion && last.health === health && last.hasCaughtUp === hasCaughtUp) return last;
+    const [{ codeVersion, isPending }, isUpgrading] = [this.#rollback, this.trials.isOpen];
+    const isSameStage = last?.codeVersion === codeVersion && last.isUpgrading === isUpgrading;
+    if (isSameVersion && isSameStage && last.health === health && last.hasCaughtUp === hasCaughtUp) return last;
     if (health !== last?.health && health !== 'ok' && health !== 'restoring')
       group.sink.log('warn', 'machine is unhealthy', { health, applied, committed: group.knownCommitted });
     const report = {
@@ -228,9 +252,13 @@ export class MachineRunner<State> {
       maxVersion: versionOf(machine),
       health,
       hasCaughtUp,
+      codeVersion,
+      isUpgrading,
     };
     this.#report = report;
     group.reportMachine(report);
+    this.submitter.isHeld = isPending;
+    this.queries.hold(isPending && health !== 'diverged');
     return report;
   }
 
@@ -242,6 +270,8 @@ export class MachineRunner<State> {
   }
 
   #onChangedOutcomes(description: string): void {
+    // The recorded outcomes are those of the faulty code, and must not prevent its rollback.
+    if (this.#rollback.isDisputed) return;
     if (!this.#settings.acceptChangedOutcomes) {
       const next =
         'keep the old behaviour for the old context.version, or open and close the log with the old code first';
@@ -266,8 +296,24 @@ export class MachineRunner<State> {
       const batches = await group.read(this.#progress.applied).then(undefined, onError);
       // A repair takes long. The peers that it needs may be waiting for `openLog` to resolve.
       if (batches?.length === 0 && end < Infinity) return;
-      await (batches === null ? this.#load() : this.#apply(batches));
+      if (this.#rollback.replacement !== null) await this.#replace(this.#rollback.replacement);
+      else await (batches === null ? this.#load() : this.#apply(batches));
+      if (this.trials.isRunning) this.trials.finish(await this.#tryMigration());
     }
+  }
+
+  async #replace(replacement: Promise<boolean>): Promise<void> {
+    if (await replacement) await this.#load();
+    this.#rollback.replacement = null;
+  }
+
+  async #tryMigration(): Promise<Trial['state']> {
+    await this.snapshotter.idle;
+    const { newest, error } = this.snapshotter;
+    if (newest?.offset !== this.#progress.applied || this.#group.stopped !== null) return error ?? 'wanted';
+    let result: Trial['state'] = 'wanted';
+    await this.#load(async (replicated) => void (result = await this.trials.run(replicated)));
+    return result;
   }
 
   async #apply(batches: readonly CommittedBatch[]): Promise<void> {
@@ -282,15 +328,17 @@ export class MachineRunner<State> {
       const bytes = batch.entries.reduce((sum, entry) => sum + entry.length, 0);
       this.snapshotter.schedule.applied(batch.end, bytes, replicated.commands - commands);
       this.#publish(replicated);
-      if (replicated.wantsSnapshot && this.#environment.replay.expected === null)
-        await this.snapshotter.take(replicated);
+      if (!replicated.wantsSnapshot || this.#environment.replay.expected !== null) continue;
+      this.trials.beforeSnapshot(replicated.version);
+      await this.snapshotter.take(replicated);
+      if (this.trials.isRunning) return;
     }
     this.snapshotter.proposeIfDue(this.#progress.applied);
   }
 
-  async #load(): Promise<void> {
+  async #load(lastUse?: LastUse<State>): Promise<void> {
     const first = this.#replicated === null;
-    await this.#dispose();
+    await this.#dispose(lastUse);
     this.#updateReport();
     const stored = await this.#group.openSnapshot();
     if (stored !== null) return this.#group.host.stalls.during(() => this.#restore(stored));
@@ -315,11 +363,14 @@ export class MachineRunner<State> {
         header.encoding,
       );
       this.#replicated = new ReplicatedState(this.#environment, state, offset, header);
+      this.#rollback.restoring(header.codeVersion);
       const hash = await reader.finish();
       // A close or a crash may have come between this snapshot and its trim.
       if (header.upgraded !== undefined) await this.#group.discardBefore(header.upgraded.end);
       this.#group.sink.log('info', 'snapshot restored', { offset, bytes: reader.bytes, version: header.version });
-      this.snapshotter.restored({ offset, bytes: reader.bytes, version: header.version, hash }, header, startedAt);
+      const info = { offset, bytes: reader.bytes, version: header.version, hash };
+      this.snapshotter.restored(info, header, startedAt, this.#rollback.isPending);
+      this.#rollback.restored(header.codeVersion);
       this.#environment.replay.loaded(header.commands);
       this.submitter.restored(this.#replicated.sessions);
       this.#publish(this.#replicated);
@@ -340,13 +391,16 @@ export class MachineRunner<State> {
     this.queries.unlock(state, applied);
   }
 
-  async #dispose(): Promise<void> {
+  async #dispose(lastUse?: LastUse<State>): Promise<void> {
     await this.queries.lock();
     await this.snapshotter.idle;
     const replicated = this.#replicated;
     this.#replicated = null;
-    this.#startVersion = null;
-    if (replicated !== null) await this.#machine.dispose?.(replicated.state);
+    if (!this.trials.isRunning) this.#startVersion = null;
+    this.#rollback.unloaded();
+    if (replicated === null) return;
+    await lastUse?.(replicated);
+    await this.#machine.dispose?.(replicated.state);
   }
 
   #fail(cause: unknown): void {

@@ -53,7 +53,7 @@ export interface Machine<State, Command, Result> {
   restore?(chunks: AsyncIterable<Buffer>, snapshot: { readonly version: number }): State | Promise<State>;
   /** Replaces the checksum of the saved bytes, for equal states that `save` can write differently. */
   hash?(state: State): string | Promise<string>;
-  /** Releases a state that is no longer used: before a received snapshot is restored, and when the log closes. */
+  /** Releases a state that is no longer used: before a snapshot is restored in its place, and when the log closes. */
   dispose?(state: State): void | Promise<void>;
 }
 

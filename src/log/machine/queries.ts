@@ -43,6 +43,7 @@ export class Queries<State> {
   readonly #reader = new PlainReader();
   /** Null while the state is changing. */
   #view: { readonly state: State; readonly applied: number } | null = null;
+  #isHeld = false;
   /** Those for which no barrier has been requested yet. */
   #unconfirmed = new Set<Query<State>>();
   readonly #waiting = new Set<Query<State>>();
@@ -95,8 +96,16 @@ export class Queries<State> {
     return this.#running.size === 0 ? null : Promise.all(this.#running);
   }
 
+  /** No query runs while the state is in doubt. */
+  hold(isHeld: boolean): void {
+    if (isHeld === this.#isHeld) return;
+    this.#isHeld = isHeld;
+    if (this.#view !== null) this.unlock(this.#view.state, this.#view.applied);
+  }
+
   unlock(state: State, applied: number): void {
     this.#view = { state, applied };
+    if (this.#isHeld) return;
     for (const query of this.#waiting)
       if (query.barrier <= applied && this.#waiting.delete(query)) this.#run(query, state);
   }
@@ -133,7 +142,8 @@ export class Queries<State> {
 
   #runOrWait(query: Query<State>): void {
     if (query.settled) return;
-    if (this.#view !== null && query.barrier <= this.#view.applied) this.#run(query, this.#view.state);
+    if (this.#isHeld) this.#waiting.add(query);
+    else if (this.#view !== null && query.barrier <= this.#view.applied) this.#run(query, this.#view.state);
     else this.#waiting.add(query);
   }
 

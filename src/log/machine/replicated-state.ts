@@ -35,6 +35,7 @@ export interface StateEnvironment<State> {
   readonly outcomes: Outcomes;
   readonly listener: SessionListener;
   onHash(report: HashReport): void;
+  codeVersion(): number;
   /** Resolves when no snapshot reads a view of the state. */
   snapshotIdle(): Promise<void>;
 }
@@ -76,12 +77,14 @@ export class ReplicatedState<State> {
   header(): SnapshotHeader {
     const { machine } = this.#environment;
     const { commands, sessions } = this;
+    const codeVersion = this.#environment.codeVersion();
     return {
       version: this.version,
       encoding: encodingOf(machine),
       timestamp: this.#timestamp,
       commands,
       sessions: sessions.table,
+      ...(codeVersion > this.version && { codeVersion }),
       ...(this.#upgraded !== undefined && { upgraded: this.#upgraded }),
     };
   }
@@ -109,6 +112,14 @@ export class ReplicatedState<State> {
     }
     this.sessions.expire(this.#timestamp);
     this.applied = end;
+  }
+
+  /** Rejects with what `migrate` throws. */
+  async convert(to: number): Promise<void> {
+    const { machine } = this.#environment;
+    for (; this.version < to; this.version += 1)
+      if (machine.migrate !== undefined)
+        this.state = checkState(await machine.migrate(this.state, this.version), 'migrate');
   }
 
   async #beginAt(version: number): Promise<void> {
@@ -139,9 +150,7 @@ export class ReplicatedState<State> {
     checkSupported(machine, to, 'the group');
     await this.#environment.snapshotIdle();
     try {
-      for (; this.version < to; this.version += 1)
-        if (machine.migrate !== undefined)
-          this.state = checkState(await machine.migrate(this.state, this.version), 'migrate');
+      await this.convert(to);
     } catch (cause) {
       const message = `machine.migrate failed for version ${this.version}: ${messageOf(cause)}`;
       throw new LogError('failed', `${message}; correct it and open the log again`, { cause });

@@ -124,14 +124,16 @@ export class Snapshotter<State> {
     );
   }
 
-  restored(info: SnapshotInfo, header: SnapshotHeader, startedAt: number): void {
+  /** `isCorrection`: the peers know another hash of this replica, and would keep reporting the difference. */
+  restored(info: SnapshotInfo, header: SnapshotHeader, startedAt: number, isCorrection: boolean): void {
     this.#savedCommands = header.commands;
     this.#hashes.reset(header.contradicted === true);
     this.schedule.begin();
     if (header.untrimmedBytes !== undefined) this.schedule.applied(info.offset, header.untrimmedBytes, 1);
     this.schedule.ended(startedAt, this.#clock.now(), info.bytes);
     this.newest = info;
-    this.#hashes.computed(this.#reportOf(info, header));
+    if (isCorrection) this.#publish(this.#reportOf(info, header));
+    else this.#hashes.computed(this.#reportOf(info, header));
     this.#settle(info.offset, null);
   }
 

@@ -39,6 +39,8 @@ const RESEND_DELAY = millis(25);
 export class Submitter implements SessionListener {
   /** The first session of a log records the version at which the group began. Undefined without `minVersion`. */
   version: number | undefined;
+  /** The state is in doubt, and results would come from it. */
+  isHeld = false;
   readonly #group: Group;
   readonly #pending: UserCalls;
   readonly #outcomes: Outcomes;
@@ -150,6 +152,10 @@ export class Submitter implements SessionListener {
     if (this.#group.stopped !== null || this.#group.leader === null || this.#resend !== null) return;
     this.#dropEnded();
     if (this.#queue.length === 0) return;
+    if (this.isHeld || this.#group.isUpgrading) {
+      this.#flushing = true;
+      return void this.#group.host.ports.clock.setTimer(RESEND_DELAY, () => this.#flush());
+    }
     if (this.#session === null) return this.#token === null ? this.#open() : undefined;
     while (this.#queue.length > 0 && this.#batches.length < BATCHES_IN_FLIGHT) {
       const batch = { sequence: this.#nextSequence++, calls: this.#takeCalls(), proposals: 0 };

@@ -62,7 +62,7 @@ class ClientSessions {
     const { session: id, sequence, settled } = checkBatch(entry, BATCH_CALLS, maxEntryBytes);
     if (sequence - settled >= BATCHES_MAX) throw invalid(`a session may have ${BATCHES_MAX} unsettled batches`);
     const session = this.#runner.session(id);
-    if (session === 'unknown') return { kind: 'retry' };
+    if (session === 'unknown' || this.#group.isUpgrading) return { kind: 'retry' };
     if (session === 'expired') return { kind: 'expired' };
     if (Number.isInteger(session.timeoutMs)) throw new LogError('refused', `session ${id} belongs to a member`);
     if (this.#pendingBytes > 0 && this.#pendingBytes + entry.length > maxPendingBytes) return { kind: 'retry' };

@@ -171,6 +171,11 @@ describe('a new version', () => {
     expect(message).toMatch(/different results.*the previous machine/);
   });
 
+  test('fails if its migration does', async () => {
+    const machine = { ...release(2, 1), migrate: () => Promise.reject(new Error('bad record')) };
+    expect((await failure(machine, SMALL)).message).toContain('machine.migrate failed for version 1: bad record');
+  });
+
   test('fails if a node cannot go back to the previous code', async () => {
     const options = { previous: counter, nodes: 1, observe: ({ total }: Counter) => total };
     expect((await failure(forgetful, options)).message).toContain('define machine.restore');

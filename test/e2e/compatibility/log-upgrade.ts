@@ -15,6 +15,7 @@ import { openLog } from '../../../src/log/index.ts';
 import type { LogError, LogOptions, Machine } from '../../../src/log/index.ts';
 import { freeBasePort } from '../free-ports.ts';
 import { resolveBuild } from './builds.ts';
+import { deployInMixedGroup } from './log-mixed-deployment.ts';
 import { libraryOf } from './log-sample.ts';
 
 const IDS = [1, 2, 3];
@@ -115,10 +116,13 @@ async function upgradeGroup(release: string, root: string): Promise<void> {
   console.log(`${acknowledged.length} commands acknowledged; none lost, moved or applied twice`);
 }
 
-const [argument = '54f21e00', json = ''] = process.argv.slice(2);
+const [argument = '34b590d8', json = ''] = process.argv.slice(2);
 if (argument === '--node') await runNode(...(JSON.parse(json) as Parameters<typeof runNode>));
 else {
   const root = mkdtempSync(join(tmpdir(), 'flotilla-log-upgrade-'));
   await upgradeGroup(resolveBuild(argument), root);
+  const released = await libraryOf(resolveBuild(argument));
+  // `upgrade` came with the same release.
+  if ('connectLog' in released) await deployInMixedGroup(released.openLog, root);
   rmSync(root, { recursive: true });
 }

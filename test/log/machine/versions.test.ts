@@ -56,7 +56,9 @@ describe('the version in the log', () => {
     });
     await nodes.submit(1, 1);
     await expect(nodes.run(nodes.logs[1].upgrade())).rejects.toThrow('machine.migrate failed for version 1');
+    expect(await nodes.totals()).toEqual([1]);
     await nodes.deploy(1, versioned(2));
+    await nodes.run(nodes.logs[1].upgrade());
     expect(await nodes.totals()).toEqual([10]);
   });
 
@@ -98,7 +100,7 @@ describe('a group that began without minVersion', () => {
     async (fault) => {
       let captures = 0;
       const capture = (state) => {
-        if (++captures > 1) return state;
+        if (state.total < 20 || ++captures > 1) return state;
         if (fault === 'failure') throw new Error('no snapshot');
         return new Promise((resolve) => nodes.ports(1).clock.setTimer(2000, () => resolve(state)));
       };
@@ -116,7 +118,7 @@ describe('a group that began without minVersion', () => {
 
   it('stops a replica that replayed old commands under new rules, also after a restart', async () => {
     const nodes = await optedIn(unsaved);
-    await nodes.run(nodes.logs[1].upgrade());
+    await nodes.run((await nodes.deploy(3, versioned(2))).upgrade());
     for (let round = 0; round < 2; round += 1) {
       const totals = nodes.deploy(3, versioned(2, 2), { directory: '/empty' }).then(() => nodes.totals([3]));
       await expect(totals).rejects.toMatchObject({ code: 'unsupported-version' });
