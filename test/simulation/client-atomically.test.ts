@@ -7,6 +7,7 @@ import { BrokerLink } from '../../src/client/broker-link.ts';
 import { ClientError, openClient } from '../../src/client/index.ts';
 import { CommitError } from '../../src/client/queue/commit-error.ts';
 import { TransactionPool } from '../../src/coordinators/transactions/index.ts';
+import { Partition } from '../../src/partition/partition.ts';
 
 const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };
 
@@ -98,8 +99,76 @@ it('sends nothing for a job whose lock has expired, or whose handler has timed o
   expect(errors).toMatchObject([{ kind: 'timeout' }, { outcome: 'aborted' }]);
 });
 
-it('repeats an unanswered commit only if it has an ack, and never applies it twice', async () => {
-  const { client, output, move, texts, take, failure } = await start();
+it.each(['request', 'response'] as const)('repeats a commit whose %s was lost, and applies it once', async (what) => {
+  const { client, input, output, run, move, texts, take } = await start();
+  const [first, second] = [await take('a'), await take('b')];
+  for (const commit of [
+    () => move(first),
+    () => client.atomically((tx) => tx.ack(second)),
+    () => client.atomically((tx) => tx.send(output, 'c')),
+    () => client.atomically((tx) => (tx.send(output, 'd'), tx.send(input, 'd'))),
+  ]) {
+    loseCommit(what);
+    await run(commit());
+  }
+  expect([await texts(output), await texts(input)]).toEqual([['a', 'c', 'd'], ['d']]);
+});
+
+it('passes a job id on although the marker of the ack arrives last, and a lookup finds the new job', async () => {
+  const { client, run, sleep } = await start();
+  const steps = await run(client.queue('steps', { partitions: 3 }));
+  await run(steps.send('first', { jobId: 'j', key: 'a' }));
+  const [job] = await run(steps.receive());
+  const { writeMarker } = Partition.prototype;
+  const spy = vi.spyOn(Partition.prototype, 'writeMarker').mockImplementation(function (this: Partition, ...given) {
+    void sleep(this.id.index === job.partition ? 300 : 0).then(() => writeMarker.apply(this, given));
+  });
+  const commit = client.atomically((tx) => (tx.ack(job), tx.send(steps, 'second', { jobId: 'j', key: 'b' })));
+  const { message } = await run(commit.then(() => steps.get({ jobId: 'j' })).finally(() => spy.mockRestore()));
+  expect([message.text(), message.partition === job.partition]).toEqual(['second', false]);
+});
+
+it('drops duplicates for a full queue, and writes no event if that queue refuses', async () => {
+  const { client, output, run, texts, failure } = await start();
+  await run(output.sendBulk([1, 2, 3, 4].map((value) => ({ value, options: { jobId: `j${value}` } }))));
+  const commit = (...ids) =>
+    client.atomically((tx) => (tx.produce('events', 'e'), ids.forEach((jobId) => tx.send(output, jobId, { jobId }))));
+  const produced = vi.spyOn(Partition.prototype, 'produce');
+  expect(await failure(commit('j1', 'j5', 'j6'))).toMatchObject({ outcome: 'aborted', code: 'POLICY_VIOLATION' });
+  await run(commit('j1', 'j5', 'j5'));
+  expect(produced.mock.contexts.filter(({ id }) => id.topic === 'events')).toHaveLength(1);
+  produced.mockRestore();
+  await run(client.atomically((tx) => tx.send(output, 'again', { jobId: 'j2' })));
+  expect(await texts(output)).toEqual(['1', '2', '3', '4', 'j5']);
+});
+
+it.each([1, 3])('counts idle handlers as room in a queue of %i partitions', async (partitions) => {
+  const { cluster, client, run, failure } = await start();
+  const short = await run(client.queue('short', { partitions, maxLength: 6 }));
+  const handler = vi.fn();
+  short.work(handler, { concurrency: 20, prefetch: 20 });
+  await cluster.pass(500);
+  const commit = (length) => client.atomically((tx) => Array.from({ length }, () => tx.send(short, 'job')));
+  expect(await failure(commit(27))).toMatchObject({ code: 'POLICY_VIOLATION' });
+  await run(commit(22));
+  await cluster.pass(500);
+  expect(handler).toHaveBeenCalledTimes(22);
+});
+
+it('takes the largest message of a plain send, several batches, and more commits than it has sessions', async () => {
+  const { client, input, run, failure } = await start();
+  const commit = (...sizes) => client.atomically((tx) => sizes.forEach((size) => tx.send(input, Buffer.alloc(size))));
+  for (const send of [(size) => input.send(Buffer.alloc(size)), commit]) {
+    await run(send(1_048_516));
+    expect(await failure(send(1_048_517))).toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
+  }
+  await run(commit(256 << 10, 256 << 10));
+  await run(Promise.all(Array.from({ length: 300 }, () => commit(1))));
+  expect((await run(input.counts())).ready).toBe(304);
+});
+
+it('below feature level 5, repeats an unanswered commit only if it has an ack, and never applies it twice', async () => {
+  const { client, output, move, texts, take, failure } = await start({ settings: { 'feature.level.initial': 4 } });
   const unknown = { outcome: 'unknown', kind: 'unreachable', retriable: false };
   loseCommit('request');
   expect(await failure(move(await take('a')))).toBeNull();

@@ -193,7 +193,7 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
     expect(transactions.partitions().flatMap(({ image }) => image.transactions())).toHaveLength(1);
   }));
 
-it.each(['x-max-length', 'x-max-length-bytes'])('AMQP and STOMP exceed %s only while a consumer keeps up', (limit) =>
+it.each(['x-max-length', 'x-max-length-bytes'])('commits exceed %s only by the room of waiting consumers', (limit) =>
   story({ nodes: 1, mayBeSplit: true }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
     const client = connect();
     const sends = (count) => Array.from({ length: count }, () => send('short', 'x'));
@@ -206,11 +206,13 @@ it.each(['x-max-length', 'x-max-length-bytes'])('AMQP and STOMP exceed %s only w
     };
     const { consumer } = await client.consume('short', { prefetch: 10, onDeliveries });
     await cluster.run(100);
-    const { decide, result } = await prepare(client, [...sends(40), send('out')]);
+    expect(await cluster.wait(commit(client, sends(13)))).toMatchObject(failure('full'));
+    const { decide, result } = await prepare(client, [...sends(11), send('out')]);
+    expect(await cluster.wait(commit(client, sends(2)))).toMatchObject(failure('full'));
     await ok(client.publish('', 'short', 'x'));
     decide();
     await ok(result);
-    for (const count of [100, 100, 1]) await ok(commit(client, sends(count)));
+    for (const count of [12, 12, 1]) await ok(commit(client, sends(count)));
     await cluster.run(1000);
     acks = false;
     await ok(commit(client, sends(11)));
@@ -222,7 +224,7 @@ it.each(['x-max-length', 'x-max-length-bytes'])('AMQP and STOMP exceed %s only w
 );
 
 it.each([
-  ['that was never split', false, {}, {}],
+  ['beyond the prefetch', false, {}, {}],
   ['to a paused queue', true, { 'queue.paused': 'true' }, {}],
   ['of delayed messages', true, {}, { headers: optionHeaders({ delay: 60_000 }) }],
 ])('a commit %s must fit although a consumer waits', (_what, mayBeSplit, configs, fields) =>
@@ -230,7 +232,7 @@ it.each([
     const client = connect();
     const sends = (count) => Array.from({ length: count }, () => send('short', 'x', fields));
     await rig.queue('short', { 'queue.max.length': '2', ...configs });
-    await client.consume('short', { prefetch: 1 });
+    await client.consume('short', { prefetch: mayBeSplit ? 10 : 1 });
     await cluster.run(100);
     expect(await cluster.wait(commit(client, [...sends(9), send('out')]))).toMatchObject(failure('full'));
     expect([await counts('short'), await counts('out')]).toEqual([{}, {}]);

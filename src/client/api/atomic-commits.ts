@@ -3,10 +3,13 @@ import { sleep } from '../../platform/ports/index.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { CommitCall } from '../queue/commit-call.ts';
-import type { CommitResponse } from '../queue/commit-call.ts';
+import type { CommitAck, CommitResponse } from '../queue/commit-call.ts';
+import { CommitError } from '../queue/commit-error.ts';
+import { CommitSessions } from '../queue/commit-sessions.ts';
 import { checkFunction } from './arguments.ts';
 import { AtomicDraft } from './atomic-draft.ts';
-import type { DraftContent } from './atomic-draft.ts';
+import type { DraftContent, DraftSend } from './atomic-draft.ts';
+import { withoutHeldJobIds, withoutRepeatedIds } from './atomic-duplicates.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
 import type { Enlistment } from './held-message.ts';
 import { messageId } from './message.ts';
@@ -15,18 +18,27 @@ import type { Sent } from './topic-types.ts';
 
 const RENEW_MS_MAX = 1000;
 
+interface Committed {
+  readonly node: number;
+  /** It lacks the duplicates that were left out. */
+  readonly positions: ReadonlyMap<DraftSend, CommitResponse['messages'][number] | undefined>;
+}
+
 function sentOf({ topic }: OutgoingRecord, { partition = -1, offset = -1 } = {}): Sent {
+  if (offset < 0) return { id: null, topic, partition, offset: null };
   return { id: messageId({ topic, partition, offset }), topic, partition, offset };
 }
 
 export class AtomicCommits {
   readonly #context: QueueContext;
+  readonly #sessions: CommitSessions;
   readonly #running = new Set<Promise<unknown>>();
   /** Its own connections, because a commit that waits for a failover would delay every later response. */
   #kafka: KafkaClient | null = null;
 
   constructor(context: QueueContext) {
     this.#context = context;
+    this.#sessions = new CommitSessions(context.kafka.ports.random);
   }
 
   async run<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value> {
@@ -67,21 +79,34 @@ export class AtomicCommits {
     for (const cancel of timers) cancel();
   }
 
-  #commit(content: DraftContent): Promise<CommitResponse> {
+  /** A full queue refuses a job before it looks at its id, so the commit is tried again without its duplicates. */
+  async #send(sends: readonly DraftSend[], acks: readonly CommitAck[]): Promise<Committed> {
     const kafka = (this.#kafka ??= this.#context.kafka.fork());
+    const topics = new Set(sends.flatMap(({ record, isQueue }) => (isQueue ? [] : record.topic)));
+    const request = { sends: sends.map(({ record }) => record), acks, topics };
+    try {
+      const { node, messages } = await new CommitCall(kafka, this.#sessions, request).run();
+      return { node, positions: new Map(sends.map((send, at) => [send, messages[at]])) };
+    } catch (error) {
+      const isFull = error instanceof CommitError && error.outcome === 'aborted' && error.code === 'POLICY_VIOLATION';
+      const rest = isFull ? await withoutHeldJobIds(kafka, sends, acks) : sends;
+      if (rest.length === sends.length) throw error;
+      return rest.length + acks.length === 0 ? { node: -1, positions: new Map() } : this.#send(rest, acks);
+    }
+  }
+
+  #commit(content: DraftContent): Promise<Committed> {
     const acks = content.acks.map((ack) => ack.begin());
-    const sends = content.sends.map(({ record }) => record);
-    const topics = new Set(content.sends.flatMap(({ record, isQueue }) => (isQueue ? [] : record.topic)));
     // It starts after the tracer has added its headers.
-    const response = Promise.resolve().then(() => new CommitCall(kafka, { sends, acks, topics }).run());
+    const response = Promise.resolve().then(() => this.#send(withoutRepeatedIds(content.sends), acks));
     const received = content.acks.filter((_job, at) => acks[at]?.session === null);
     if (received.length > 0) void this.#keepLocks(received, response);
     const tracer = this.#context.findTracer();
-    const spans = content.sends.flatMap(({ record, isQueue }, at) => {
-      if (tracer === null || !isQueue) return [];
-      return tracer.send(record, async (traced) => {
-        sends[at] = traced;
-        return sentOf(record, (await response).messages[at]);
+    const spans = content.sends.flatMap((send) => {
+      if (tracer === null || !send.isQueue) return [];
+      return tracer.send(send.record, async (traced) => {
+        send.record = traced;
+        return sentOf(traced, (await response).positions.get(send));
       });
     });
     return Promise.all([response, ...spans]).then(([committed]) => committed);

@@ -23,8 +23,13 @@ function sizeOf({ key, value, headers = [] }: OutgoingRecord): number {
   return (key?.length ?? 0) + (value?.length ?? 0) + headerBytes;
 }
 
+export interface DraftSend {
+  record: OutgoingRecord;
+  readonly isQueue: boolean;
+}
+
 export interface DraftContent {
-  readonly sends: { readonly record: OutgoingRecord; readonly isQueue: boolean }[];
+  readonly sends: DraftSend[];
   readonly acks: Enlistment[];
   /** What its calls have thrown. */
   readonly errors: unknown[];

@@ -13,6 +13,7 @@ import type { DedupeOptions } from './dedupe-types.ts';
 import { findJob } from './job-ids.ts';
 import { getJob } from './job-results.ts';
 import { messageId } from './message.ts';
+import type { MessagePlace } from './message.ts';
 import type { JobState } from './result-types.ts';
 import type { Sent } from './topic-types.ts';
 
@@ -67,6 +68,18 @@ function sent(topic: string, partition: number, offset: number, duplicate: boole
 function withoutVerdict(cause: ClientError): ClientError {
   const what = 'the message is stored, but it is not known whether it is a duplicate';
   return new ClientError('timeout', `${what}: ${cause.message}`, { cause });
+}
+
+/** The unfinished job that has this id. Null also if the cluster does not tell, as to a user who may only write. */
+export async function jobHolding(kafka: KafkaClient, topic: string, jobId: string): Promise<MessagePlace | null> {
+  try {
+    const place = await findJob(kafka, topic, jobId);
+    const job = place && (await getJob(kafka, { topic }, place));
+    return job && HOLDS_ID.includes(job.state) ? place : null;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return null;
+  }
 }
 
 export class DedupeSender {
@@ -142,15 +155,9 @@ export class DedupeSender {
 
   /** A full queue refuses a message before it looks at the id. That refusal stands unless a job is found that holds the id. */
   async #duplicateOf(topic: string, jobId: string, refusal: ClientError): Promise<Sent> {
-    const kafka = (this.#fork ??= this.#kafka.fork());
-    try {
-      const place = await findJob(kafka, topic, jobId);
-      const job = place && (await getJob(kafka, { topic }, place));
-      if (place && job && HOLDS_ID.includes(job.state)) return sent(topic, place.partition, place.offset, true);
-    } catch (error) {
-      if (!(error instanceof ClientError)) throw error;
-    }
-    throw refusal;
+    const place = await jobHolding((this.#fork ??= this.#kafka.fork()), topic, jobId);
+    if (place === null) throw refusal;
+    return sent(topic, place.partition, place.offset, true);
   }
 
   #ask(question: Question): Promise<void> {

@@ -1,15 +1,19 @@
 /**
  * Sends one QueueCommit, and retries it while that is safe.
  *
- * A refusal applied nothing. A request without a response is repeated only if it has an ack: a receipt is good for one commit, so
- * the two cannot both take effect. From then on only a success settles the outcome, because the first may be why a repeat fails.
+ * A refusal applied nothing. A request without a response is repeated under its identity. Below feature level 5 it has none, and is
+ * repeated only if it has an ack: a receipt is good for one commit, so the two cannot both take effect.
+ * From then on only a success or a final refusal settles the outcome, because the first request may still be applied.
  */
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
-import type { Decoded } from '../../kafka-wire/index.ts';
+import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
 import { ClientError, refusal } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { CommitError } from './commit-error.ts';
+import { mayBeOneAppend, newProducerId, placeRecords } from './commit-route.ts';
+import type { CommitRoute } from './commit-route.ts';
+import type { CommitSession, CommitSessions } from './commit-sessions.ts';
 import type { QueueSource, Receipt } from './queue-requests.ts';
 import { queueNode } from './queue-route.ts';
 import type { ConsumerSession } from './settler.ts';
@@ -18,7 +22,14 @@ const API = API_TABLE.queueCommit.schema;
 const UNKNOWN_OUTCOME = errorCode('REQUEST_TIMED_OUT');
 /** A node may not know a new queue yet. Waiting longer for a deleted one would use up the locks of the jobs. */
 const MISSING_MS = 3000;
+/** Less than the shortest time for which a cluster keeps an identity. */
+const REPEAT_MS = 5 * 60_000;
+const LEVEL_CHECK_MS = 10_000;
+/** A large commit gets a longer timeout. */
+const BYTES_PER_MS = 2000;
 const NEEDS_UPGRADE = 'atomically needs feature level 4: upgrade the nodes and run `flotilla cluster upgrade`';
+
+const timedOut = (): ClientError => new ClientError('closed', 'the call has timed out');
 
 export interface CommitAck {
   readonly source: QueueSource;
@@ -41,86 +52,138 @@ export interface CommitResponse {
   readonly messages: Decoded<typeof API.response>['messages'];
 }
 
+/** The first request that may have been applied. */
+interface Doubt {
+  readonly error: ClientError;
+  /** Null once a request without an identity is in doubt. */
+  readonly route: CommitRoute | null;
+  /** By the wall clock, which also runs while the machine sleeps. */
+  readonly sentAt: number;
+}
+
 export class CommitCall {
   readonly #kafka: KafkaClient;
+  readonly #sessions: CommitSessions;
   readonly #request: CommitRequest;
   #node: number | null = null;
+  #attempts = 0;
+  #timeoutMs: number;
+  #needsCoordinator = false;
   #isInFlight = false;
   #hasEnded = false;
   #missingSince: number | null = null;
-  /** Of the first request that may have been applied. */
-  #doubt: ClientError | null = null;
+  #doubt: Doubt | null = null;
 
   /** @param request has a send or an ack */
-  constructor(kafka: KafkaClient, request: CommitRequest) {
+  constructor(kafka: KafkaClient, sessions: CommitSessions, request: CommitRequest) {
     this.#kafka = kafka;
+    this.#sessions = sessions;
     this.#request = request;
+    const bytes = request.sends.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+    this.#timeoutMs = kafka.requestTimeoutMs + Math.floor(bytes / BYTES_PER_MS);
   }
 
   /** Rejects with {@link CommitError}. */
   async run(): Promise<CommitResponse> {
     const kafka = this.#kafka;
     try {
-      const result = await kafka.within(kafka.retry(() => this.#attempt()));
+      const result = await kafka.within(this.#sessions.use((session) => kafka.retry(() => this.#attempt(session))));
       if (result instanceof ClientError) throw result;
       return result;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      throw new CommitError(this.#isInFlight || this.#doubt !== null ? 'unknown' : 'aborted', this.#doubt ?? error);
+      throw new CommitError(
+        this.#isInFlight || this.#doubt !== null ? 'unknown' : 'aborted',
+        this.#doubt?.error ?? error,
+      );
     } finally {
       this.#hasEnded = true;
     }
   }
 
   /** An error that it returns is not retried. */
-  async #attempt(): Promise<CommitResponse | ClientError> {
-    const [kafka, { topics }] = [this.#kafka, this.#request];
+  async #attempt(session: CommitSession): Promise<CommitResponse | ClientError> {
+    const [kafka, { sends, topics }] = [this.#kafka, this.#request];
+    if (this.#hasEnded) return timedOut();
     for (const topic of topics) await kafka.topic(topic, { create: true });
     try {
-      return await this.#send();
+      return await this.#send(await this.#nextNode(), session);
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error;
       const now = kafka.ports.clock.now();
       if (now - (this.#missingSince ??= now) >= MISSING_MS) return error;
-      if (topics.size > 0) await kafka.refresh([...topics]);
+      if (sends.length > 0) await kafka.refresh([...new Set(sends.map(({ topic }) => topic))]);
       throw error;
     }
   }
 
-  async #send(): Promise<CommitResponse> {
-    const [kafka, { sends, acks }] = [this.#kafka, this.#request];
-    const node = await this.#nextNode();
+  async #send(node: number, session: CommitSession): Promise<CommitResponse | ClientError> {
+    const kafka = this.#kafka;
+    const version = (await kafka.link(node)).version(API);
+    if (version === null) throw new ClientError('refused', NEEDS_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
+    const isSupported = version >= 1 && kafka.ports.clock.now() >= this.#sessions.unsupportedUntil;
+    const route = isSupported ? await this.#route(node, session) : null;
     const link = await kafka.link(node);
-    if (link.version(API) === null) throw new ClientError('refused', NEEDS_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
     // The caller has been told that nothing was applied.
-    if (this.#hasEnded) throw new ClientError('closed', 'the call has timed out');
-    const body = {
-      sends: sends.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }) => {
-        return { topic, partition, timestamp, key, value, headers };
-      }),
-      acks: acks.map(({ source: { topic, group = '' }, receipt, session, report = null }) => {
-        const { partition, offset, token } = receipt;
-        return {
-          topic,
-          group,
-          consumerId: session?.id ?? '',
-          partition,
-          offset,
-          token,
-          report,
-        };
-      }),
-    };
+    if (this.#hasEnded) return timedOut();
+    const sentAt = kafka.ports.clock.wallNow();
+    const isOverdue = sentAt - (this.#doubt?.sentAt ?? sentAt) > REPEAT_MS;
+    if (this.#doubt !== null && this.#request.acks.length === 0 && (route === null || isOverdue))
+      return this.#doubt.error;
+    // Without an identity, giving up before a failover has ended would leave the outcome unknown.
+    const timeoutMs = route === null ? Math.max(kafka.requestTimeoutMs, kafka.callTimeoutMs) : this.#timeoutMs;
     this.#isInFlight = true;
-    // A commit outlasts a failover, and giving up on it sooner would leave its outcome unknown.
     const response = await link
-      .request(API, body, Math.max(kafka.requestTimeoutMs, kafka.callTimeoutMs))
-      .catch((error: unknown) => this.#failInDoubt(error));
+      .request(API, this.#nextBody(session, route), timeoutMs)
+      .catch((error: unknown) => this.#failInDoubt(error, route, sentAt));
     this.#isInFlight = response.errorCode === 0;
     if (response.errorCode === 0) return { node, messages: response.messages };
     const error = refusal(response.errorCode, 'commit', response.errorMessage);
-    if (response.errorCode === UNKNOWN_OUTCOME) this.#failInDoubt(error);
+    if (response.errorCode === UNKNOWN_OUTCOME) this.#failInDoubt(error, route, sentAt);
+    if (response.isFinal) {
+      // After that long, the cluster may have forgotten an attempt that it applied.
+      if (isOverdue) return error;
+      this.#doubt = null;
+      session.sequence += 1;
+    }
+    if (route !== null && this.#reroute(error, route)) return this.#send(node, session);
     throw error;
+  }
+
+  /** Learns from a refusal. Returns whether the same node would take the commit in another form. */
+  #reroute({ code }: ClientError, { producerId, sends }: CommitRoute): boolean {
+    if (code === 'UNSUPPORTED_VERSION') {
+      this.#sessions.unsupportedUntil = this.#kafka.ports.clock.now() + LEVEL_CHECK_MS;
+      return true;
+    }
+    if (code === 'COORDINATOR_NOT_AVAILABLE') this.#sessions.coordinatorShift += 1;
+    if (code !== 'MESSAGE_TOO_LARGE' || producerId === -1 || sends.length === 1 || this.#doubt !== null) return false;
+    this.#needsCoordinator = true;
+    return true;
+  }
+
+  async #route(node: number, session: CommitSession): Promise<CommitRoute | null> {
+    if (this.#doubt !== null) return this.#doubt.route;
+    const sends = await placeRecords(this.#kafka, this.#request.sends);
+    const isOneAppend = !this.#needsCoordinator && mayBeOneAppend(sends, this.#request.acks);
+    const producerId = isOneAppend ? (session.producerId ??= await newProducerId(this.#kafka)) : null;
+    // All clients of a node choose alike, so they share its pooled ids and the coordinator's appends.
+    return { sends, producerId: producerId ?? -1, coordinator: (node + this.#sessions.coordinatorShift) % 2 ** 31 };
+  }
+
+  #nextBody({ id, sequence }: CommitSession, route: CommitRoute | null): Encodable<typeof API.request> {
+    const records: readonly OutgoingRecord[] = (route ?? this.#request).sends;
+    const sends = records.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }) => {
+      return { topic, partition, timestamp, key, value, headers };
+    });
+    const acks = this.#request.acks.map(({ source: { topic, group = '' }, receipt, session, report = null }) => {
+      const { partition, offset, token } = receipt;
+      return { topic, group, consumerId: session?.id ?? '', partition, offset, token, report };
+    });
+    if (route === null) return { sends, acks };
+    const attempt = this.#attempts;
+    this.#attempts += 1;
+    return { ...route, sends, acks, session: id, sequence, attempt, isRepeat: this.#doubt !== null };
   }
 
   /** First the node of a worker's consumer. */
@@ -130,9 +193,11 @@ export class CommitCall {
     return (this.#node = this.#node === null ? (acks[0]?.session?.node ?? leader) : leader);
   }
 
-  #failInDoubt(error: unknown): never {
+  #failInDoubt(error: unknown, route: CommitRoute | null, sentAt: number): never {
     if (!(error instanceof ClientError)) throw error;
-    this.#doubt ??= error;
-    throw this.#request.acks.length > 0 ? error : new CommitError('unknown', error);
+    this.#doubt = { error, sentAt, ...this.#doubt, route };
+    // A repeat fences this attempt, so a slow commit would never end under a fixed timeout.
+    if (error.kind === 'timeout') this.#timeoutMs = Math.min(2 * this.#timeoutMs, REPEAT_MS);
+    throw route !== null || this.#request.acks.length > 0 ? error : new CommitError('unknown', error);
   }
 }

@@ -11,6 +11,7 @@
  */
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import type { ErrorName } from '../../kafka-wire/index.ts';
+import type { KeyValueRecord } from '../log/index.ts';
 import type { Transaction } from './transaction.ts';
 
 /** A transactional id as decisions see it. */
@@ -30,8 +31,13 @@ export type Decision =
   | { readonly kind: 'refuse'; readonly error: number }
   /** Success, and nothing has to be written. */
   | ({ readonly kind: 'answer' } & ProducerIdentity)
-  /** `error` (mostly 0) and the identity are answered once `next` is committed. */
-  | ({ readonly kind: 'write'; readonly next: Transaction; readonly error: number } & ProducerIdentity)
+  /** `error` (mostly 0) and the identity are answered once `next` is committed. `records` join its batch. */
+  | ({
+      readonly kind: 'write';
+      readonly next: Transaction;
+      readonly error: number;
+      readonly records?: readonly KeyValueRecord[];
+    } & ProducerIdentity)
   | { readonly kind: 'needs-producer-id' };
 
 export function refuse(error: ErrorName): Decision {

@@ -2,7 +2,7 @@
 import { metadataClock } from '../../cluster/metadata/index.ts';
 import { ERROR_CODES, errorName } from '../../kafka-wire/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
-import type { Participant, QueueError, Result } from '../../queue/service/index.ts';
+import type { CommitIdentity, Participant, QueueError, Result } from '../../queue/service/index.ts';
 import { decideEnd } from './decide-end.ts';
 import { decideInit } from './decide-init.ts';
 import { decideAdd } from './decide-partitions.ts';
@@ -19,12 +19,14 @@ export interface BeginRequest {
   readonly timeoutMs: number;
   /** The caller's `metadataClock`. */
   readonly seenAt: number;
+  readonly identity?: CommitIdentity | undefined;
 }
 
 export interface EndRequest {
   readonly transactionalId: string;
   readonly producer: ProducerIdentity;
   readonly commits: boolean;
+  readonly identity?: CommitIdentity | undefined;
 }
 
 export interface Ended {
@@ -36,6 +38,7 @@ export interface Ended {
 
 const { PRODUCER_FENCED, INVALID_PRODUCER_ID_MAPPING, INVALID_TXN_STATE, CONCURRENT_TRANSACTIONS } = ERROR_CODES;
 const FORGOTTEN = queueError('conflict', 'the coordinator no longer knows the transaction');
+const SUPERSEDED = queueError('conflict', 'the client has sent this commit again');
 
 const isOutdated = (error: number): boolean =>
   error === PRODUCER_FENCED.code || error === INVALID_PRODUCER_ID_MAPPING.code;
@@ -50,11 +53,12 @@ export const coordinatorError = (error: number): QueueError =>
 /** Null: the producer is out of date, for example because its id has expired. */
 export async function beginPooled(
   coordinator: TransactionCoordinator,
-  { transactionalId, producer, participants, timeoutMs, seenAt }: BeginRequest,
+  { transactionalId, producer, participants, timeoutMs, seenAt, identity }: BeginRequest,
 ): Promise<Result<ProducerIdentity | null>> {
   const [found, image] = [coordinator.find(transactionalId), coordinator.options.image()];
   if (found.kind === 'refused') return coordinatorError(found.error);
   if (isAbandoned(image, transactionalId)) return queueError('unavailable', 'this node is fenced');
+  if (identity !== undefined && !found.partition.image.sessions.mayCommit(identity)) return SUPERSEDED;
   const partitions = new Map<string, Set<number>>();
   for (const { topicId, topic, index } of participants) {
     // A partition that the coordinator does not know would get no marker.
@@ -77,20 +81,46 @@ export async function beginPooled(
   return isOutdated(added.error) ? ok(null) : coordinatorError(added.error);
 }
 
+/** Whether an earlier attempt has committed. If none has, none can from now on. */
+export async function resolvePooled(
+  coordinator: TransactionCoordinator,
+  index: number,
+  identity: CommitIdentity,
+): Promise<Result<Ended>> {
+  const found = coordinator.findPartition(index);
+  if (found.kind === 'refused') return coordinatorError(found.error);
+  const { partition } = found;
+  const { sessions } = partition.image;
+  const committedBy = sessions.committedBy(identity);
+  if (committedBy === null && !sessions.mayCommit(identity)) return SUPERSEDED;
+  const error = await partition.writeSessions(
+    sessions.update(identity, committedBy, coordinator.options.clock.wallNow()),
+  );
+  if (error !== 0) return coordinatorError(error);
+  const isCommitted = committedBy !== null;
+  return ok({ isCommitted, isMarked: !isCommitted || (await partition.untilMarked(committedBy)), next: null });
+}
+
 /** Responds when the markers are committed, or have taken a second. A repeat gets the same outcome. */
 export async function endPooled(
   coordinator: TransactionCoordinator,
-  { transactionalId, producer, commits }: EndRequest,
+  { transactionalId, producer, commits, identity }: EndRequest,
 ): Promise<Result<Ended>> {
   const found = coordinator.find(transactionalId);
   if (found.kind === 'refused') return coordinatorError(found.error);
   const { partition } = found;
-  const ended = await partition.carryOut(transactionalId, (known, freshId, wallNow) =>
-    decideEnd(known, { ...producer, committed: commits, clientVersion: 2 }, freshId, wallNow),
-  );
+  const { sessions } = partition.image;
+  let committed = commits;
+  const ended = await partition.carryOut(transactionalId, (known, freshId, wallNow) => {
+    const isIdentified = identity !== undefined && known.transaction?.status === 'Ongoing';
+    committed = commits && (!isIdentified || sessions.mayCommit(identity));
+    const decision = decideEnd(known, { ...producer, committed, clientVersion: 2 }, freshId, wallNow);
+    if (!isIdentified || !committed || decision.kind !== 'write') return decision;
+    return { ...decision, records: sessions.update(identity, transactionalId, wallNow) };
+  });
   if (ended.error === 0)
     return ok({
-      isCommitted: commits,
+      isCommitted: committed,
       isMarked: await partition.untilMarked(transactionalId),
       next: identityOf(ended),
     });

@@ -95,6 +95,10 @@ export class TransactionCoordinator {
     return this.#led.find(this.topic.partitionOf(transactionalId));
   }
 
+  findPartition(index: number): FoundTransactions {
+    return this.#led.find(index);
+  }
+
   /** Decides about a request where the coordinator of `transactionalId` is here and ready; see `TransactionPartition`. */
   carryOut(transactionalId: string, decide: Decide): Promise<TransactionAnswer> {
     // A client could commit half of a node's queue transaction.

@@ -10,6 +10,7 @@ import { assert } from '../../../raft/index.ts';
 import { recordBytes } from '../log/index.ts';
 import type { KeyValueRecord, LogImage } from '../log/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
+import { CommitSessions, isSessionRecord } from './commit-sessions.ts';
 import type { Known } from './decision.ts';
 import { decodeTransactionRecord, transactionRecord } from './transaction-record.ts';
 import { isEnded } from './transaction.ts';
@@ -29,6 +30,7 @@ interface Entry {
 /** Names a live record. */
 export type TransactionName =
   | { readonly kind: 'transaction'; readonly transactionalId: string }
+  | { readonly kind: 'session'; readonly session: string }
   | { readonly kind: 'other'; readonly key: string };
 
 function isPending({ written, settled }: Entry): boolean {
@@ -38,6 +40,7 @@ function isPending({ written, settled }: Entry): boolean {
 const UNKNOWN: Known = { transaction: null, pending: false };
 
 export class TransactionImage implements LogImage<TransactionName> {
+  readonly sessions: CommitSessions;
   readonly #codec: WireCodec;
   readonly #entries = new Map<string, Entry>();
   readonly #others = new Map<string, KeyValueRecord>();
@@ -47,10 +50,11 @@ export class TransactionImage implements LogImage<TransactionName> {
 
   constructor(codec: WireCodec) {
     this.#codec = codec;
+    this.sessions = new CommitSessions(codec);
   }
 
   get liveBytes(): number {
-    return this.#liveBytes;
+    return this.#liveBytes + this.sessions.liveBytes;
   }
 
   get size(): number {
@@ -78,6 +82,12 @@ export class TransactionImage implements LogImage<TransactionName> {
   }
 
   apply(record: KeyValueRecord): string | null {
+    if (isSessionRecord(record)) {
+      const reason = this.sessions.apply(record);
+      if (reason !== null || this.#others.size > 0)
+        this.#applyOther(reason === null ? { key: record.key, value: null } : record);
+      return reason;
+    }
     const decoded = decodeTransactionRecord(this.#codec, record);
     if (decoded.kind === 'other') {
       this.#applyOther(record);
@@ -112,6 +122,7 @@ export class TransactionImage implements LogImage<TransactionName> {
 
   /** Everything that was read is committed. */
   commitAll(): void {
+    this.sessions.onLoaded();
     for (const [transactionalId, { written, newest }] of [...this.#entries])
       this.commit(transactionalId, written, newest);
   }
@@ -142,11 +153,13 @@ export class TransactionImage implements LogImage<TransactionName> {
   names(): readonly TransactionName[] {
     return [
       ...[...this.#entries.keys()].map((transactionalId) => ({ kind: 'transaction' as const, transactionalId })),
+      ...this.sessions.names().map((session) => ({ kind: 'session' as const, session })),
       ...[...this.#others.keys()].map((key) => ({ kind: 'other' as const, key })),
     ];
   }
 
   record(name: TransactionName): KeyValueRecord | null {
+    if (name.kind === 'session') return this.sessions.record(name.session);
     if (name.kind === 'other') return this.#others.get(name.key) ?? null;
     const newest = this.#entries.get(name.transactionalId)?.newest ?? null;
     return newest === null ? null : transactionRecord(this.#codec, name.transactionalId, newest);

@@ -15,7 +15,7 @@ import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
-import type { PartitionLog } from '../log/index.ts';
+import type { KeyValueRecord, PartitionLog } from '../log/index.ts';
 import { checkEvery, sleep } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
@@ -141,7 +141,7 @@ export class TransactionPartition {
         case 'write': {
           const { next, error, producerId, producerEpoch } = decision;
           if (known.transaction === null && this.#isFull()) return failed(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code);
-          const refused = await this.#write(transactionalId, next);
+          const refused = await this.#writeAll([transactionalId], next, decision.records);
           if (refused !== 0 || error !== 0) return failed(refused === 0 ? error : refused);
           return { error: 0, producerId, producerEpoch };
         }
@@ -156,6 +156,11 @@ export class TransactionPartition {
           if (freshId === null) return failed(ERROR_CODES.COORDINATOR_LOAD_IN_PROGRESS.code);
       }
     }
+  }
+
+  /** Writes records of commit sessions. Resolves to 0 once they are committed, with everything before them. */
+  writeSessions(records: readonly KeyValueRecord[]): Promise<number> {
+    return this.#writeAll([], null, records);
   }
 
   /** After a decision: whether its markers are all committed. Waits a little for that. */
@@ -236,7 +241,7 @@ export class TransactionPartition {
   }
 
   /** Writes the same transition of several ids as one batch. */
-  #writeAll(ids: readonly string[], next: Transaction | null): Promise<number> {
+  #writeAll(ids: readonly string[], next: Transaction | null, others: readonly KeyValueRecord[] = []): Promise<number> {
     const { log, codec } = this.options;
     return new Promise((resolve) => {
       const numbers = new Map<string, number>();
@@ -244,7 +249,7 @@ export class TransactionPartition {
         for (const [id, number] of numbers)
           if (this.unavailable() === 0 && this.image.commit(id, number, next)) this.#committed(id, next);
       };
-      const records = ids.map((id) => transactionRecord(codec, id, next));
+      const records = [...ids.map((id) => transactionRecord(codec, id, next)), ...others];
       const refused = this.#writer.append(records, (error) => {
         if (error === 0) commit();
         resolve(error);
@@ -309,7 +314,7 @@ export class TransactionPartition {
   }
 
   #setAlarm(): void {
-    if (this.image.size > 0 && this.#term.condition !== 'closed') {
+    if (this.image.size + this.image.sessions.size > 0 && this.#term.condition !== 'closed') {
       const { clock, settings } = this.options;
       const firstMs = Math.min(settings.expiryScanMs, RECONNECT_MS);
       this.#expiryScans ??= checkEvery(clock, settings.expiryScanMs, () => this.#forgetExpired(), firstMs);
@@ -352,6 +357,8 @@ export class TransactionPartition {
       .map(({ transactionalId }) => transactionalId);
     const bytesOf = (id: string): number => recordBytes(transactionRecord(codec, id, null));
     for (const ids of inBatches(expired, bytesOf, settings.rewriteBatchBytes)) void this.#writeAll(ids, null);
+    for (const records of inBatches(this.image.sessions.scan(wallNow), recordBytes, settings.rewriteBatchBytes))
+      void this.writeSessions(records);
   }
 }
 

@@ -1,11 +1,13 @@
 /** A node's pool of transactional ids for queue transactions, and its calls to their coordinators. */
+import { present } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { metadataClock } from '../../cluster/metadata/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { CommitProducer } from '../../queue/engine/index.ts';
-import { ok, REQUEST_TIMEOUT_MS, timedOut } from '../../queue/service/index.ts';
+import { ok, queueError, REQUEST_TIMEOUT_MS, timedOut } from '../../queue/service/index.ts';
 import type {
+  CommitIdentity,
   LeaderCall,
   OpenTransaction,
   Participant,
@@ -16,7 +18,7 @@ import type {
 } from '../../queue/service/index.ts';
 import type { ProducerIdentity } from './decision.ts';
 import { pooledId } from './pooled-ids.ts';
-import { beginPooled, coordinatorError, endPooled } from './pooled-requests.ts';
+import { beginPooled, coordinatorError, endPooled, resolvePooled } from './pooled-requests.ts';
 import type { BeginRequest, Ended, EndRequest } from './pooled-requests.ts';
 import type { RemoteVerifier } from './remote-verifier.ts';
 import type { TransactionCoordinator } from './transaction-coordinator.ts';
@@ -28,6 +30,8 @@ const BEGIN_MS = 2000;
 const REST_MS = 30_000;
 /** Longer than a failover takes. */
 const MARKERS_MS = 10_000;
+/** A repeat has less of its client's timeout left. */
+const REPEAT_MARKERS_MS = 5000;
 const POLL_MS = 20;
 const NOT_OPEN: readonly number[] = [
   ERROR_CODES.INVALID_PRODUCER_EPOCH.code,
@@ -50,48 +54,73 @@ interface Slot {
   readonly producer: ProducerIdentity | null;
 }
 
+const removeAt = <Item>(items: Item[], at: number): Item | undefined => (at < 0 ? undefined : items.splice(at, 1)[0]);
+/** Distinct numbers above `IDS_MAX`. Kafka's hash of consecutive ones would miss some partitions, for example of 31. */
+const scattered = (count: number): number => IDS_MAX + (Math.imul(count, 0x9e37_79b1) >>> 0);
+
 export class TransactionPool implements TransactionPort {
   readonly #options: TransactionPoolOptions;
   readonly #begin: LeaderCall<BeginRequest, ProducerIdentity | null>;
   readonly #end: LeaderCall<EndRequest, Ended>;
+  readonly #resolve: LeaderCall<CommitIdentity, Ended>;
   readonly #free: Slot[] = [];
   readonly #resting: { readonly slot: Slot; readonly until: number }[] = [];
-  #created = 0;
+  /** How many ids were created for each coordinator partition. Null: for any. */
+  readonly #created = new Map<number | null, number>();
+  #candidates = 0;
 
   constructor(options: TransactionPoolOptions) {
     const { router, coordinator } = options;
     this.#options = options;
     this.#begin = router.define('commit-begin', (_partition, request) => beginPooled(coordinator, request));
     this.#end = router.define('commit-end', (_partition, request) => endPooled(coordinator, request));
+    this.#resolve = router.define('commit-resolve', ({ id }, identity) =>
+      resolvePooled(coordinator, id.index, identity),
+    );
   }
 
-  async begin(participants: readonly Participant[], timeoutMs: number): Promise<Result<OpenTransaction>> {
+  async begin(
+    participants: readonly Participant[],
+    timeoutMs: number,
+    identity?: CommitIdentity,
+  ): Promise<Result<OpenTransaction>> {
     const { router } = this.#options;
     const { clock, image } = router.context;
     const deadline = clock.now() + REQUEST_TIMEOUT_MS;
     let reason = 'the node is shutting down';
-    for (let patienceMs = BEGIN_MS; !router.closed && clock.now() < deadline;) {
-      const slot = this.#take();
+    for (let patienceMs = BEGIN_MS * 2 ** (identity?.attempt ?? 0); !router.closed && clock.now() < deadline;) {
+      const slot = this.#take(identity);
       if (typeof slot === 'string') {
         reason = slot;
         await sleep(clock, POLL_MS);
         continue;
       }
       const { transactionalId, coordinator, producer } = slot;
-      const request = { transactionalId, producer, participants, timeoutMs, seenAt: metadataClock(image()) };
+      const request = { transactionalId, producer, participants, timeoutMs, seenAt: metadataClock(image()), identity };
       const leftMs = Math.max(1, Math.ceil(deadline - clock.now()));
       const begun = await this.#begin(coordinator, request, Math.min(patienceMs, leftMs));
-      if (begun.kind === 'ok' && begun.value !== null) return ok(this.#opened(slot, begun.value));
+      if (begun.kind === 'ok' && begun.value !== null) return ok(this.#opened(slot, begun.value, identity));
       if (begun.kind === 'ok' || begun.code !== 'unavailable') {
         this.#free.push({ ...slot, producer: null });
         if (begun.kind === 'error') return begun;
         continue;
       }
       this.#rest(slot);
+      // Only the client can choose another coordinator for it.
+      if (identity !== undefined) return begun;
       reason = begun.message;
       patienceMs *= 2;
     }
     return timedOut(REQUEST_TIMEOUT_MS, reason);
+  }
+
+  async resolve(identity: CommitIdentity): Promise<Result<boolean>> {
+    const target = this.#coordinatorOf(identity.coordinator);
+    if (typeof target === 'string') return queueError('unavailable', target);
+    const resolved = await this.#resolve(target, identity);
+    if (resolved.kind === 'error') return resolved;
+    await this.#untilMarked(resolved, REPEAT_MARKERS_MS, (timeoutMs) => this.#resolve(target, identity, timeoutMs));
+    return ok(resolved.value.isCommitted);
   }
 
   async verify(transactionalId: string, { id, epoch }: CommitProducer, place: Participant): Promise<Result<boolean>> {
@@ -101,17 +130,42 @@ export class TransactionPool implements TransactionPort {
   }
 
   /** Or why there is none. */
-  #take(): Slot | string {
-    const { self, incarnation, router, coordinator } = this.#options;
-    const isRested = (this.#resting[0]?.until ?? Infinity) <= router.context.clock.now();
-    const used = this.#free.pop() ?? (isRested ? this.#resting.shift()?.slot : undefined);
+  #coordinatorOf(number: number): PartitionRef | string {
+    const { router, coordinator } = this.#options;
+    const topic = router.context.image().topicsByName.get(coordinator.topic.name);
+    if (topic !== undefined && topic.partitions.length > 0)
+      return { topicId: topic.id, partition: number % topic.partitions.length };
+    coordinator.options.ensureTopic();
+    return `topic ${coordinator.topic.name} could not be created`;
+  }
+
+  /** Or why there is none. */
+  #take(identity: CommitIdentity | undefined): Slot | string {
+    const target = this.#coordinatorOf(identity?.coordinator ?? 0);
+    if (typeof target === 'string') return target;
+    const wanted = identity === undefined ? null : target.partition;
+    const fits = ({ coordinator }: Slot): boolean => wanted === null || coordinator.partition === wanted;
+    const created = this.#created.get(wanted) ?? 0;
+    const restedBy = created === IDS_MAX ? Infinity : this.#options.router.context.clock.now();
+    const used =
+      removeAt(this.#free, this.#free.findLastIndex(fits)) ??
+      removeAt(
+        this.#resting,
+        this.#resting.findIndex(({ slot, until }) => until <= restedBy && fits(slot)),
+      )?.slot;
     if (used !== undefined) return used;
-    if (this.#created === IDS_MAX) return this.#resting.shift()?.slot ?? `${IDS_MAX} other commits are under way`;
-    const transactionalId = pooledId(self, incarnation, this.#created);
-    const partition = coordinator.topic.partitionOf(transactionalId);
-    const topicId = router.context.image().topicsByName.get(coordinator.topic.name)?.id;
-    if (partition === null || topicId === undefined) return `topic ${coordinator.topic.name} could not be created`;
-    this.#created += 1;
+    if (created === IDS_MAX) return `${IDS_MAX} other commits are under way`;
+    this.#created.set(wanted, created + 1);
+    for (;;) {
+      const slot = this.#newSlot(target.topicId, wanted === null ? created : scattered((this.#candidates += 1)));
+      if (fits(slot)) return slot;
+    }
+  }
+
+  #newSlot(topicId: string, number: number): Slot {
+    const { self, incarnation, coordinator } = this.#options;
+    const transactionalId = pooledId(self, incarnation, number);
+    const partition = present(coordinator.topic.partitionOf(transactionalId), 'the partition of a pooled id');
     return { transactionalId, coordinator: { topicId, partition }, producer: null };
   }
 
@@ -120,30 +174,41 @@ export class TransactionPool implements TransactionPort {
     this.#resting.push({ slot: { ...slot, producer: null }, until });
   }
 
-  #opened(slot: Slot, producer: ProducerIdentity): OpenTransaction {
+  #opened(slot: Slot, producer: ProducerIdentity, identity: CommitIdentity | undefined): OpenTransaction {
     const { transactionalId } = slot;
     return {
       transactionalId,
       producer: { id: producer.producerId, epoch: producer.producerEpoch },
-      end: (commits) => this.#finish(slot, { transactionalId, producer, commits }),
+      end: (commits) => this.#finish(slot, { transactionalId, producer, commits, identity }),
     };
   }
 
   /** Waits for the markers, so that the client's next message does not overtake these. The decision holds without them. */
   async #finish(slot: Slot, request: EndRequest): Promise<Result<boolean>> {
-    const { clock } = this.#options.router.context;
     const decided = await this.#end(slot.coordinator, request);
     if (decided.kind === 'error') {
       void this.#abortLater(slot, request);
       return decided;
     }
-    const deadline = clock.now() + MARKERS_MS;
-    let last: Result<Ended> = decided;
-    while (last.kind === 'ok' && !last.value.isMarked && clock.now() < deadline)
-      last = await this.#end(slot.coordinator, request, Math.max(1, Math.ceil(deadline - clock.now())));
+    const last = await this.#untilMarked(decided, MARKERS_MS, (timeoutMs) =>
+      this.#end(slot.coordinator, request, timeoutMs),
+    );
     if (last.kind === 'ok' && last.value.isMarked) this.#free.push({ ...slot, producer: last.value.next });
     else this.#rest(slot);
     return ok(decided.value.isCommitted);
+  }
+
+  async #untilMarked(
+    first: Result<Ended>,
+    waitMs: number,
+    ask: (timeoutMs: number) => Promise<Result<Ended>>,
+  ): Promise<Result<Ended>> {
+    const { clock } = this.#options.router.context;
+    const deadline = clock.now() + waitMs;
+    let last = first;
+    while (last.kind === 'ok' && !last.value.isMarked && clock.now() < deadline)
+      last = await ask(Math.max(1, Math.ceil(deadline - clock.now())));
+    return last;
   }
 
   /** The coordinator may not have heard of the end. Without this, the messages would wait for the transaction's timeout. */

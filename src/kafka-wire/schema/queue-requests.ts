@@ -190,7 +190,8 @@ export const queueOperation = {
 export const queueCommit = {
   key: 21_013,
   name: 'QueueCommit',
-  ...FIRST,
+  versions: [0, 1],
+  flexible: 0,
   request: {
     /** With -1, the node chooses the partition or the timestamp. */
     sends: struct('[]', { topic: 'string', partition: 'int32 = -1', timestamp: 'int64 = -1', ...CONTENT }),
@@ -202,9 +203,21 @@ export const queueCommit = {
       token: 'int64',
       report: 'bytes? = null',
     }),
+    /** The identity (docs/internals/queue-transactions.md). An empty session means none. */
+    session: 'string 1+',
+    sequence: 'int16 1+',
+    attempt: 'int32 1+',
+    isRepeat: 'bool 1+',
+    producerId: 'int64 1+ = -1',
+    coordinator: 'int32 1+',
   },
-  /** One message for each send. */
-  response: { ...STATUS, messages: struct('[]', POSITION) },
+  response: {
+    ...STATUS,
+    /** One for each send. The offset is -1 if an earlier attempt went through the coordinator and committed. */
+    messages: struct('[]', POSITION),
+    /** The refusal holds for the earlier attempts too. The next request needs the next sequence. */
+    isFinal: 'bool 1+ = false',
+  },
 } as const satisfies ApiSchema;
 
 export type QueueReceiveResponse = Decoded<typeof queueReceive.response>;

@@ -31,7 +31,7 @@ function entries(node: NodeServices): Sizes {
     aborted_transactions: sum(partitions, ({ producers }) => producers.state.aborted.entries.length),
     forward_marks: sum(partitions, ({ producers }) => producers.state.forwards.size),
     groups: sum(groups.partitions(), (each) => [...each.groups()].length + each.consumers.size + each.shares.size),
-    transactional_ids: sum(transactions.partitions(), ({ image }) => image.size),
+    transactional_ids: sum(transactions.partitions(), ({ image }) => image.size + image.sessions.size),
     subscriptions: node.queueEngine.subscriptions().length,
     dedupe_ids: sum(partitions, (each) => node.queueEngine.leader(each)?.dedupe?.idCount ?? 0),
     connections: node.clients.connections.list().length,

@@ -40,6 +40,7 @@ const NO_TRANSACTIONS = queueError(
   'unsupported',
   'queue transactions need feature level 4: run `flotilla cluster upgrade`',
 );
+const NO_IDENTITIES = queueError('unsupported', 'a commit with an identity needs feature level 5');
 
 const infoOf = ({ name, id, partitions, configs }: Topic): api.QueueInfo => ({
   topic: name,
@@ -161,9 +162,10 @@ export class CallerQueues implements api.Queues {
     return this.#parts.settler.settle(topic.value.id, source.group ?? QUEUE_GROUP, receipt, settlement);
   }
 
-  async commit({ sends, settlements }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
+  async commit({ sends, settlements, identity }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
     const { committer, image } = this.#parts;
     if (image().featureLevel < FeatureLevel.V4) return aborted(NO_TRANSACTIONS);
+    if (identity !== undefined && image().featureLevel < FeatureLevel.V5) return aborted(NO_IDENTITIES);
     const plan = committer.plan();
     const places: (readonly [PlannedBatch, number])[] = [];
     for (const send of sends) {
@@ -177,10 +179,13 @@ export class CallerQueues implements api.Queues {
       if (refusal !== null) return aborted(refusal);
     }
     const enlisted = settlements.map(({ consumer, receipt }) => consumer?.enlist(receipt));
-    const result = await committer.admit(() => committer.commit(plan), false);
+    const result = await committer.admit(() => committer.commit(plan, identity), false);
     for (const each of enlisted) if (each?.kind === 'ok') each.value?.end(result.kind === 'ok');
     if (result.kind === 'error') return result;
-    return { kind: 'ok', value: places.map(([{ partition, base }, index]) => ({ partition, offset: base + index })) };
+    return {
+      kind: 'ok',
+      value: places.map(([{ partition, base }, index]) => ({ partition, offset: base < 0 ? -1 : base + index })),
+    };
   }
 
   #planSend(plan: CommitPlan, send: QueueTransaction['sends'][number]): PlannedBatch | QueueError {

@@ -147,15 +147,16 @@ export class ConsumerLane implements SettlementOwner {
     if (!this.isActive || this.isReturning) this.#owner.schedule();
   }
 
-  /** Sends the status if it has changed. */
-  report(hasRoom: boolean, holdsElsewhere: boolean, skipsSuspects: boolean): void {
+  /** Sends the status if it has changed. `capacity` is 0 if the consumer has no room beyond its credit. */
+  report(capacity: number, holdsElsewhere: boolean, skipsSuspects: boolean): void {
     const last = this.#status;
     const holdsOthers = this.#held.size === 0 ? last.holdsOthers : holdsElsewhere;
     const isCancelled = !this.isActive;
-    const isSame = last.hasRoom === hasRoom && last.holdsOthers === holdsOthers && last.skipsSuspects === skipsSuspects;
+    const isSame =
+      (last.capacity ?? 0) === capacity && last.holdsOthers === holdsOthers && last.skipsSuspects === skipsSuspects;
     if ((isSame && last.isCancelled === isCancelled) || !this.isOpen) return;
     if (last.skipsSuspects !== skipsSuspects) this.next = null;
-    this.#status = { hasRoom, holdsOthers, skipsSuspects, isCancelled };
+    this.#status = { hasRoom: capacity > 0, capacity, holdsOthers, skipsSuspects, isCancelled };
     this.#attachment.send({ kind: 'status', status: this.#status });
   }
 

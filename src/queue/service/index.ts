@@ -27,4 +27,11 @@ export { PublishBuffer } from './publish-buffer.ts';
 export type { BufferShare } from './publish-buffer.ts';
 export type { CommitPlan, PlannedRecord } from './commit/commit-plan.ts';
 export { aborted } from './commit/types.ts';
-export type { CommitOutcome, Enlistment, OpenTransaction, Participant, TransactionPort } from './commit/types.ts';
+export type {
+  CommitIdentity,
+  CommitOutcome,
+  Enlistment,
+  OpenTransaction,
+  Participant,
+  TransactionPort,
+} from './commit/types.ts';

@@ -18,7 +18,7 @@ import { ConsumerLane } from './consumer-lane.ts';
 import type { LaneOwner } from './consumer-lane.ts';
 import { Isolation } from './isolation.ts';
 import type { RelayedDelivery } from './leader-consume.ts';
-import { outOfRange } from './limits.ts';
+import { MESSAGES_MAX, outOfRange } from './limits.ts';
 import type { Delivery, MessageId, Settlement, Source, SourcedReceipt } from './messages.ts';
 import type { Consumer, ConsumerOptions } from './queue-service.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from './relay/router.ts';
@@ -348,7 +348,8 @@ export class NodeConsumer implements Consumer, LaneOwner {
   /** Tells the leaders what they cannot see from the credit. */
   #report(hasRoom: boolean, skipsSuspects: boolean): void {
     const held = this.#options.independent === true ? 0 : this.unacknowledged;
-    for (const lane of this.#lanes) lane.report(hasRoom && lane.isActive, held > lane.held.size, skipsSuspects);
+    const capacity = hasRoom ? Math.min(this.#prefetch, this.#credit + this.unacknowledged, MESSAGES_MAX) : 0;
+    for (const lane of this.#lanes) lane.report(lane.isActive ? capacity : 0, held > lane.held.size, skipsSuspects);
   }
 
   #active(): ConsumerLane[] {

@@ -1,4 +1,5 @@
 /** Publishing for all connections of a node: chooses the partition and checks the size. */
+import { buildBatch } from '../../../storage/batch/index.ts';
 import { integerOf, isTransient, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
@@ -43,6 +44,11 @@ export function sizeOf({ key, value, headers = [] }: NewMessage): number {
   let bytes = RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers) bytes += HEADER_OVERHEAD + Buffer.byteLength(header.key) + (header.value?.length ?? 0);
   return bytes;
+}
+
+/** As the only record of a batch. */
+function exactSizeOf({ key = null, value, headers = [] }: NewMessage): number {
+  return buildBatch({ records: [{ key, value, headers, timestamp: 0 }] }).length - BATCH_OVERHEAD;
 }
 
 export class Publisher {
@@ -110,7 +116,10 @@ export class Publisher {
     if (isTransient(topic.value)) this.#options.keep(topicId);
     const partition = wanted ?? this.#choosePartition(topic.value, this.#publishersOf(topicId), message);
     const batchBytes = this.#context.batchBytes({ topicId, partition });
-    return this.#refuse(topic.value, partition, bytes) ?? { topicId, partition, batchBytes };
+    const fits = bytes + BATCH_OVERHEAD <= this.#batchBytesMax(topicId);
+    return (
+      this.#refuse(topic.value, partition, fits ? bytes : exactSizeOf(message)) ?? { topicId, partition, batchBytes }
+    );
   }
 
   onImage(image: MetadataImage): void {

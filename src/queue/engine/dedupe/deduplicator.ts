@@ -48,6 +48,8 @@ export interface DedupeHost {
   commit(): Promise<boolean>;
   /** Like `commit`, but also proves that this node still leads. */
   confirmLeadership(): Promise<boolean>;
+  /** Whether its settlement waits for the outcome of a transaction. */
+  isPinned(job: JobPlace): boolean;
   /** Null while the state does not reflect these messages. */
   stages(jobs: readonly JobPlace[]): readonly JobStage[] | null;
   schedule(): void;
@@ -95,6 +97,8 @@ export class Deduplicator {
   /** What `#committedBelow` will be once the commits that are awaited have happened. */
   #confirming = 0;
   #questions: (() => void)[] = [];
+  /** Probes of pinned jobs, which look again after each turn. */
+  readonly #probes: (() => void)[] = [];
   /** An undecided batch that the next turn finishes without a verdict. */
   #lostBase: number | null = null;
   #sweepAt = 0;
@@ -130,6 +134,11 @@ export class Deduplicator {
 
   /** A deposed leader would report a cancelled job as unfinished, and a new one as lost. */
   async stages(jobs: readonly JobPlace[]): Promise<readonly JobStage[] | null> {
+    // The claimant may come from the transaction that acknowledges the job, and its marker may have arrived first.
+    const isPinned = (job: JobPlace): boolean => this.#host.isPinned(job);
+    for (let pinned = jobs.filter(isPinned); pinned.length > 0; pinned = pinned.filter(isPinned))
+      await new Promise<void>((wake) => this.#probes.push(wake));
+    if (this.#closed) return null;
     const stages = this.#host.guard(() => this.#host.stages(jobs));
     for (const [at, { offset }] of jobs.entries()) if (stages?.[at] === 'undecided') this.#probed.add(offset);
     return stages !== null && (await this.#host.confirmLeadership()) ? stages : null;
@@ -188,6 +197,7 @@ export class Deduplicator {
   /** Returns the milliseconds until the next turn is needed. */
   turn(): number {
     const { partition, clock } = this.#host;
+    for (const wake of this.#probes.splice(0)) wake();
     if (this.#owner?.isAhead(clock.wallNow()) === true) this.#owner = null;
     const owner = partition.id.index === 0 ? (this.#owner ??= this.#newOwner()) : null;
     if (owner?.isLoaded === false) {
@@ -214,7 +224,7 @@ export class Deduplicator {
   close(): void {
     this.#closed = true;
     for (const { reply } of [...this.#claims.splice(0), ...this.#replacements.splice(0)]) reply(null);
-    for (const wake of this.#questions.splice(0)) wake();
+    for (const wake of [...this.#questions.splice(0), ...this.#probes.splice(0)]) wake();
   }
 
   #finishLost(): void {

@@ -50,6 +50,8 @@ export interface MachineConsumerOptions {
 export interface ConsumerStatus {
   /** It has room beyond its credit, and will ask for a message that is ready. */
   readonly hasRoom: boolean;
+  /** With `hasRoom`: how many messages it can hold, in all its partitions. Older nodes do not report it. */
+  readonly capacity?: number | undefined;
   /** It holds messages of other partitions. */
   readonly holdsOthers: boolean;
   /** It is busy with a suspect, and takes the messages behind other suspects. */
@@ -86,6 +88,11 @@ export interface MachineConsumer {
   readonly lost: Receipt[];
   /** It cannot take any ready message before this position. */
   searchFrom: Position;
+}
+
+/** How many more messages a waiting consumer would take. What it holds of other partitions is not known here. */
+export function wantedBy({ credit, status: { hasRoom, capacity = 0 }, isStuck, heldCount }: MachineConsumer): number {
+  return hasRoom && !isStuck ? Math.max(credit, capacity - heldCount, 1) : credit;
 }
 
 export class Consumers {

@@ -6,7 +6,7 @@
  * `nextTickMs` has passed.
  */
 import type { Ending } from './attempts.ts';
-import { Consumers } from './consumers.ts';
+import { Consumers, wantedBy } from './consumers.ts';
 import type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';
 import { graceOf, isWorker, ownerOf, succeeds } from './holders.ts';
 import { among } from './locks.ts';
@@ -437,8 +437,12 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#surplus.exceedsLimit(count, bytes);
   }
 
-  get hasWaitingConsumer(): boolean {
-    return [...this.#consumers.waiting].some((consumer) => this.#roomFor(consumer) > 0);
+  /** How many messages the waiting consumers can take now. */
+  get waitingRoom(): number {
+    let sum = 0;
+    for (const consumer of this.#consumers.waiting)
+      sum += Math.max(0, Math.min(this.#roomFor(consumer), wantedBy(consumer)));
+    return Math.max(0, Math.min(sum, this.#room()));
   }
 
   /** Expires locks and makes due messages ready. It expires messages unless `dispatch` may find a consumer for them. */

@@ -10,7 +10,7 @@ interface Leader extends SubscriptionHost {
   readonly state: PartitionState;
   readonly isServingAll: boolean;
   confirmLeadership(id?: number): Promise<boolean>;
-  subscriptions(): readonly Pick<LedSubscription, 'stored' | 'onFinishing'>[];
+  subscriptions(): readonly Pick<LedSubscription, 'stored' | 'onFinishing' | 'isPinned'>[];
 }
 
 function stageOf(leader: Leader, { offset, time }: JobPlace): JobStage {
@@ -54,6 +54,7 @@ export function hostDeduplicator(leader: Leader, link: DedupeLink, log: (entry: 
       },
       commit: () => leader.commit(),
       confirmLeadership: async () => leader.isServingAll && leader.confirmLeadership(),
+      isPinned: ({ offset }) => leader.subscriptions().some((each) => each.isPinned(offset)),
       stages: (jobs) => {
         // An outcome enters the index when it is appended.
         if (!leader.isServingAll || !leader.flush()) return null;

@@ -415,8 +415,13 @@ export class LedSubscription implements Subscription {
     return this.policy.overflow === 'reject' && this.#machine.exceedsLimit(count, bytes);
   }
 
-  get hasWaitingConsumer(): boolean {
-    return this.#machine.hasWaitingConsumer;
+  get waitingRoom(): number {
+    return this.#machine.waitingRoom;
+  }
+
+  /** Whether its settlement waits for the outcome of a transaction. */
+  isPinned(offset: number): boolean {
+    return this.#machine.isPinned(offset);
   }
 
   /** Runs the timers and pushes messages. Returns the milliseconds until the next turn is needed. */

@@ -24,6 +24,7 @@ import { buildQueueControl, readQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { LedSubscription } from './led-subscription.ts';
+import { lengthDemand } from './length-demand.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
 import type { MessageCache } from './message-reader.ts';
@@ -290,25 +291,24 @@ export class QueuePartition implements QueueHooks {
     batch: Uint8Array,
     count: number,
     committer: number | null,
-    { isQueueCommit = false, mayOverfill = false }: BatchOrigin & { readonly internal: false },
+    { isQueueCommit = false }: BatchOrigin & { readonly internal: false },
   ): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
     const reserved = this.#reserved(committer, countsValues);
-    // A commit cannot be split to let a waiting consumer take a part. One that may overfill needs room only for what must wait.
-    const least = mayOverfill ? Math.max(1, delayedCount(batch, this.#options.clock.wallNow())) : count;
+    // Consumers that wait beside a full queue are not taking its messages, so one message always counts.
+    const least = isQueueCommit ? Math.max(1, delayedCount(batch, this.#options.clock.wallNow())) : count;
     // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
     const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
-        const isDraining = (isQueueCommit ? mayOverfill : reserved !== null) && subscription.hasWaitingConsumer;
-        const [open = 0, openBytes = 0] = isDraining ? [] : (reserved?.get(subscription) ?? []);
-        const counted = isDraining ? Math.min(least, added) : added;
+        const room = isQueueCommit || reserved !== null ? subscription.waitingRoom : 0;
+        const [open = 0, openBytes = 0] = reserved?.get(subscription) ?? [];
         // Messages that wait for the verdict on their ids are about to be ready.
-        const messages = counted + state.undecidedCount + open;
-        const bytes = addedBytes * (counted / added) + state.undecidedBytes(countsValues) + openBytes;
+        const pending = [open + state.undecidedCount, openBytes + state.undecidedBytes(countsValues)] as const;
+        const [messages, bytes] = lengthDemand(pending, [added, addedBytes], least, room);
         const leaving = state.count('forwarding');
         return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))

@@ -30,6 +30,7 @@ export interface PlannedBatch {
 export interface PlannedPart {
   readonly participant: Participant;
   readonly batches: PlannedBatch[];
+  /** For leaders of 0.4.0, which count waiting consumers only if it is set. */
   readonly mayOverfill: boolean;
   /** By group. */
   readonly settlements: Map<string, SettleRun[]>;

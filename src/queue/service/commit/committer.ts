@@ -5,6 +5,9 @@
  * transaction coordinator. Only this node asks for the commit, so a failure before that is certain to end in an abort.
  */
 import { buildBatch } from '../../../../storage/batch/index.ts';
+import { queueMode } from '../../../cluster/metadata/index.ts';
+import { isJobId, needsVerdict } from '../../../message/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { CommitProducer, QueueEngine } from '../../engine/index.ts';
 import type { MessageId } from '../messages.ts';
@@ -19,12 +22,14 @@ import type { PlannedPart } from './commit-plan.ts';
 import { defineCommitCalls } from './leader-commit.ts';
 import type { CommitCalls, TransactionRef } from './leader-commit.ts';
 import { aborted, unknownOutcome } from './types.ts';
-import type { Committed, TransactionPort } from './types.ts';
+import type { CommitIdentity, Committed, TransactionPort } from './types.ts';
 
 /** The coordinator aborts a transaction when it sees this node fenced, or its clock jumps. Neither is the client's fault. */
 const ATTEMPTS_MAX = 3;
 /** How long a refusal waits for the abort markers, after which its messages can be settled again. */
 const ABORT_WAIT_MS = 2000;
+/** Longer than a failover takes. */
+const VERDICTS_WAIT_MS = 10_000;
 const STOP_WAIT_MS = 5000;
 /** A large transaction gets a longer timeout. */
 const BYTES_PER_MS = 1000;
@@ -34,6 +39,7 @@ const EPOCH_MAX = 32_767;
 const COMMITTED = ok(null) as Committed;
 const INTERRUPTED = queueError('unavailable', 'the transaction timed out, or this node was fenced');
 const LOCK_LOST = queueError('stale', 'a message is no longer held: its lock has expired, or it is finished');
+const NOT_ONE_BATCH = queueError('too-large', 'a commit with a producer id must fit into one batch of one partition');
 
 export interface CommitterOptions {
   readonly router: Router;
@@ -45,6 +51,7 @@ export interface CommitterOptions {
 
 interface Attempt {
   readonly transaction: TransactionRef;
+  readonly identity: CommitIdentity | undefined;
   /** A call ended without a response and was repeated. */
   isRepeated: boolean;
   hasFailed: boolean;
@@ -75,7 +82,7 @@ export class Committer {
     this.#calls = defineCommitCalls(options.router, options.engine, options.transactions);
   }
 
-  /** @param mayOverfill its sends may exceed a length limit while a consumer is waiting */
+  /** @param mayOverfill see {@link PlannedPart} */
   plan(mayOverfill = false): CommitPlan {
     return new CommitPlan(this.#options.publisher, this.#options.router.context.clock.wallNow(), mayOverfill);
   }
@@ -111,16 +118,58 @@ export class Committer {
   }
 
   /** Needs feature level 4. */
-  async commit(plan: CommitPlan): Promise<Committed> {
+  async commit(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
+    const result = await this.#store(plan, identity);
+    if (result.kind === 'ok') await this.#untilVerdicts(plan, identity === undefined ? isJobId : needsVerdict);
+    return result;
+  }
+
+  /** The identity chooses the path, so that a repeat takes the same one even if the size of a batch has been changed. */
+  async #store(plan: CommitPlan, identity: CommitIdentity | undefined): Promise<Committed> {
     const [part, other] = plan.parts;
     if (part === undefined) return COMMITTED;
-    if (other === undefined && part.batches.length <= 1)
-      return (await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part);
+    const isOneAppend = other === undefined && part.batches.length <= 1;
+    if (identity === undefined)
+      return isOneAppend
+        ? ((await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part))
+        : this.#coordinate(plan);
+    if (isOneAppend && (identity.producerId !== null || part.batches.length === 0))
+      return this.#commitAlone(part, identity);
+    if (identity.producerId !== null) return aborted(NOT_ONE_BATCH);
+    return identity.isRepeat ? this.#repeat(plan, identity) : this.#coordinate(plan, identity);
+  }
+
+  async #repeat(plan: CommitPlan, identity: CommitIdentity): Promise<Committed> {
+    const wasCommitted = await this.#options.transactions().resolve(identity);
+    if (wasCommitted.kind === 'error') return unknownOutcome(wasCommitted);
+    const result = wasCommitted.value ? COMMITTED : await this.#coordinate(plan, identity);
+    return result.kind === 'error' && result.outcome === 'aborted' ? { ...result, isFinal: true } : result;
+  }
+
+  async #coordinate(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
-      const result = await this.#commitCoordinated(plan);
+      const result = await this.#commitCoordinated(plan, identity);
       if (result !== null) return result;
     }
     return aborted(INTERRUPTED);
+  }
+
+  /** A lookup or a send after the commit must find its ids taken. The commit holds even if this wait fails. */
+  async #untilVerdicts({ parts }: CommitPlan, isId: typeof isJobId): Promise<void> {
+    const { featureLevel, topicsById } = this.#options.router.context.image();
+    if (featureLevel < FeatureLevel.V5) return;
+    const calls = parts.flatMap((part) => {
+      const topic = topicsById.get(part.participant.topicId);
+      if (topic === undefined || topic.internal || queueMode(topic) === null) return [];
+      const last = part.batches.findLast(({ records }) => records.some(({ headers }) => headers?.some(isId)));
+      if (last === undefined) return [];
+      return this.#calls.verdicts(
+        targetOf(part),
+        last.base < 0 ? null : last.base + last.records.length,
+        VERDICTS_WAIT_MS,
+      );
+    });
+    await Promise.all(calls);
   }
 
   /**
@@ -141,11 +190,15 @@ export class Committer {
     return COMMITTED;
   }
 
-  async #commitAlone(part: PlannedPart): Promise<Committed> {
-    const attempt: Attempt = { transaction: null, isRepeated: false, hasFailed: false };
+  async #commitAlone(part: PlannedPart, identity?: CommitIdentity): Promise<Committed> {
+    const attempt: Attempt = { transaction: null, identity, isRepeated: false, hasFailed: false };
     let error: QueueError | null;
     if (part.batches.length === 0) error = await this.#settle(part, attempt);
-    else {
+    else if (identity !== undefined && identity.producerId !== null) {
+      const producer = { id: identity.producerId, epoch: identity.sequence };
+      error = await this.#append(part, producer, attempt);
+      if (error !== null && identity.isRepeat) return this.#refuseRepeat(part, producer, error);
+    } else {
       const producer = this.#producers.pop() ?? (await this.#newProducer());
       if (producer === null) return aborted(queueError('unavailable', 'no controller is reachable'));
       error = await this.#append(part, producer, attempt);
@@ -153,6 +206,15 @@ export class Committer {
     }
     if (error === null) return COMMITTED;
     return error.code === 'unavailable' || attempt.isRepeated ? unknownOutcome(error) : aborted(error);
+  }
+
+  /** The refusal is the outcome only once the earlier attempts, which may still be on their way, are fenced. */
+  async #refuseRepeat(part: PlannedPart, producer: CommitProducer, error: QueueError): Promise<Committed> {
+    const stored = await this.#calls.fence(targetOf(part), producer);
+    if (stored.kind === 'error') return unknownOutcome(error);
+    if (stored.value === null) return { ...aborted(error), isFinal: true };
+    for (const batch of part.batches) batch.base = stored.value;
+    return COMMITTED;
   }
 
   async #newProducer(): Promise<CommitProducer | null> {
@@ -167,16 +229,23 @@ export class Committer {
   }
 
   /** Null: the coordinator has aborted it. */
-  async #commitCoordinated({ parts, bytes }: CommitPlan): Promise<Committed | null> {
+  async #commitCoordinated({ parts, bytes }: CommitPlan, identity?: CommitIdentity): Promise<Committed | null> {
     const { router, transactions } = this.#options;
     const participants = parts.map(({ participant }) => participant);
-    const open = await transactions().begin(participants, REQUEST_TIMEOUT_MS + Math.ceil(bytes / BYTES_PER_MS));
-    if (open.kind === 'error') return aborted(open);
-    const { transactionalId, producer } = open.value;
-    const attempt: Attempt = { transaction: { transactionalId, producer }, isRepeated: false, hasFailed: false };
-    const error = await firstError(
-      parts.flatMap((part) => [this.#settle(part, attempt), this.#append(part, producer, attempt)]),
+    const open = await transactions().begin(
+      participants,
+      REQUEST_TIMEOUT_MS + Math.ceil(bytes / BYTES_PER_MS),
+      identity,
     );
+    if (open.kind === 'error') return open.code === 'conflict' ? unknownOutcome(open) : aborted(open);
+    const { transactionalId, producer } = open.value;
+    const attempt: Attempt = {
+      transaction: { transactionalId, producer },
+      identity,
+      isRepeated: false,
+      hasFailed: false,
+    };
+    const error = await this.#prepare(parts, producer, attempt);
     if (error === null) {
       const isCommitted = await open.value.end(true);
       if (isCommitted.kind === 'error') return unknownOutcome(isCommitted);
@@ -189,12 +258,32 @@ export class Committer {
     return error === INTERRUPTED ? null : aborted(error);
   }
 
+  /** Kafka's consumers read aborted records by default, so topics are written after the locks and lengths that may refuse. */
+  async #prepare(
+    parts: readonly PlannedPart[],
+    producer: CommitProducer,
+    attempt: Attempt,
+  ): Promise<QueueError | null> {
+    const { topicsById } = this.#options.router.context.image();
+    const appendTo = (mode: ReturnType<typeof queueMode>): Promise<QueueError | null>[] =>
+      parts.flatMap((part) => {
+        const topic = topicsById.get(part.participant.topicId);
+        return (topic === undefined ? 'queue' : queueMode(topic)) === mode ? this.#append(part, producer, attempt) : [];
+      });
+    return (
+      (await firstError([...parts.map((part) => this.#settle(part, attempt)), ...appendTo('queue')])) ??
+      (await firstError(appendTo('subscriptions'))) ??
+      firstError(appendTo(null))
+    );
+  }
+
   /** One batch at a time, because a partition accepts any sequence number from a producer that it does not know. */
   async #append(part: PlannedPart, producer: CommitProducer, attempt: Attempt): Promise<QueueError | null> {
     const { transaction } = attempt;
     const onRepeat = (): void => void (attempt.isRepeated = true);
     const isWhole = transaction === null && part.settlements.size > 0;
     const settles = isWhole ? { settlements: [...part.settlements], producer } : null;
+    const isRepeat = attempt.identity?.isRepeat === true;
     let sequence = 0;
     for (const planned of part.batches) {
       const { records, bytes } = planned;
@@ -202,7 +291,7 @@ export class Committer {
       const result = await this.#options.publisher.copies.run(bytes, false, async () => {
         if (attempt.hasFailed) return INTERRUPTED;
         const batch = buildBatch({ records, producer: sequenced, transactional: transaction !== null });
-        const request = { mayOverfill: part.mayOverfill, transaction, batch, settles };
+        const request = { mayOverfill: part.mayOverfill, isRepeat, transaction, batch, settles };
         return this.#calls.append(targetOf(part), request, REQUEST_TIMEOUT_MS, onRepeat);
       });
       if (result.kind === 'error') return result;
@@ -223,7 +312,8 @@ export class Committer {
     if (result.value === 'ok') return null;
     if (result.value === 'fenced') return INTERRUPTED;
     const onlyAcks = settlements.every(([, runs]) => runs.every(({ settlement }) => settlement.kind === 'ack'));
+    const isRepeated = attempt.isRepeated || attempt.identity?.isRepeat === true;
     // As with a plain ack whose response was lost: the messages are finished, and the commit asked for nothing else.
-    return transaction === null && attempt.isRepeated && onlyAcks && result.value === 'finished' ? null : LOCK_LOST;
+    return transaction === null && isRepeated && onlyAcks && result.value === 'finished' ? null : LOCK_LOST;
   }
 }

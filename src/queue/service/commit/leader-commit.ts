@@ -1,9 +1,10 @@
-/** What a partition's leader does for a commit: append a batch, and settle or prepare messages. Both calls tolerate repeats. */
+/** What a partition's leader does for a commit: append a batch, and settle or prepare messages. All calls tolerate repeats. */
+import { offset as toOffset } from '../../../../raft/index.ts';
 import type { Partition, ProduceOutcome } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { CommitProducer, GroupSettlements, Outcome, QueueEngine } from '../../engine/index.ts';
-import { defineOnLeader } from '../leader-calls.ts';
+import { defineOnLeader, LEADERSHIP_LOST } from '../leader-calls.ts';
 import { errorOfRefusal, PRODUCE_VERSION } from '../leader-publish.ts';
 import type { LeaderCall } from '../queue-service.ts';
 import type { Router } from '../relay/router.ts';
@@ -17,7 +18,10 @@ export type TransactionRef = { readonly transactionalId: string; readonly produc
 interface AppendRequest {
   readonly transaction: TransactionRef;
   readonly batch: Uint8Array;
+  /** Read only by leaders of 0.4.0. */
   readonly mayOverfill: boolean;
+  /** An earlier attempt of the commit may still reserve its room. */
+  readonly isRepeat?: boolean;
   /** The rest of a commit in one partition, and the producer of the batch. */
   readonly settles: { readonly settlements: GroupSettlements; readonly producer: CommitProducer } | null;
 }
@@ -29,6 +33,10 @@ export interface CommitCalls {
     { readonly transaction: TransactionRef; readonly settlements: GroupSettlements },
     Outcome | 'fenced'
   >;
+  /** The offset of the producer's batch. Null: it is not in the log, and can no longer be appended. Needs feature level 5. */
+  readonly fence: LeaderCall<CommitProducer, number | null>;
+  /** Waits for the verdicts on the ids below this offset, or with null below the log end. Needs feature level 5. */
+  readonly verdicts: LeaderCall<number | null, null>;
 }
 
 const ORIGIN = { internal: false, version: PRODUCE_VERSION, isVerified: true, isQueueCommit: true } as const;
@@ -46,11 +54,15 @@ function refuseLate({ producers }: Partition, { id, epoch }: CommitProducer): Re
   return (producers.state.get(id)?.producerEpoch ?? epoch) > epoch ? FENCED : null;
 }
 
+function hasOtherTransaction({ producers }: Partition, own: TransactionRef): boolean {
+  return [...producers.state.transactions.openProducers].some((id) => id !== own?.producer.id);
+}
+
 /** A repeated batch is recognized before the locks are checked, so it succeeds although its messages are settled. */
 function produce(
   partition: Partition,
   queues: QueueEngine,
-  { batch, settles, mayOverfill }: AppendRequest,
+  { batch, settles }: AppendRequest,
 ): Promise<ProduceOutcome | 'stale'> {
   return new Promise((resolve) => {
     let isStale = false;
@@ -60,10 +72,37 @@ function produce(
       isStale = result === 'stale';
       return typeof result === 'object' ? result : null;
     };
-    const origin = { ...ORIGIN, mayOverfill, propose: settles === null ? undefined : propose };
+    const origin = { ...ORIGIN, propose: settles === null ? undefined : propose };
     // The partition keeps and stamps its buffer, and this one may be sent again.
     partition.produce(Buffer.from(batch), 'all', origin, (outcome) => resolve(isStale ? 'stale' : outcome));
   });
+}
+
+/** A marker raises the epoch although no transaction is open. Its commit also proves that this log is current. */
+function fence(partition: Partition, { id, epoch }: CommitProducer): Promise<Result<number | null>> {
+  return new Promise((resolve) =>
+    partition.producers.whenSettled(() => {
+      if (!partition.producers.covers) return resolve(LOADING);
+      const known = partition.producers.state.get(id);
+      if (known !== null && known.openFrom !== null)
+        return resolve(queueError('invalid', `producer ${id} is in a transaction`));
+      const batch = known?.producerEpoch === epoch ? known.batches[0] : undefined;
+      if (batch !== undefined)
+        return partition.whenCommitted(toOffset(batch.end), (result) =>
+          resolve(result === 'reached' ? ok(batch.base) : LEADERSHIP_LOST),
+        );
+      const marker = {
+        producerId: id,
+        producerEpoch: epoch + 1,
+        committed: false,
+        coordinatorTerm: known?.coordinatorTerm ?? 0,
+      };
+      partition.writeMarker({ ...marker, transactionVersion: 2 }, (outcome) => {
+        if (outcome.kind === 'written') resolve(ok(null));
+        else resolve(outcome.kind === 'coordinator-fenced' ? LEADERSHIP_LOST : errorOfRefusal(outcome));
+      });
+    }),
+  );
 }
 
 export function defineCommitCalls(
@@ -86,8 +125,9 @@ export function defineCommitCalls(
       const outcome = await produce(partition, queues(), request);
       if (outcome === 'stale' || outcome.kind !== 'queue-full') return outcome;
       const subscriptions = queues().leader(partition)?.subscriptions() ?? [];
-      if (subscriptions.every((each) => each.holders().length === 0)) return outcome;
-      if (partition.logEnd > logEnd) [logEnd, stalledAt] = [partition.logEnd, clock.now() + STALL_MS];
+      const isReserved = request.isRepeat === true && hasOtherTransaction(partition, request.transaction);
+      if (!isReserved && subscriptions.every((each) => each.holders().length === 0)) return outcome;
+      if (isReserved || partition.logEnd > logEnd) [logEnd, stalledAt] = [partition.logEnd, clock.now() + STALL_MS];
       if (clock.now() >= Math.min(stalledAt, deadline)) return outcome;
       await sleep(clock, ROOM_POLL_MS);
       if (partition.leading === null) return { kind: 'not-leader', leader: null };
@@ -121,5 +161,17 @@ export function defineCommitCalls(
       return outcome === null ? BUSY : ok(outcome);
     },
   );
-  return { append, settle };
+  const verdicts: CommitCalls['verdicts'] = defineOnLeader(
+    leaders,
+    queues,
+    'commit-verdicts',
+    async (leader, offset) => {
+      // A deposed leader's log may end before the commit.
+      const isCurrent = offset === null ? await leader.confirmLeadership() : offset <= leader.partition.logEnd;
+      const end = offset ?? leader.partition.logEnd;
+      const isDecided = isCurrent && !leader.closed && (await leader.startDedupe().duplicates(end, end)) !== null;
+      return isDecided ? ok(null) : LEADERSHIP_LOST;
+    },
+  );
+  return { append, settle, verdicts, fence: leaders.define('commit-fence', fence) };
 }

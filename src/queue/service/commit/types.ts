@@ -11,7 +11,23 @@ export type CommitOutcome = 'aborted' | 'unknown' | 'partial';
 
 export type Committed<Value = null> =
   | { readonly kind: 'ok'; readonly value: Value }
-  | (QueueError & { readonly outcome: CommitOutcome });
+  /** `isFinal`: no earlier attempt with its identity was or will be applied. */
+  | (QueueError & { readonly outcome: CommitOutcome; readonly isFinal?: true });
+
+/** Lets a client repeat a commit on any node. Needs feature level 5. */
+export interface CommitIdentity {
+  /** Random. A session has one commit at a time. */
+  readonly session: string;
+  readonly sequence: number;
+  /** Rises with each request for this commit. */
+  readonly attempt: number;
+  /** An earlier attempt got no response. It had the same partitions, `producerId` and `coordinator`. */
+  readonly isRepeat: boolean;
+  /** The commit is one batch of this producer, with the epoch `sequence`. Null: its sends go through the coordinator. */
+  readonly producerId: number | null;
+  /** Modulo their count, the partition of `__transaction_state` that decides it. */
+  readonly coordinator: number;
+}
 
 export function aborted<Failure extends object>(error: Failure): Failure & { readonly outcome: 'aborted' } {
   return { ...error, outcome: 'aborted' };
@@ -34,6 +50,7 @@ export interface Enlisting {
 }
 
 export interface QueueTransaction {
+  readonly identity?: CommitIdentity | undefined;
   readonly sends: readonly (NewMessage & { readonly topic: string; readonly timestamp?: number })[];
   readonly settlements: readonly {
     readonly consumer?: Enlisting | undefined;
@@ -56,7 +73,14 @@ export interface OpenTransaction {
 }
 
 export interface TransactionPort {
-  begin(participants: readonly Participant[], timeoutMs: number): Promise<Result<OpenTransaction>>;
+  /** `conflict`: another attempt with this identity has committed or replaced it. */
+  begin(
+    participants: readonly Participant[],
+    timeoutMs: number,
+    identity?: CommitIdentity,
+  ): Promise<Result<OpenTransaction>>;
+  /** Whether an earlier attempt has committed. If none has, none can from now on. */
+  resolve(identity: CommitIdentity): Promise<Result<boolean>>;
   /** Whether the transaction is open and includes the partition. */
   verify(transactionalId: string, producer: CommitProducer, participant: Participant): Promise<Result<boolean>>;
 }

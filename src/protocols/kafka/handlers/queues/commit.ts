@@ -1,18 +1,36 @@
 /** QueueCommit: sends and acknowledgements that take effect together. */
+import { IMPORTED_PRODUCER_MIN } from '../../../../../storage/batch/index.ts';
 import { API_TABLE, errorCode, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
 import { REPORT_LIMITS } from '../../../../message/index.ts';
 import { aborted } from '../../../../queue/service/index.ts';
-import type { Consumer, Settlement } from '../../../../queue/service/index.ts';
+import type { CommitIdentity, Consumer, QueueError, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler, RequestContext } from '../../server/index.ts';
 import { checkedReport } from './job-reports.ts';
 import { NO_ERROR, outOfRange, sourceOf, statusOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
-type Ack = Decoded<typeof API_TABLE.queueCommit.schema.request>['acks'][number];
+type Request = Decoded<typeof API_TABLE.queueCommit.schema.request>;
+type Ack = Request['acks'][number];
 
 const ACK: Settlement = { kind: 'ack' };
+const SESSION_LENGTH_MAX = 64;
+const INT32_MAX = 2 ** 31 - 1;
+
+function identityOf({ session, sequence, attempt, isRepeat, producerId, coordinator }: Request): CommitIdentity {
+  return { session, sequence, attempt, isRepeat, producerId: producerId === -1 ? null : producerId, coordinator };
+}
+
+function invalidIdentity({ session, sequence, attempt, producerId, coordinator }: Request): QueueError | null {
+  return (
+    outOfRange('the length of the session', session.length, 0, SESSION_LENGTH_MAX) ??
+    outOfRange('sequence', sequence, 0, 32_766) ??
+    outOfRange('attempt', attempt, 0, INT32_MAX) ??
+    outOfRange('producerId', producerId, -1, IMPORTED_PRODUCER_MIN - 1) ??
+    outOfRange('coordinator', coordinator, 0, INT32_MAX)
+  );
+}
 
 export function commitHandler(
   broker: QueueBroker,
@@ -20,7 +38,8 @@ export function commitHandler(
 ): ApiHandler {
   return apiHandler(
     API_TABLE.queueCommit,
-    async ({ sends, acks }, context) => {
+    async (request, context) => {
+      const { sends, acks } = request;
       const reports = acks.map(({ report }) => report && checkedReport(report, ACK, context));
       const reportBytes = acks.reduce((sum, { report }) => sum + (report?.length ?? 0), 0);
       const refusal =
@@ -28,10 +47,12 @@ export function commitHandler(
         outOfRange('the number of acks', acks.length, 0, QUEUE_LIMITS.messages) ??
         reports.find((report) => report?.kind === 'error') ??
         outOfRange('the bytes of all results', reportBytes, 0, REPORT_LIMITS.request) ??
+        invalidIdentity(request) ??
         broker.serving.queueRefusal;
       const result =
         (refusal && aborted(refusal)) ??
         (await broker.queues.as(context.caller, 'QueueCommit').commit({
+          identity: request.session === '' ? undefined : identityOf(request),
           sends: sends.map(({ partition, timestamp, ...send }) => ({
             ...send,
             ...(partition !== -1 && { partition }),
@@ -50,15 +71,17 @@ export function commitHandler(
           })),
         }));
       if (result.kind === 'ok') return respond({ ...NO_ERROR, messages: result.value });
+      const isFinal = 'isFinal' in result;
       // REQUEST_TIMED_OUT is kept for an unknown outcome.
       if (result.code === 'unavailable' && result.outcome === 'aborted')
         return respond({
           errorCode: errorCode('COORDINATOR_NOT_AVAILABLE'),
           errorMessage: result.message,
           messages: [],
+          isFinal,
         });
       const missing = [...sends, ...acks].find(({ topic }) => !broker.image().topicsByName.has(topic));
-      return respond({ ...statusOf(broker, missing?.topic ?? null, result), messages: [] });
+      return respond({ ...statusOf(broker, missing?.topic ?? null, result), messages: [], isFinal });
     },
     { pipelined: true },
   );

@@ -1,0 +1,43 @@
+/** The sends of a transaction that the client leaves out, because plain sends would have dropped them as duplicates. */
+import { HEADERS, headerText } from '../../message/index.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import type { CommitAck } from '../queue/commit-call.ts';
+import type { DraftSend } from './atomic-draft.ts';
+import { jobHolding } from './dedupe-sender.ts';
+import { messageId } from './message.ts';
+
+const LOOKUPS_MAX = 256;
+
+/** Keeps the first send of each id. Left to the cluster, whichever partition claims the id first would win. */
+export function withoutRepeatedIds(sends: readonly DraftSend[]): readonly DraftSend[] {
+  const seen = new Set<string>();
+  return sends.filter(({ record: { topic, headers = [] }, isQueue }) => {
+    if (!isQueue || headers.some(({ key }) => key === HEADERS.debounce)) return true;
+    const header = headers.findLast(({ key }) => key === HEADERS.jobId || key === HEADERS.dedupeId);
+    if (!header?.value) return true;
+    const id = `${topic} ${header.key} ${Buffer.from(header.value).toString('latin1')}`;
+    const isFirst = !seen.has(id);
+    seen.add(id);
+    return isFirst;
+  });
+}
+
+/** Leaves out the jobs whose id belongs to an unfinished job that this transaction does not acknowledge. */
+export async function withoutHeldJobIds(
+  kafka: KafkaClient,
+  sends: readonly DraftSend[],
+  acks: readonly CommitAck[],
+): Promise<readonly DraftSend[]> {
+  const freed = new Set(
+    acks.map(({ source: { topic }, receipt: { partition, offset } }) => messageId({ topic, partition, offset })),
+  );
+  const isHeld = async ({ record: { topic, headers = [] }, isQueue }: DraftSend): Promise<boolean> => {
+    const jobId = isQueue ? headerText(headers, HEADERS.jobId) : null;
+    const holder = jobId === null ? null : await jobHolding(kafka, topic, jobId);
+    return holder !== null && !freed.has(messageId(holder));
+  };
+  const held: boolean[] = [];
+  while (held.length < sends.length)
+    held.push(...(await Promise.all(sends.slice(held.length, held.length + LOOKUPS_MAX).map(isHeld))));
+  return sends.filter((_send, at) => held[at] !== true);
+}

@@ -1,0 +1,135 @@
+/**
+ * The last commit of each client session, as records of `__transaction_state` (docs/internals/queue-transactions.md).
+ * It reflects what is appended, which may not be committed yet. Needs feature level 5.
+ */
+import { WireError } from '../../kafka-wire/index.ts';
+import type { DataSchema, Decoded, WireCodec } from '../../kafka-wire/index.ts';
+import type { CommitIdentity } from '../../queue/service/index.ts';
+import { encode, int16, recordBytes } from '../log/index.ts';
+import type { KeyValueRecord } from '../log/index.ts';
+
+/** Far from Kafka's key types. */
+const KEY_TYPE = 21_000;
+const KEPT_MS = 24 * 3_600_000;
+/** Of one partition. Beyond it, the session that has been idle longest is forgotten. */
+export const SESSIONS_MAX = 10_000;
+
+const KEY = {
+  name: 'CommitSessionKey',
+  versions: [0, 0],
+  flexible: null,
+  fields: { session: 'string' },
+} as const satisfies DataSchema;
+
+const VALUE = {
+  name: 'CommitSessionValue',
+  versions: [0, 0],
+  flexible: 0,
+  fields: {
+    sequence: 'int16',
+    /** Earlier attempts can no longer commit. */
+    attempt: 'int32',
+    /** The transactional id that has committed it, or null. */
+    committedBy: 'string?',
+    updatedAt: 'int64',
+  },
+} as const satisfies DataSchema;
+
+type LastCommit = Decoded<typeof VALUE.fields>;
+
+interface Entry extends LastCommit {
+  readonly bytes: number;
+  /** Written by this coordinator since its last expiry scan. */
+  isFresh: boolean;
+}
+
+export const isSessionRecord = ({ key }: KeyValueRecord): boolean => key.length >= 2 && int16(key) === KEY_TYPE;
+
+export class CommitSessions {
+  readonly #codec: WireCodec;
+  /** The least recently written first. */
+  readonly #entries = new Map<string, Entry>();
+  #liveBytes = 0;
+
+  constructor(codec: WireCodec) {
+    this.#codec = codec;
+  }
+
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  get liveBytes(): number {
+    return this.#liveBytes;
+  }
+
+  names(): string[] {
+    return [...this.#entries.keys()];
+  }
+
+  /** Returns why the record cannot be read, or null. */
+  apply(record: KeyValueRecord): string | null {
+    const { key, value } = record;
+    if (value !== null && value.length < 2) return 'a value without a version';
+    try {
+      const { session } = this.#codec.decodeData(KEY, 0, key, 2);
+      const last = value && this.#codec.decodeData(VALUE, int16(value), value, 2);
+      const bytes = last === null ? 0 : recordBytes(record);
+      this.#liveBytes += bytes - (this.#entries.get(session)?.bytes ?? 0);
+      this.#entries.delete(session);
+      if (last !== null) this.#entries.set(session, { ...last, bytes, isFresh: true });
+      return null;
+    } catch (error) {
+      if (error instanceof WireError) return error.message;
+      throw error;
+    }
+  }
+
+  record(session: string): KeyValueRecord | null {
+    const last = this.#entries.get(session);
+    return last === undefined ? null : this.#encode(session, last);
+  }
+
+  committedBy({ session, sequence }: CommitIdentity): string | null {
+    const last = this.#entries.get(session);
+    return last?.sequence === sequence ? last.committedBy : null;
+  }
+
+  /** False if the commit has happened, or its client has gone on to a later attempt or commit. */
+  mayCommit({ session, sequence, attempt }: CommitIdentity): boolean {
+    const last = this.#entries.get(session);
+    if (last === undefined || sequence > last.sequence) return true;
+    return sequence === last.sequence && last.committedBy === null && attempt >= last.attempt;
+  }
+
+  /** The records that make this attempt the session's last. */
+  update(
+    { session, sequence, attempt }: CommitIdentity,
+    committedBy: string | null,
+    wallNow: number,
+  ): KeyValueRecord[] {
+    const record = this.#encode(session, { sequence, attempt, committedBy, updatedAt: Math.floor(wallNow) });
+    if (this.size < SESSIONS_MAX || this.#entries.has(session)) return [record];
+    const [oldest = ''] = this.#entries.keys();
+    return [this.#encode(oldest, null), record];
+  }
+
+  onLoaded(): void {
+    for (const entry of this.#entries.values()) entry.isFresh = false;
+  }
+
+  /** The tombstones of one expiry scan. A fresh session survives it, in case the clock has just jumped. */
+  scan(wallNow: number): KeyValueRecord[] {
+    const tombstones: KeyValueRecord[] = [];
+    for (const [session, entry] of this.#entries) {
+      if (!entry.isFresh && entry.updatedAt + KEPT_MS <= wallNow) tombstones.push(this.#encode(session, null));
+      entry.isFresh = false;
+    }
+    return tombstones;
+  }
+
+  #encode(session: string, last: LastCommit | null): KeyValueRecord {
+    const codec = this.#codec;
+    return { key: encode(codec, KEY_TYPE, KEY, 0, { session }), value: last && encode(codec, 0, VALUE, 0, last) };
+  }
+}
