@@ -13,6 +13,7 @@
  *   simulation   test/simulation/**      whole clusters under virtual time
  *   campaigns    listed below            long simulations, the fuzzer, and the chaos suite's own tests that run whole clusters
  *   drills       listed below            the slow tests on real processes: released data, recovery procedures, faults
+ *   pairs        test/pairs/**           generated programs that run in two ways; `PROGRAMS` sets their number
  *   package      test/package/**         the tarball
  *
  * CI adds:
@@ -79,6 +80,7 @@ const drills = [
   // These need `npm run drivers:install`.
   'test/e2e/{platformatic,refusals,transactions}.test.ts',
 ];
+const pairs = ['test/pairs/**/*.test.ts'];
 const tarball = ['test/package/**/*.test.ts'];
 const campaigns = [
   'test/simulation/campaign.test.ts',
@@ -118,7 +120,16 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...scripts, ...tools, ...properties, ...simulation, ...processes, ...tarball, ...campaigns],
+          exclude: [
+            ...scripts,
+            ...tools,
+            ...properties,
+            ...simulation,
+            ...processes,
+            ...tarball,
+            ...campaigns,
+            ...pairs,
+          ],
           ...shared,
         },
       },
@@ -147,6 +158,7 @@ export default defineConfig({
       { test: { name: 'drills', include: drills, ...real, maxConcurrency: 2, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'package', include: tarball, exclude: campaigns, ...real, testTimeout: 240_000 } },
+      { test: { name: 'pairs', include: pairs, ...shared, hookTimeout: 120_000, testTimeout: 240_000 } },
       { test: { name: 'campaigns', include: campaigns, ...shared, testTimeout: 240_000 } },
     ].map(({ test }) => ({
       plugins: [importFromDrivers, ...(usesBuild ? [importFromBuild] : [])],

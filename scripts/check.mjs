@@ -57,7 +57,7 @@ const slowStage = [
     tests('drills'),
     online(tests('package')),
   ],
-  [background(tests('simulation', 'campaigns'))],
+  [background(tests('simulation', 'campaigns', 'pairs'))],
   [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'))],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };

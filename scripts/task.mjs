@@ -53,6 +53,7 @@ const TASKS = {
   'mirror:speed': ['bin', 'bench/mirror.ts', "compare a mirror's speed with a producer's"],
   'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
   'openwire:speed': ['bin', 'bench/openwire.ts', 'compare JMS messages a second with ActiveMQ'],
+  pairs: ['all', 'test/e2e/run-pairs.ts', 'run 1,000 generated programs in two ways each, and compare'],
   platform: ['none', 'test/e2e/platform/main.ts', 'install the tarball and use it with any Node, also under Wine'],
   'replace-nodes': ['bin', 'test/e2e/operations/replace-nodes.ts', 'replace three real nodes under load'],
   saturation: ['bin', 'bench/saturation.ts', 'write beside busy processes and expect no leader change'],

@@ -106,9 +106,9 @@ class CallerFaults {
     queues.settle = (source, receipt, settlement) =>
       this.#settle({ ...receipt, source }, settlement, (how) => settle(source, receipt, how), null);
     const commit = queues.commit.bind(queues);
-    queues.commit = async ({ sends, settlements }) => {
+    queues.commit = async ({ sends, settlements, identity }) => {
       if (settlements.some(({ receipt }) => this.#isExpired(receipt))) return aborted(EXPIRED);
-      return commit({ sends, settlements: settlements.map((each) => this.#inCommit(each, sends)) });
+      return commit({ sends, identity, settlements: settlements.map((each) => this.#inCommit(each, sends)) });
     };
     queues.consume = (options) => {
       const started = consume(this.#withExpiry(options, expire));

@@ -37,7 +37,7 @@ it.each(PATHS)('%s recognizes a repeat after a restart, and fences what it has r
   const { cluster, queues, run, attempt, commit, expectReady } = await start(1, topics, id);
   expect(await run(attempt(0))).toBe('NONE');
   await run(commit());
-  cluster.kill(1);
+  await cluster.kill(1);
   await cluster.start(1);
   await cluster.pass(3000);
   expect(await run(attempt(1))).toBe('NONE');
@@ -75,7 +75,7 @@ it.each(PATHS)('a commit by %s outlasts a paused node, which adds nothing when i
   const { cluster, run, commit, expectReady } = await start(3, topics);
   await run(commit());
   const leader = cluster.leader('a', 0);
-  cluster.pause(leader);
+  await cluster.pause(leader);
   await run(commit());
   await expectReady(2);
   for (const name of topics)
@@ -85,7 +85,7 @@ it.each(PATHS)('a commit by %s outlasts a paused node, which adds nothing when i
         .queue(name)
         .then((queue) => queue.purge()),
     );
-  cluster.resume(leader);
+  await cluster.resume(leader);
   await cluster.pass(5000);
   await expectReady(0);
 });

@@ -32,6 +32,8 @@ export type Mover = (context: ScenarioContext, user: User, bank: Bank) => Promis
 
 export class Bank {
   readonly source: TrackedQueue;
+  /** The cluster began at feature level 5, so a client can repeat any commit. */
+  readonly hasIdentities: boolean;
   readonly #context: ScenarioContext;
   readonly #accounts: Accounts;
   /** A node that restarts has an old level until it has caught up, which excuses nothing in such a cluster. */
@@ -42,6 +44,9 @@ export class Bank {
     this.#context = context;
     this.#accounts = accounts;
     this.#beganAtomic = this.isAtomic;
+    this.hasIdentities = context.stage.cluster
+      .nodes()
+      .every(({ node }) => node.image().featureLevel >= FeatureLevel.V5);
   }
 
   /** Whether every node that could get a commit now knows of feature level 4. */

@@ -8,6 +8,7 @@ import { optionHeadersOf } from '../programs/index.ts';
 import type { ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
 import type { Bank, CommitOutcome, Mover, Output } from './bank.ts';
+import { losingCommits } from './lost-responses.ts';
 
 const WORKER_LOCK_MS = 3000;
 const SHORT_LOCK_MS = 150;
@@ -90,8 +91,9 @@ class NativeMover {
 
 export const moveNatively: Mover = async (context, user, bank) => {
   while (!bank.isAtomic) await user.sleep(250);
+  const ports = losingCommits(user.ports, () => bank.hasIdentities && context.isBusy() && user.oneIn(6));
   for (;;) {
-    const { client, kafka } = connectNatively(context, user);
+    const { client, kafka } = connectNatively(context, user, ports);
     const mover = new NativeMover(context, user, bank, client);
     await (user.oneIn(2) ? mover.receive() : mover.work());
     mover.isClosed = true;

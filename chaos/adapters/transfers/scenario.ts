@@ -15,6 +15,7 @@ import type { Scenario, ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
 import { Bank } from './bank.ts';
 import type { Mover } from './bank.ts';
+import { startChains } from './chains.ts';
 import { moveNatively } from './native-mover.ts';
 import { moveOverOpenWire } from './openwire-mover.ts';
 import { moveOverAmqp, moveOverStomp } from './wire-movers.ts';
@@ -108,6 +109,7 @@ export const transfers: Scenario = {
     if (trouble === 'purged') purgeOnce(context, random.below(2) === 0 ? source : credits);
     const hazards = [await fullQueues(context), ...(trouble === 'deleted' ? [[deletedQueue(context)]] : [])] as const;
     const bank = new Bank(context, { source, debits, credits, events, hazards });
+    await startChains(context, bank);
     startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
     context.task('burster', (user) => feedBursts(context, user, source));
     for (const [protocol, move] of Object.entries(MOVERS)) context.spawn(protocol, (user) => move(context, user, bank));

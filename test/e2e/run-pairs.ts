@@ -1,0 +1,6 @@
+/** `npm run task -- pairs [FILTER]`: runs 1,000 generated programs of each pair, or as many as `PROGRAMS` says. */
+import { spawnSync } from 'node:child_process';
+
+const args = ['node_modules/vitest/vitest.mjs', 'run', '--project', 'pairs', ...process.argv.slice(2)];
+const env = { PROGRAMS: '1000', TEST_BUILD: '1', ...process.env };
+process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit', env }).status ?? 1;

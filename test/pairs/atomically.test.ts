@@ -1,0 +1,162 @@
+/**
+ * Generated programs run twice on a virtual cluster: with `atomically`, over a network that loses responses, and with plain calls.
+ * After each step both must have the same jobs, ids, results and events. If a plain call fails, the commit must have changed nothing.
+ */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { losingCommits } from '../../chaos/adapters/transfers/lost-responses.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import { KafkaClient, openClient } from '../../src/client/index.ts';
+import type { Client, QueueMessage } from '../../src/client/index.ts';
+import type { Queue } from '../../src/client/api/queue-types.ts';
+import { SEED } from '../seed.ts';
+
+const PROGRAMS = Number(process.env['PROGRAMS'] ?? 5);
+const PER_CLUSTER = 10;
+const JOB_IDS = ['x', 'y'];
+
+const anyKey = fc.constantFrom('a', 'b', 'c', 'd');
+const anyQueue = fc.constantFrom(0, 0, 1);
+const anySend = fc.record({
+  queue: anyQueue,
+  key: anyKey,
+  id: fc.constantFrom<object>({}, ...JOB_IDS.map((jobId) => ({ jobId })), { dedupeId: 'x' }),
+  more: fc.constantFrom<object>({}, {}, {}, { delay: '1h' }, { priority: 3 }, { headers: { h: 'v' } }),
+});
+const anyStep = fc.record({
+  /** Whether it first receives all ready jobs. */
+  receives: fc.constantFrom(true, true, false),
+  acks: fc.nat(3),
+  sends: fc.array(anySend, { maxLength: 4 }),
+  events: fc.constantFrom(0, 0, 0, 1, 2),
+  losses: fc.constantFrom(0, 0, 1, 2),
+});
+const anyPolicy = fc.record(
+  { partitions: fc.integer({ min: 1, max: 3 }), maxLength: fc.constantFrom(1, 2, 3, 6) },
+  { requiredKeys: ['partitions'] },
+);
+const anyProgram = fc.record({
+  policies: fc.tuple(anyPolicy, anyPolicy),
+  steps: fc.array(anyStep, { minLength: 3, maxLength: 6 }),
+});
+
+type Program = typeof anyProgram extends fc.Arbitrary<infer Value> ? Value : never;
+type Step = Program['steps'][number];
+
+/** One side of the pair, with queues and a topic of its own. */
+class Side {
+  readonly #client: Client;
+  readonly #queues: readonly Queue[];
+  readonly #topic: string;
+  readonly #held: QueueMessage[] = [];
+
+  constructor(client: Client, queues: readonly Queue[], topic: string) {
+    [this.#client, this.#queues, this.#topic] = [client, queues, topic];
+  }
+
+  static async open(client: Client, name: string, { policies }: Program, topic: string): Promise<Side> {
+    const queues = policies.map((policy, at) => client.queue(`${name}-${at}`, { ...policy, keepResults: '1h' }));
+    return new Side(client, await Promise.all(queues), topic);
+  }
+
+  async receive(): Promise<void> {
+    for (const queue of this.#queues) this.#held.push(...(await queue.receive({ max: 100, wait: 0, lock: '1h' })));
+    this.#held.sort((left, right) => (left.text() < right.text() ? -1 : 1));
+  }
+
+  async plainly({ acks, sends, events }: Step, name: string): Promise<void> {
+    for (const job of this.#held.splice(0, acks)) await job.ack({ result: name });
+    for (const [at, { queue, key, id, more }] of sends.entries())
+      await this.#queues[queue].send(`${name}.${at}`, { key, ...id, ...more });
+    for (let at = 0; at < events; at += 1) await this.#client.produce(this.#topic, `${name}.${at}`);
+  }
+
+  /** In the opposite order of kinds, which must not matter. */
+  atomically({ acks, sends, events }: Step, name: string): Promise<void> {
+    return this.#client.atomically((tx) => {
+      for (let at = 0; at < events; at += 1) tx.produce(this.#topic, `${name}.${at}`);
+      for (const [at, { queue, key, id, more }] of sends.entries())
+        tx.send(this.#queues[queue], `${name}.${at}`, { key, ...id, ...more });
+      for (const job of this.#held.splice(0, acks)) tx.ack(job, { result: name });
+    });
+  }
+
+  state(): Promise<unknown> {
+    return Promise.all(this.#queues.map(stateOf));
+  }
+}
+
+async function stateOf(queue: Queue): Promise<unknown> {
+  const [jobs, counts, ...found] = await Promise.all([
+    queue.peek({ max: 100 }),
+    queue.counts(),
+    ...JOB_IDS.map((jobId) => queue.get({ jobId })),
+  ]);
+  return {
+    counts,
+    ids: found.map((job) => job && [job.state, job.message?.text(), job.result]),
+    jobs: jobs
+      .toSorted((left, right) => left.partition - right.partition || left.offset - right.offset)
+      .map((job) => [job.partition, job.text(), job.state, job.priority, job.jobId, job.attempts, job.headers['h']]),
+  };
+}
+
+/** A full queue refuses a plain send before it looks at its `dedupeId`. A commit leaves its own repeats out, so it may fit. */
+function withoutRepeatedDedupeIds(step: Step, { policies }: Program): Step {
+  const isRepeat = ({ queue, id }: Step['sends'][number], at: number): boolean =>
+    'dedupeId' in id && step.sends.slice(0, at).some((other) => other.queue === queue && other.id === id);
+  return {
+    ...step,
+    sends: step.sends.filter((send, at) => !('maxLength' in policies[send.queue] && isRepeat(send, at))),
+  };
+}
+
+const failureOf = (call: Promise<void>) =>
+  call.then(
+    () => null,
+    (error) => error,
+  );
+
+const programs = fc.sample(anyProgram, { seed: SEED, numRuns: PROGRAMS });
+const firsts = Array.from({ length: Math.ceil(PROGRAMS / PER_CLUSTER) }, (_, at) => at * PER_CLUSTER);
+
+it.each(firsts)('atomically does what its calls would do, or nothing: programs from %i', async (first) => {
+  const settings = { 'transaction.state.log.num.partitions': 3 };
+  const cluster = await startCluster({ clock: 'virtual', seed: SEED + first, settings });
+  let losses = 0;
+  const kafka = cluster.client();
+  const bootstrap = [...(await cluster.until(kafka.refresh([]))).brokers.values()];
+  const ports = losingCommits(kafka.ports, () => (losses -= 1) >= 0);
+  const client = openClient(new KafkaClient(ports, { bootstrap, clientId: 'pair' }), () => undefined);
+
+  const play = async (program: Program, number: number): Promise<void> => {
+    const sides = ['plain', 'atomic'].map((kind) => Side.open(client, `${kind}-${number}`, program, kind));
+    const [plain, atomic] = await Promise.all(sides);
+    for (const [at, drawn] of program.steps.entries()) {
+      const [step, name] = [withoutRepeatedDedupeIds(drawn, program), `${number}.${at}`];
+      const where = `step ${name} of ${JSON.stringify(program)}`;
+      if (step.receives && at > 0) await Promise.all([plain.receive(), atomic.receive()]);
+      const refusal = await failureOf(plain.plainly(step, name));
+      const expected = await (refusal === null ? plain : atomic).state();
+      losses = step.losses;
+      const error = await failureOf(atomic.atomically(step, name));
+      expect(error && [error.outcome, error.code], where).toEqual(refusal && ['aborted', refusal.code]);
+      expect(await atomic.state(), where).toEqual(expected);
+      // The plain calls have been applied in part.
+      if (refusal !== null) return;
+    }
+  };
+  const eventsOf = async (topic: string): Promise<string[]> => {
+    const events: string[] = [];
+    await client.produce(topic, 'end');
+    await new Promise((done, fail) => {
+      const onEvent = (event) => (event.text() === 'end' ? done(null) : void events.push(event.text()));
+      client.consume(topic, onEvent, { from: 'earliest' }).catch(fail);
+    });
+    return events;
+  };
+  for (const [at, program] of programs.slice(first, first + PER_CLUSTER).entries())
+    await cluster.until(play(program, first + at));
+  expect(await cluster.until(eventsOf('atomic'))).toEqual(await cluster.until(eventsOf('plain')));
+  cluster.close();
+});
