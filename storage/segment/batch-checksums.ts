@@ -10,6 +10,7 @@
 import type { Offset } from '../../raft/index.ts';
 import type { Disk } from '../disk.ts';
 import type { BatchHeader } from './batch-header.ts';
+import { orDamage } from './damage.ts';
 import { FileWindow } from './file-window.ts';
 import { segmentFileName } from './segment-name.ts';
 
@@ -58,12 +59,25 @@ export class BatchChecksums {
   async save(disk: Disk, formatVersion: number, suffix = ''): Promise<boolean> {
     if (formatVersion < CHECKSUMS_FORMAT) this.#unsaved = [];
     if (!this.hasUnsaved) return false;
+    const path = `${this.path}${suffix}`;
+    const first = await this.#append(disk, path);
+    if (typeof first === 'boolean') return first;
+    // An append reads the file's last block. A bad sector there would fail the log again after every reopening.
+    await disk.removeFile(path);
+    const second = await this.#append(disk, path);
+    if (typeof second === 'boolean') return second;
+    throw second;
+  }
+
+  /** Resolves to whether the file is new, or to the I/O error of the write. */
+  async #append(disk: Disk, path: string): Promise<boolean | Error> {
     const bytes = this.#encodeUnsaved();
-    const file = await disk.open(`${this.path}${suffix}`, 'create');
+    const file = await disk.open(path, 'create');
     try {
       if (this.#isNew) await file.truncate(0);
       const size = await file.size();
-      await file.write([bytes], size - (size % ENTRY_BYTES));
+      const error = await orDamage(Promise.resolve(file.write([bytes], size - (size % ENTRY_BYTES))));
+      if (error instanceof Error) return error;
       await file.datasync();
       this.#unsaved = this.#unsaved.slice(bytes.length / FIELD_BYTES);
       this.#isNew = false;

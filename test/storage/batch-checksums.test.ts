@@ -1,6 +1,7 @@
 /** The last copy of a batch in a compacted log, amid damage and with no peer that can vouch for it. */
 import { describe, expect, it } from 'vitest';
 import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
+import { dumpFiles } from '../../src/cli/log-dump/index.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { Copy, healAll } from './repair-rig.ts';
 
@@ -68,4 +69,38 @@ it('has one file per segment, which shrinks and goes with it', async () => {
   await copy.restart();
   expect(copy.segments).toHaveLength(1);
   expect(filesOf(copy)).toEqual(copy.segments.map((path) => path.replace(/log$/, 'checksums')));
+});
+
+it.each([
+  ['write', 'io', 1, 2],
+  ['write', 'full', Infinity, 4],
+] as const)('keeps the log online if a %s of the file fails (%s)', async (operation, error, times, entries) => {
+  const [copy] = await Copy.many(1, BATCHES.slice(0, 2), SETTINGS);
+  await copy.restart();
+  const mend = copy.disk.inject({ operation, error, times, path: '.checksums' });
+  for (const batch of BATCHES.slice(2, 4)) {
+    await copy.persist(copy.log, { append: [batch] });
+    await copy.run(copy.store.checkpoint());
+    expect(copy.log.failure).toBeNull();
+    mend();
+  }
+  expect(copy.disk.cachedBytes(filesOf(copy)[0])).toHaveLength(12 * entries);
+});
+
+it('fails the log if a new file cannot be written either', async () => {
+  const [copy] = await Copy.many(1, BATCHES, SETTINGS);
+  copy.disk.inject({ operation: 'write', times: Infinity, path: '.checksums' });
+  await copy.run(copy.store.checkpoint());
+  expect(copy.log.failure?.kind).toBe('disk');
+});
+
+it('is read by a dump of the whole directory', async () => {
+  const [copy] = await Copy.many(1, BATCHES, SETTINGS);
+  await copy.restart();
+  const paths = copy.disk.paths().filter((path) => path.includes('/topic-a'));
+  const options = { output: 'jsonl', records: false, disk: copy.log.set.ports.disk } as const;
+  const lines = [];
+  expect(await copy.run(dumpFiles(paths, options, (line) => lines.push(JSON.parse(line))))).toBe(0);
+  const crcs = (kind) => lines.filter((line) => line.kind === kind).map(({ baseOffset, crc }) => [baseOffset, crc]);
+  expect(crcs('checksum-entry')).toEqual(crcs('batch'));
 });

@@ -12,7 +12,14 @@ import { printLine } from './fact.ts';
 import type { DumpOutput, Tell } from './fact.ts';
 import { baseOffsetOf, decoderOf, fileKindOf, KNOWN_NAMES } from './file-kind.ts';
 import type { FileKind, RecordDecoder } from './file-kind.ts';
-import { damageOf, dumpCheckpoint, dumpOffsetIndex, dumpTimeIndex, dumpTransactionIndex } from './index-dump.ts';
+import {
+  damageOf,
+  dumpCheckpoint,
+  dumpChecksums,
+  dumpOffsetIndex,
+  dumpTimeIndex,
+  dumpTransactionIndex,
+} from './index-dump.ts';
 import { dumpJournal } from './journal-dump.ts';
 import { SegmentDump } from './segment-dump.ts';
 import { dumpMetadataSnapshot, dumpProducerSnapshot } from './snapshot-dump.ts';
@@ -45,6 +52,8 @@ async function dumpFile(path: string, kind: FileKind, options: DumpOptions, tell
         return await dumpOffsetIndex(disk, path, await source.all(), tell);
       case 'time-index':
         return dumpTimeIndex(path, await source.all(), tell);
+      case 'checksums':
+        return dumpChecksums(path, await source.all(), tell);
       case 'transaction-index':
         return dumpTransactionIndex(await source.all(), tell);
       case 'term-checkpoint':

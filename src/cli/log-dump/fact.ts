@@ -17,6 +17,7 @@ export type FactKind =
   | 'record'
   | 'offset-entry'
   | 'time-entry'
+  | 'checksum-entry'
   | 'aborted-transaction'
   | 'term-start'
   | 'checkpoint'

@@ -9,6 +9,7 @@ export type FileKind =
   | 'segment'
   | 'offset-index'
   | 'time-index'
+  | 'checksums'
   | 'transaction-index'
   | 'term-checkpoint'
   | 'offset-checkpoint'
@@ -24,6 +25,7 @@ const BY_NAME: readonly (readonly [pattern: RegExp, kind: FileKind])[] = [
   [/^\d{20}-\d{10}\.checkpoint$/, 'segment'],
   [/^\d{20}\.index$/, 'offset-index'],
   [/^\d{20}\.timeindex$/, 'time-index'],
+  [/^\d{20}\.checksums(\.cleaned)?$/, 'checksums'],
   [/^\d{20}\.txnindex$/, 'transaction-index'],
   [/^\d{20}\.snapshot$/, 'producer-snapshot'],
   [/^\d{20}-\d{10}\.snapshot$/, 'metadata-snapshot'],
@@ -46,7 +48,8 @@ export function fileKindOf(path: string): FileKind | null {
 
 /** The names that are understood, for a complaint. */
 export const KNOWN_NAMES =
-  '<20 digits>.log, .index, .timeindex, .txnindex or .snapshot, <end>-<term>.snapshot, leader-epoch-checkpoint, *-offset-checkpoint, *.journal';
+  '<20 digits>.log, .index, .timeindex, .checksums, .txnindex or .snapshot, <end>-<term>.snapshot, ' +
+  'leader-epoch-checkpoint, *-offset-checkpoint, *.journal';
 
 /** The decoder that the file's directory asks for. */
 export function decoderOf(path: string): RecordDecoder {
