@@ -104,3 +104,16 @@ it('stores reassignments in records and snapshots', () => {
   for (const record of scene.records.slice(-2)) expect(decodeRecord(encodeRecord(record)).record).toEqual(record);
   expect(decodeImage(encodeImage(scene.image)).image).toEqual(scene.image);
 });
+
+it("refuses a node's request that an operator's or a new topic has overtaken", () => {
+  const scene = sceneWith();
+  const { topicId, version } = scene.partition('t');
+  const reorder = (expected) =>
+    scene.run({ ...request(null), partitions: [{ topic: 't', partition: 0, replicas: [2, 1, 3], expected }] })[0];
+  expect(reorder({ topicId: 'deleted', version }).refusal.reason).toBe('stale-version');
+  scene.run(request([4, 2, 3]));
+  expect(reorder({ topicId, version }).refusal.reason).toBe('stale-version');
+  expect(scene.partition('t').replicas).toEqual([4, 2, 3, 1]);
+  reorder({ topicId, version: scene.partition('t').version });
+  expect(scene.partition('t').replicas).toEqual([2, 1, 3]);
+});
