@@ -70,6 +70,11 @@ export interface LogIntegrity {
   /** Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss. */
   narrow(mayGuess?: boolean): Promise<void>;
   /**
+   * Recovers the intact batches inside a compacted log's holes without a donor. Only for an accepted loss: it rewrites the segment,
+   * which a saved copy of the file then no longer matches.
+   */
+  salvage(): Promise<void>;
+  /**
    * Durably replaces the range, damaged or not, by `batches`, which must cover it exactly and have the log's terms. Empty batches are
    * split where segments meet. The old bytes go to the quarantine, and states saved above the range's base are dropped.
    * Does nothing where the batches are in place already.

@@ -22,6 +22,8 @@ export interface QueueHooks {
   waitsAt(range: { readonly base: number; readonly end: number }): boolean;
   /** Commits again what outlives retention, as far as the index has it: a gap below `end` will rebuild the index. False: not now. */
   repeatState(end: number): Promise<boolean>;
+  /** A serving leader appends its schedules again. Not its ids, which would keep a lost job from being sent again. */
+  repeatSchedules(): void;
   /** The log has a gap here, which may be newer than the index. */
   onGap(range: { readonly base: number; readonly end: number }): void;
   /** Records were replaced by others, none of them below `from`. */

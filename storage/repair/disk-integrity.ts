@@ -61,6 +61,13 @@ export class DiskIntegrity implements LogIntegrity {
     });
   }
 
+  salvage(): Promise<void> {
+    const work = async (): Promise<void> => {
+      if (this.#target.log.set.hasGaps) for (const { base } of this.#damagedSegments()) await this.#useBuried(base, []);
+    };
+    return this.#changes.run(() => this.#guarded(work));
+  }
+
   replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void> {
     return this.#changes.run(() => this.#guarded(() => replaceRange(this.#target, range, batches)));
   }

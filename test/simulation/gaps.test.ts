@@ -1,5 +1,6 @@
 /** `partition recover` on topics: only what has no good copy is lost, and all replicas end with the same batches. */
 import { describe, expect, it } from 'vitest';
+import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { GroupAdmin, Producer, TransactionalProducer } from '../../src/client/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
@@ -325,3 +326,17 @@ describe.each([
       expect(await values(stage)).toBe(restart ? 'b' : 'ab');
     }));
 });
+
+it('keeps the batches buried between two destroyed ones in the only replica of a compacted topic', () =>
+  tell(ONE, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { configs: { 'cleanup.policy': 'compact' } });
+    const at = await write(stage, 'abcdefg');
+    await cluster.wait(cluster.stop(1));
+    for (const { baseOffset, path, position, size } of storedBatches(stage, 1, 't'))
+      if ([at.b, at.e].includes(baseOffset))
+        overwriteAtRest(cluster.machine(1).disk, path, position, Buffer.alloc(size, 7));
+    await startAgain(stage, 't');
+    await accept(stage, 't');
+    expect(await values(stage)).toBe('acdfg');
+  }));

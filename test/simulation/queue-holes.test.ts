@@ -323,3 +323,15 @@ it('rebuilds no index for a new subscription while a later hole would stop it', 
     target.mockReturnValue(at.c + 1);
     await run(late);
   }));
+
+it.each(['queue', 'fanout'])('an accepted loss keeps a schedule that the leader of a %s is running', (kind) =>
+  withMessages(kind, {}, {}, async ({ stage, run, sender, receiver, partition, letters }) => {
+    const { logEnd } = partition();
+    await run(sender.schedule('yearly', '@yearly', 'tick'));
+    await run(sender.send('d'.padEnd(20_000)));
+    await spoil(stage, 'q', [logEnd]);
+    await accept(stage, 'q');
+    expect(await run(sender.schedules())).toMatchObject([{ name: 'yearly' }]);
+    expect(await letters(receiver)).toBe('abcd');
+  }),
+);

@@ -173,6 +173,7 @@ export class GapRecovery {
     if ((await release?.confirm(plan)) === false)
       return refused(503, 'an index may hold the last copy of the damaged range, or the range is still needed');
     if (partition.leading?.term !== term) return changed();
+    if (release === undefined) partition.queueHooks?.repeatSchedules();
     return this.#giveUp(partition, term, followers, plan, loss, release);
   }
 
@@ -203,6 +204,8 @@ export class GapRecovery {
     if (log.integrity.holes.length === 0) return { holes: [], unasked: [] };
     for (const node of replicas)
       if (!unasked.has(node) && (await rpc.call(node, NARROW, request)).value !== true) unasked.add(node);
+    const isAlone = replicas.every((node) => node === self.node || unasked.has(node));
+    if (isAlone && request.isDryRun !== true) await log.integrity.salvage();
     const tried = log.integrity.holes;
     const repair = await repairs.repairNow(group);
     if (repair.error !== null) return refused(503, `the repair failed, so nothing was given up: ${repair.error}`);

@@ -36,7 +36,7 @@ import { PublishGate } from './publish-gate.ts';
 import { coversRange, isUnaffected, needsSalvage, salvagedNote } from './queue-gaps.ts';
 import type { GapRange } from './queue-gaps.ts';
 import { Reclaimer } from './reclaimer.ts';
-import { SCHEDULE_NOTE } from './schedule-notes.ts';
+import { LAST_RUN_NOTE, SCHEDULE_NOTE } from './schedule-notes.ts';
 import { endsUnsealed } from './seal.ts';
 
 const READ_BYTES = byteCount(512 << 10);
@@ -233,6 +233,17 @@ export class QueuePartition implements QueueHooks {
     const { state } = this;
     const hasSchedules = [...(state?.notes.keys() ?? [])].some((key) => key.startsWith(SCHEDULE_NOTE));
     return Promise.resolve(this.#waitsAtHole() && state?.dedupe === null && !hasSchedules);
+  }
+
+  repeatSchedules(): void {
+    this.#guard(() => {
+      this.#follow();
+      const leader = this.#leader;
+      if (leader === null || leader.seal !== null || leader.applied < this.#partition.logEnd) return;
+      for (const [key, value] of [...leader.notes])
+        if (key.startsWith(SCHEDULE_NOTE) || key.startsWith(LAST_RUN_NOTE)) leader.putNote(key, value);
+      leader.flush();
+    });
   }
 
   onGap({ base, end }: GapRange): void {
