@@ -17,7 +17,7 @@ import { millis, type NodeId, type Offset } from './ids.ts';
 import { isUpToDate, lastPosition, termBefore } from './log-view.ts';
 import type { Append, PreVote } from './message.ts';
 import { majoritySize } from './quorum.ts';
-import { type CoreState, isSelf, type RestartGuard, votersOf } from './state.ts';
+import { type CoreState, isBelowFloor, isSelf, type RestartGuard, votersOf } from './state.ts';
 import { isVoter } from './voters.ts';
 
 export function createRestartGuard(restarted: boolean): RestartGuard {
@@ -93,7 +93,9 @@ export function offlinePosition(
   const at = (end: Offset): LogPosition =>
     end <= log.start ? { end: log.start, term: log.startTerm } : { end, term: termBefore(log, end) };
   if (isGone && mayReportShortLog(state)) return at(state.highWatermark);
-  return reached === undefined ? at(state.durableEnd) : reached;
+  const position = reached === undefined ? at(state.durableEnd) : reached;
+  const isShort = position !== null && isBelowFloor(state, position) && !mayReportShortLog(state);
+  return isShort ? state.electionFloor : position;
 }
 
 /** The log matches the leader's up to `verified`. A new leader's high watermark may lag, so its term start counts too. */

@@ -1,6 +1,6 @@
 /** Node 1 is a voter whose disk may have been rolled back. */
 import { describe, expect, it } from 'vitest';
-import { type Effect, millis, nodeId, offset, term } from '../../raft/index.ts';
+import { type Effect, millis, nodeId, offlinePosition, offset, term } from '../../raft/index.ts';
 import { Bench, type BenchSetup, persistOf } from './cluster/bench.ts';
 import { voter, voters } from './cluster/configs.ts';
 
@@ -124,4 +124,5 @@ it.each([
   bench.core.electionFloor = candidacy(1, 9).log;
   const replies = sent(bench.receive(2, { kind: 'pre-vote', ...candidacy(2, 5) }));
   expect(replies.some(({ message }) => message.kind === 'pre-vote')).toBe(reports);
+  expect(offlinePosition(bench.core, undefined, false).end).toBe(reports ? 2 : 9);
 });
