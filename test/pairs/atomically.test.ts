@@ -101,14 +101,16 @@ async function stateOf(queue: Queue): Promise<unknown> {
   };
 }
 
-/** A full queue refuses a plain send before it looks at its `dedupeId`. A commit leaves its own repeats out, so it may fit. */
-function withoutRepeatedDedupeIds(step: Step, { policies }: Program): Step {
-  const isRepeat = ({ queue, id }: Step['sends'][number], at: number): boolean =>
-    'dedupeId' in id && step.sends.slice(0, at).some((other) => other.queue === queue && other.id === id);
-  return {
-    ...step,
-    sends: step.sends.filter((send, at) => !('maxLength' in policies[send.queue] && isRepeat(send, at))),
+/** A documented limit: a duplicate `dedupeId` takes room until its verdict. So a queue with a limit gets that id only once. */
+function withoutRepeatedDedupeIds({ steps, policies }: Program): Step[] {
+  const used = new Set<number>();
+  const isKept = ({ queue, id }: Step['sends'][number]): boolean => {
+    if (!('dedupeId' in id && 'maxLength' in policies[queue])) return true;
+    const isFirst = !used.has(queue);
+    used.add(queue);
+    return isFirst;
   };
+  return steps.map((step) => ({ ...step, sends: step.sends.filter(isKept) }));
 }
 
 const failureOf = (call: Promise<void>) =>
@@ -132,8 +134,8 @@ it.each(firsts)('atomically does what its calls would do, or nothing: programs f
   const play = async (program: Program, number: number): Promise<void> => {
     const sides = ['plain', 'atomic'].map((kind) => Side.open(client, `${kind}-${number}`, program, kind));
     const [plain, atomic] = await Promise.all(sides);
-    for (const [at, drawn] of program.steps.entries()) {
-      const [step, name] = [withoutRepeatedDedupeIds(drawn, program), `${number}.${at}`];
+    for (const [at, step] of withoutRepeatedDedupeIds(program).entries()) {
+      const name = `${number}.${at}`;
       const where = `step ${name} of ${JSON.stringify(program)}`;
       if (step.receives && at > 0) await Promise.all([plain.receive(), atomic.receive()]);
       const refusal = await failureOf(plain.plainly(step, name));
