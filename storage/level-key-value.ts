@@ -5,8 +5,8 @@
  * directory. LevelDB refuses everything after a failed write until it is opened again: the error is passed on
  * and the node's answer to it is to stop.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Level } from 'level';
+import { millis } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { orDiskError } from './history-file.ts';
@@ -149,8 +149,8 @@ class LevelKeyValue implements OpenedKeyValue {
       for (let attempt = 1; ; attempt += 1) {
         const error = await tryOpen(this.#database);
         if (error === null) break;
-        if (error.kind !== 'locked' || attempt === LOCK_ATTEMPTS) throw error;
-        await sleep(LOCK_RETRY_MS);
+        if (error.kind !== 'locked' || attempt === LOCK_ATTEMPTS || this.#clock === null) throw error;
+        await new Promise<void>((resolve) => this.#clock?.setTimer(millis(LOCK_RETRY_MS), resolve));
       }
       this.#compactor = this.#startCompactor();
     } finally {

@@ -106,7 +106,8 @@ test('the store of a data directory is reopened while reads wait and other opene
   truncateSync(`${directory}/LOG`, 17 * MIB);
   await change();
   await expect.poll(() => store.needsReopen, PATIENT).toBe(true);
-  let [read, refusal] = [];
+  let read: Promise<Uint8Array | null> = Promise.resolve(null);
+  let refusal: unknown;
   const close = vi.spyOn(Level.prototype, 'close').mockImplementation(async function () {
     close.mockRestore();
     await this.close();
