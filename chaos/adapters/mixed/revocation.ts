@@ -53,11 +53,12 @@ async function operate(context: ScenarioContext, user: User): Promise<void> {
   const { kafka } = connectNatively(context, user);
   const resource = { resourceType: 'topic', name: context.name, pattern: 'literal' } as const;
   const acl: Acl = { ...resource, principal: `User:${READER}`, host: '*', operation: 'read', permission: 'allow' };
-  const creation = { ...encodeAcl(acl), resourcePatternType: encodeAcl(acl).patternType };
+  const acls = [acl, { ...acl, name: `exchange:amq.topic:${context.name}.granted` }];
+  const creations = acls.map(encodeAcl).map((each) => ({ ...each, resourcePatternType: each.patternType }));
   while (context.isBusy()) {
-    await orClientError(kafka.any(API_TABLE.createAcls.schema, { creations: [creation] }));
+    await orClientError(kafka.any(API_TABLE.createAcls.schema, { creations }));
     await user.sleep(400 + user.random.below(400));
-    await orClientError(kafka.any(API_TABLE.deleteAcls.schema, { filters: [encodeAclFilter(acl)] }));
+    await orClientError(kafka.any(API_TABLE.deleteAcls.schema, { filters: acls.map(encodeAclFilter) }));
     await user.sleep(REVOKED_MS);
   }
 }
@@ -140,6 +141,38 @@ function readOverHttp(queue: string): Read<HttpClient> {
   };
 }
 
+/** Each body is the time of its send. */
+async function publishToTopics(context: ScenarioContext, user: User): Promise<void> {
+  while (context.isBusy()) {
+    const client = await user.connect(() => new StompClient(), 'stomp', 1 + user.random.below(context.stage.nodes));
+    void untilClosed(client.logIn());
+    for (; !client.closed && context.isBusy(); await user.sleep(200))
+      for (const topic of ['granted', 'other'])
+        client.send('SEND', { destination: `/topic/${context.name}.${topic}` }, String(context.ledger.now()));
+    client.destroy();
+    await user.pause(200);
+  }
+}
+
+/** Asks for its own topic, and sometimes for a wildcard that also matches another. */
+async function readTopics(context: ScenarioContext, user: User, revocations: Revocations): Promise<void> {
+  const granted = `/topic/${context.name}.granted`;
+  while (context.isBusy()) {
+    const node = 1 + user.random.below(context.stage.nodes);
+    const client = await user.connect(() => new StompClient(), 'stomp', node);
+    client.onFrame = ({ command, headers: { destination }, body }) => {
+      if (command === 'MESSAGE' && (destination !== granted || Number(body) - revocations.since(node) > GRACE_MS))
+        context.ledger.report('A9', `${user.name} received from ${destination} on node ${node} without permission`);
+    };
+    const destination = user.random.below(3) === 0 ? `/topic/${context.name}.*` : granted;
+    const login = client.logIn({ login: READER, passcode: PASSWORD });
+    void untilClosed(login.then(() => client.send('SUBSCRIBE', { id: 1, destination })));
+    while (!client.closed && context.isBusy()) await user.sleep(LOOK_MS);
+    client.destroy();
+    await user.pause(200);
+  }
+}
+
 /** All other clients of the seed are anonymous, and may do everything. */
 export const revocation: Scenario = {
   protocols: ['amqp', 'stomp'],
@@ -160,6 +193,8 @@ export const revocation: Scenario = {
     startReader(context, shared, 'amqp', (user) => new AmqpClient(user.ports.clock), readOverAmqp(name));
     startReader(context, shared, 'stomp', () => new StompClient(), readOverStomp(name));
     startReader(context, shared, 'http', () => new HttpClient(), readOverHttp(name));
+    context.spawn('topic-publisher', (user) => publishToTopics(context, user));
+    context.spawn('topic-reader', (user) => readTopics(context, user, shared.revocations));
     context.spawn('finisher', async (user) => {
       while (context.isBusy()) await user.sleep(LOOK_MS);
       await consumeOverHttp(context, user, { source: new Source(context, shared.queue, { behaves: true }) });
