@@ -47,7 +47,7 @@ import { isVersionContested, outvotedError, versionAgreed } from './version-gate
 /** After `closeTimeoutMs` no command starts, and the running one has this long to return. */
 const LAST_COMMAND_WAIT = millis(1000);
 
-/** Gets a state that is about to be disposed of. */
+/** Takes over a state that is no longer used, and disposes of it. */
 type LastUse<State> = (replicated: ReplicatedState<State>) => Promise<void>;
 
 export class MachineRunner<State> {
@@ -399,7 +399,7 @@ export class MachineRunner<State> {
     if (!this.trials.isRunning) this.#startVersion = null;
     this.#rollback.unloaded();
     if (replicated === null) return;
-    await lastUse?.(replicated);
+    if (lastUse !== undefined) return lastUse(replicated);
     await this.#machine.dispose?.(replicated.state);
   }
 

@@ -59,8 +59,8 @@ export class MigrationTrials<State> {
     for (const trial of this.#running) trial.state = 'running';
   }
 
-  /** Leaves the state fit only for `dispose`. Never rejects. */
-  run(replicated: ReplicatedState<State>): Promise<Trial['state']> {
+  /** Disposes of the state. Never rejects. */
+  async run(replicated: ReplicatedState<State>): Promise<Trial['state']> {
     const { host, sink } = this.#group;
     const { version: from, commands } = replicated;
     const to = this.#running[0]?.to ?? from;
@@ -70,7 +70,13 @@ export class MigrationTrials<State> {
       const next = `the group stays at version ${from}, so correct the data or deploy a correction to all nodes`;
       return new LogError('refused', `cannot upgrade to version ${to}: ${reason}; ${next}`, { cause });
     };
-    return host.stalls.during(() => this.#migrate(replicated, to)).then(() => commands, refusal);
+    const verdict = await host.stalls.during(() => this.#migrate(replicated, to)).then(() => commands, refusal);
+    // A migration that failed halfway may have closed a database already. That must not stop the replica.
+    await new Promise((resolve) => resolve(this.#environment.machine.dispose?.(replicated.state))).then(
+      undefined,
+      (error: unknown) => sink.log('error', 'machine.dispose failed', { reason: messageOf(error) }),
+    );
+    return verdict;
   }
 
   finish(state: Trial['state']): void {

@@ -45,6 +45,34 @@ describe('a migration', () => {
     expect(await nodes.submit(2, 1)).toBe(1);
   });
 
+  it('that leaves a state which dispose refuses stops none of the nodes that try it', async () => {
+    const dispose = ({ total }) => expect(total).not.toBe(-1);
+    const nodes = await new SimMachines('closed twice').startAll({ ...failing, dispose });
+    const calls = nodes.ids.map((id) => nodes.logs[id].upgrade().catch(({ code }) => code));
+    expect(await nodes.run(Promise.all(calls))).toEqual(['refused', 'refused', 'refused']);
+    expect([await nodes.submit(1, 1), await nodes.totals()]).toEqual([1, [1, 1, 1]]);
+  });
+
+  it('shows its trial to no query, watch, snapshot or restart', async () => {
+    const nodes = new SimMachines('hidden');
+    const migrate = (state) => (
+      (state.total = -1),
+      sleep(nodes.ports(1).clock, 1000).then(() => failing.migrate(state))
+    );
+    const machine = second({ migrate, queries: { total: ({ total }) => total } });
+    const { 1: log } = (await nodes.startAll(machine)).logs;
+    const beginTrial = () => (log.upgrade().catch(() => null), nodes.world.runFor(500));
+    await nodes.submit(1, 1);
+    const { hash } = await nodes.run(log.snapshot());
+    await beginTrial();
+    const calls = [log.query('total', null, { stale: true }), log.watch('total').next(), log.snapshot()];
+    expect(await nodes.run(Promise.all(calls))).toMatchObject([1, { value: 1 }, { hash }]);
+    await beginTrial();
+    nodes.machine(1).kill();
+    await nodes.start(1, machine);
+    expect(await nodes.totals()).toEqual([1, 1, 1]);
+  });
+
   it('that fails on another node stops only that one', async () => {
     const nodes = await new SimMachines('alone').startAll(second({}));
     await nodes.deploy(3, failing);
