@@ -93,6 +93,8 @@ export interface LogPorts extends Pick<Ports, 'clock' | 'random' | 'disk' | 'key
   readonly startHeartbeatThread?: StartHeartbeatThread;
   /** Keeps the process running until the returned function is called. Timers do not. */
   readonly keepAlive?: () => () => void;
+  /** Emits a process warning. */
+  readonly warn?: (message: string) => void;
   /** Makes a path absolute and canonical. Absent: it is already. */
   readonly resolvePath?: (path: string) => string;
   /** The simulator sets small ones, to reach the code behind each threshold. */

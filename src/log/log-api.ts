@@ -6,6 +6,7 @@ import { LogError } from './errors.ts';
 import type { ReplicatedGroup } from './group.ts';
 import { cancellable } from './iteration.ts';
 import { checkInteger, checkNames, describeValue, invalid } from './options.ts';
+import { OutageWarning } from './outage-warning.ts';
 import { abortError } from './pending-calls.ts';
 
 export interface Entry {
@@ -135,6 +136,7 @@ export function checkReadOptions(options: ReadOptions): ReadOptions & { readonly
 }
 
 export function logApi(group: ReplicatedGroup): LogCalls {
+  const outage = new OutageWarning(group);
   const { ledger } = group;
   const lookups = new EntryLookups(group);
 
@@ -160,6 +162,7 @@ export function logApi(group: ReplicatedGroup): LogCalls {
           if (group.stopped !== null) throw group.stopped;
         };
         checkRunning();
+        outage.addReader();
         try {
           for await (const page of pagesOf(group, from, follow ? Infinity : await group.barrier({ signal }), signal))
             for (const entry of page) {
@@ -169,6 +172,8 @@ export function logApi(group: ReplicatedGroup): LogCalls {
             }
         } catch (error) {
           if (!(follow && error instanceof LogError && error.code === 'closed')) throw error;
+        } finally {
+          outage.removeReader();
         }
       }),
 

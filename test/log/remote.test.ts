@@ -371,3 +371,25 @@ test.each(['watch', 'read'])('a %s frees its place as soon as it is aborted or r
   expect(await rig.failure(at(aborted, 1).next())).toMatchObject({ code: 'aborted' });
   expect(await at(aborted, 1).next()).toMatchObject({ done: true });
 });
+
+test.each(['watch', 'read'])("a member's %s warns of an outage, and outlasts it", async (kind) => {
+  const rig = new Rig('member outage');
+  const warnings: string[] = [];
+  const open = (id: number): Promise<unknown> => {
+    const ports = { ...rig.ports(id), warn: (message: string) => warnings.push(message) };
+    return rig.run(openLogOn(ports, { ...rig.options(id), timeoutMs: 10_000, ...(kind === 'watch' && { machine }) }));
+  };
+  const log = (await open(1)) as RemoteLog;
+  for (const id of [2, 3]) await open(id);
+  const items: AsyncGenerator<unknown> = kind === 'watch' ? log.watch('total') : log.read();
+  if (kind === 'watch') await rig.run(items.next());
+  const next = items.next();
+  await rig.pass(15_000);
+  expect(warnings).toEqual([]);
+  for (const id of [2, 3]) rig.machine(id).kill();
+  await rig.pass(30_000);
+  expect(warnings).toEqual([expect.stringMatching(/are waiting: no leader is known.*node 2/)]);
+  for (const id of [2, 3]) await open(id);
+  await rig.run<unknown>(kind === 'watch' ? log.submit(1) : log.append(bytes('a')));
+  expect(await rig.run(next)).toMatchObject({ done: false });
+});

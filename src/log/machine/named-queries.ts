@@ -7,6 +7,7 @@ import type { CallOptions, Group } from '../contract.ts';
 import { LogError, untilClosed } from '../errors.ts';
 import { cancellable } from '../iteration.ts';
 import { checkNames, describeValue, invalid } from '../options.ts';
+import { OutageWarning } from '../outage-warning.ts';
 import { abortError, PendingCalls } from '../pending-calls.ts';
 import type { Call } from '../pending-calls.ts';
 import { InputEncoder } from './input.ts';
@@ -40,6 +41,7 @@ export class NamedQueries<State> {
   readonly #queries: Queries<State>;
   readonly #encoder = new InputEncoder();
   readonly #waiters: PendingCalls<Waiter>;
+  readonly #outage: OutageWarning;
   #applied = 0;
   #version = 0;
   #watches = 0;
@@ -49,6 +51,7 @@ export class NamedQueries<State> {
     this.#group = group;
     this.#machine = machine;
     this.#queries = queries;
+    this.#outage = new OutageWarning(group);
     this.#waiters = new PendingCalls({ clock: group.host.ports.clock, timeout: null });
   }
 
@@ -90,6 +93,7 @@ export class NamedQueries<State> {
       return reader(state);
     };
     this.#watches += 1;
+    this.#outage.addReader();
     try {
       let last: Buffer = await this.#queries.query(read, { signal });
       yield last;
@@ -105,6 +109,7 @@ export class NamedQueries<State> {
       }
     } finally {
       this.#watches -= 1;
+      this.#outage.removeReader();
     }
   }
 
