@@ -94,3 +94,17 @@ it.each([
     expect(await names(queue.receive({ max: 5, wait: '5s' }))).toBe(expected);
   }),
 );
+
+it.each([
+  ['retry', (job) => job.retry({ delay: 0 })],
+  ['the retry schedule', () => Promise.reject(new Error('not yet'))],
+])('lets other jobs pass endless attempts without a delay under %s', (_name, fail) =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q', { retry: [0], maxAttempts: Infinity }));
+    await run([...'ab'].map((name) => queue.send(name)));
+    let order = '';
+    queue.work((job) => (order += job.text()).length < 5 && fail(job), { prefetch: 1 });
+    await cluster.run(2000);
+    expect(order).toBe('ababab');
+  }),
+);

@@ -6,10 +6,11 @@
  * leave it one attempt is a *suspect*: it is delivered alone, and dead-lettered if its consumer is lost again.
  */
 import { backoffSteps } from '../../../message/index.ts';
+import { isWorker } from './holders.ts';
 import { unpackBackoff } from './packed-backoff.ts';
 import { hashOf } from './run.ts';
 import type { Run } from './run.ts';
-import type { SubscriptionPolicy, Uncounted } from './types.ts';
+import type { Cause, SubscriptionPolicy, Uncounted } from './types.ts';
 
 /** `lost`: the consumer went away or let the lock expire, and held nothing else. */
 export type Ending = 'failed' | 'lost' | Uncounted;
@@ -39,6 +40,11 @@ export function countDelivery(
   const wasSuspect = run.interruptions > 0 && used >= deliveryLimit;
   if (ending === 'interrupted' && hasRequeues && !wasSuspect) return ending;
   return (ending === 'failed' ? used - run.interruptions : used) >= deliveryLimit ? 'exhausted' : 'failed';
+}
+
+/** Whether a worker retries a job without a delivery limit. Even without a delay it must yield, or no other job would ever run. */
+export function retriesForEver(run: Run, policy: SubscriptionPolicy, cause: Cause): boolean {
+  return cause === 'released' && isWorker(run.owner) && (run.attemptsMax || policy.deliveryLimit) === null;
 }
 
 /** The jitter of {@link lostDelay}. It separates a message that crashes its consumer from those that were held with it. */

@@ -11,6 +11,7 @@ import {
   LOST_JITTER,
   lostDelay,
   randomShare,
+  retriesForEver,
   scheduledDelay,
 } from './attempts.ts';
 import type { Ending } from './attempts.ts';
@@ -254,7 +255,7 @@ export class Transitions {
       const retryMs = isScheduled ? scheduledDelay(run, policy) : asked || lostMs;
       const delayMs = retryMs || backoffDelay(run, policy, count === 'requeued');
       // A release with a priority is beanstalkd's, which orders by priority and id alone.
-      const yields = retryMs > 0 && release?.priority === undefined;
+      const yields = (retryMs > 0 || retriesForEver(run, policy, cause)) && release?.priority === undefined;
       const jitter = isScheduled ? jitterOf(run, policy) : lostMs > 0 ? LOST_JITTER : 0;
       const uncounted = count === 'failed' ? undefined : count;
       const wallNow = Math.ceil(this.#clock.wallNow());
