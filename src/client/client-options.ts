@@ -15,6 +15,8 @@ export interface ClientPorts {
   readonly afterMicrotasks?: (callback: () => void) => void;
   /** Absent in the simulator. */
   readonly startThread?: StartThread;
+  /** Calls back before the application's own handlers, and returns the function that stops listening. */
+  readonly onUncaughtError?: (listener: () => void) => () => void;
 }
 
 export interface ClientOptions {

@@ -7,6 +7,7 @@ import {
   NodeNetwork,
   nodeOpenTelemetry,
   nodeRandom,
+  onUncaughtError,
   startNodeThread,
 } from '../platform/runtime/index.ts';
 import type { SocketSecurity } from '../platform/runtime/index.ts';
@@ -20,7 +21,7 @@ import { ClientError } from './client-error.ts';
 import { firstContact, withLikelyCause } from './first-contact.ts';
 import { KafkaClient } from './kafka-client.ts';
 import { findOpenTelemetry } from './open-telemetry.ts';
-import { PASSWORD_MECHANISMS, passwordLogin, tokenLogin } from './sasl.ts';
+import { PASSWORD_MECHANISMS, passwordLogin, tokenInTime, tokenLogin } from './sasl.ts';
 import type { SaslLogin } from './sasl.ts';
 
 export type * from './api/atomic-types.ts';
@@ -43,7 +44,6 @@ export type * from './api/transaction-types.ts';
 export { ClientError };
 
 const REQUEST_TIMEOUT_MS = 5000;
-const TOKEN_TIMEOUT_MS = 30_000;
 
 /** Resolves once a node has answered. `bootstrap` is `host:port`, several of them separated by commas, or an array. */
 export async function connect(bootstrap: string | readonly string[], options: ConnectOptions = {}): Promise<Client> {
@@ -55,19 +55,21 @@ export async function connect(bootstrap: string | readonly string[], options: Co
     ? findOpenTelemetry(nodeOpenTelemetry, warn)
     : undefined;
   const network = new NodeNetwork(() => undefined).secured(await socketSecurity(tls));
+  const clock = new NodeClock();
   const kafka = new KafkaClient(
     {
-      clock: new NodeClock(),
+      clock,
       network,
       random: nodeRandom(),
       sendsStacks: true,
       afterMicrotasks,
+      onUncaughtError,
       startThread: startNodeThread,
     },
     {
       bootstrap: addresses(bootstrap),
       clientId: text('clientId', clientId),
-      sasl: sasl === undefined ? undefined : login(sasl),
+      sasl: sasl === undefined ? undefined : login(sasl, clock),
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       callTimeoutMs: milliseconds('timeout', timeout),
       strictTimeouts: true,
@@ -122,17 +124,7 @@ async function socketSecurity(tls: NonNullable<ConnectOptions['tls']>): Promise<
   return (await loadTls()).clientSecurity(Object.fromEntries(credentials));
 }
 
-/** A connection waits for its login, and every request to that node waits for the connection. */
-function tokenInTime(token: () => string | Promise<string>): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const pending = Promise.resolve(token());
-    const expire = (): void => reject(new Error(`sasl.token did not resolve within ${TOKEN_TIMEOUT_MS} ms`));
-    const timer = setTimeout(expire, TOKEN_TIMEOUT_MS).unref();
-    pending.finally(() => clearTimeout(timer)).then(resolve, reject);
-  });
-}
-
-function login(sasl: SaslOptions): SaslLogin {
+function login(sasl: SaslOptions, clock: NodeClock): SaslLogin {
   checkOptions('sasl', sasl, ['username', 'password', 'mechanism', 'token']);
   if (!('token' in sasl)) {
     const mechanism = oneOf('sasl.mechanism', sasl.mechanism ?? 'SCRAM-SHA-512', PASSWORD_MECHANISMS);
@@ -142,7 +134,7 @@ function login(sasl: SaslOptions): SaslLogin {
   const { token } = sasl;
   return tokenLogin(async () => {
     try {
-      return text('sasl.token', typeof token === 'function' ? await tokenInTime(token) : token);
+      return text('sasl.token', typeof token === 'function' ? await tokenInTime(token, clock) : token);
     } catch (cause) {
       // Retriable: an identity provider that is briefly down must not stop workers.
       throw new ClientError('unreachable', `could not get a SASL token: ${String(cause)}`, { cause });

@@ -1,4 +1,6 @@
 /** The client side of SASL: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628). */
+import { millis } from '../../raft/index.ts';
+import type { Clock } from '../platform/ports/index.ts';
 import type { CryptoPort } from '../platform/ports/index.ts';
 import { ClientError } from './client-error.ts';
 
@@ -66,4 +68,17 @@ export function tokenLogin(token: () => Promise<string>): SaslLogin {
       throw failed('the token was rejected');
     },
   };
+}
+
+/** A node closes a connection that has not logged in after this time. */
+const TOKEN_TIMEOUT_MS = 30_000;
+
+/** A connection waits for its login, and every request to that node waits for the connection. */
+export function tokenInTime(token: () => string | Promise<string>, clock: Clock): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const pending = Promise.resolve(token());
+    const expire = (): void => reject(new Error(`sasl.token did not resolve within ${TOKEN_TIMEOUT_MS} ms`));
+    const timer = clock.setTimer(millis(TOKEN_TIMEOUT_MS), expire);
+    pending.finally(() => timer.cancel()).then(resolve, reject);
+  });
 }

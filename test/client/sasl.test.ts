@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { passwordLogin } from '../../src/client/index.ts';
 import { SaslSession } from '../../src/client/sasl-session.ts';
+import { tokenInTime } from '../../src/client/sasl.ts';
 import { NodeCrypto } from '../../src/platform/runtime/index.ts';
 
 const NONCE = 'rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0';
@@ -37,4 +38,13 @@ it('logs in again before the session expires, and keeps the order of requests', 
   const session = new SaslSession(passwordLogin(primitives, 'PLAIN', 'a', 'b'), { request }, { now: () => now });
   for (now of [0, 500, 900]) await Promise.all(['a', 'b'].map((name) => session.whenValid(1, () => request({ name }))));
   expect(sent.join(' ')).toBe('SaslHandshake SaslAuthenticate a b a b SaslHandshake SaslAuthenticate a b');
+});
+
+it('gives up a token that does not arrive', async () => {
+  const timers = new Map();
+  const clock = { setTimer: (ms, expire) => (timers.set(ms, expire), { cancel: () => timers.delete(ms) }) };
+  expect([await tokenInTime(() => 'token', clock), timers.size]).toEqual(['token', 0]);
+  const stuck = tokenInTime(() => new Promise(() => {}), clock);
+  timers.get(30_000)();
+  await expect(stuck).rejects.toThrow('sasl.token did not resolve');
 });

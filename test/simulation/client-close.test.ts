@@ -1,7 +1,7 @@
 /** Closing a client is bounded and costs no job an attempt, and whatever waits through an outage reports it. */
 import { expect, it } from 'vitest';
 import { deduplicate } from '../../src/client/api/deduplicate.ts';
-import { openClient } from '../../src/client/index.ts';
+import { AdminClient, openClient } from '../../src/client/index.ts';
 import { withClient } from './job-rig.ts';
 
 const never = () => new Promise(() => {});
@@ -92,4 +92,69 @@ it('tells onError of an outage, whatever is waiting', () =>
     expect([...told].sort()).toEqual(['consumer', 'member', 'result', 'sender', 'worker']);
     await run([client.close({ timeout: 0 }), result]);
     await cluster.startAll();
+  }));
+
+it.each([
+  ['ignores its signal', never],
+  ['obeys its signal', (job) => new Promise((resolve) => job.signal.addEventListener('abort', resolve))],
+])('dead-letters only a job whose uncaught error closes the client, if its handler %s', (_name, handler) =>
+  withClient({}, async ({ cluster, client, run, drain }) => {
+    const queue = await run(client.queue('q', { maxAttempts: 1 }));
+    await run(['poison', 'prefetched'].map((value) => queue.send(value)));
+    // The first service outlives the error, and a deploy stops it later.
+    for (const [closesAfterMs, dead] of [
+      [61_000, []],
+      [0, ['poison']],
+    ]) {
+      const kafka = cluster.client(`service${closesAfterMs}`);
+      let raise;
+      Object.assign(kafka.ports, { onUncaughtError: (listener) => ((raise = listener), () => undefined) });
+      const service = openClient(kafka, () => undefined);
+      const handle = (job) => (job.text() === 'poison' ? handler(job) : job.postpone('1h'));
+      (await run(service.queue('q'))).work(handle, { prefetch: 2 });
+      await cluster.run(500);
+      raise();
+      await cluster.run(closesAfterMs);
+      await run(service.close({ timeout: '1s' }));
+      await cluster.run(5000);
+      expect(await drain(await run(client.queue('q.dlq')))).toEqual(dead);
+    }
+  }),
+);
+
+it('returns the received messages that the application has not read', () =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    await run([1, 2, 3, 4].map((value) => queue.send(value)));
+    const service = openClient(cluster.client('service'), () => undefined);
+    const handle = await run(service.queue('q'));
+    const [read, renewed] = await run(handle.receive({ max: 4 }));
+    await run([read.json(), renewed.renew()]);
+    const polling = handle.receive({ wait: '1m' }).catch(({ kind }) => kind);
+    await cluster.run(100);
+    expect(await run([polling, service.close()])).toEqual(['closed', undefined]);
+    await cluster.run(100);
+    const again = await run(queue.receive({ max: 4 }));
+    expect(again.map((job) => `${job.text()}:${job.attempts}`)).toEqual(['3:1', '4:1']);
+  }));
+
+it('tells a worker of a partition without a leader, and a group consumer of a deleted topic', () =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const [told, handled] = [[], []];
+    const options = { onError: ({ message }) => told.push(message) };
+    const handler = (message) => void handled.push(message.text());
+    const queue = await run(client.queue('q', { partitions: 3, replicationFactor: 1 }));
+    await run(client.createTopic('t'));
+    queue.work(handler, options);
+    await run(client.consume('t', handler, { group: 'g', ...options }));
+    await cluster.run(5000);
+    await run(new AdminClient(cluster.client('operator')).deleteTopic('t'));
+    cluster.kill(cluster.leader('q', 1));
+    await cluster.run(65_000);
+    expect(told.join()).toContain('topic t does not exist');
+    expect(told.join()).toContain('q-1 has had no leader');
+    await cluster.startAll();
+    await run([client.produce('q', 'job', { partition: 1 }), client.produce('t', 'event')]);
+    await cluster.run(10_000);
+    expect(handled.sort()).toEqual(['event', 'job']);
   }));

@@ -34,9 +34,10 @@ import { NO_TRACER } from './tracing.ts';
 import type { FindTracer } from './tracing.ts';
 import type { TransactionOptions, Transactions } from './transaction-types.ts';
 import { senderPlan, TransactionalSender } from './transactional-sender.ts';
+import { UnreadMessages } from './unread-messages.ts';
 import { ValueEncoder } from './value-encoder.ts';
 import { Wakeup } from './wakeup.ts';
-import { ABANDON_MS } from './worker.ts';
+import { ABANDON_MS, RETURN_WAIT_MS } from './worker.ts';
 
 const INT32_MAX = 0x7fff_ffff;
 /** Large enough that a node writes a full batch once instead of journaling it, and below the default `max.message.bytes`. */
@@ -94,6 +95,7 @@ class ClusterClient implements Client {
       idlePollers: [],
       pacer: new Pacer(kafka.ports),
       values: new ValueEncoder(kafka.ports.clock, onWarning),
+      unread: new UnreadMessages(kafka.ports.clock),
       beginSettling: () => this.#beginSettling(),
       onWarning,
       onError,
@@ -174,6 +176,8 @@ class ClusterClient implements Client {
     await this.#queues.dedupe.flush();
     await this.#commits.flush();
     while (this.#settling > 0) await this.#settled.wait();
+    this.#queues.unread.close();
+    if (this.#settling > 0) await this.#settled.until(() => this.#settling === 0, RETURN_WAIT_MS);
     this.#kafka.close();
   }
 

@@ -21,7 +21,6 @@ import { guarded } from './background-task.ts';
 import type { BackgroundTask, TaskHost } from './background-task.ts';
 import { onlyIdHeaders } from './dedupe-sender.ts';
 import type { DedupeSender } from './dedupe-sender.ts';
-import { HeldMessage } from './held-message.ts';
 import type { Holder, Settle } from './held-message.ts';
 import type { FinishedMessage, HistoryOptions, Replayed, ReplayOptions } from './history-types.ts';
 import { readHistory, replayHistory } from './history.ts';
@@ -57,6 +56,7 @@ import type { ScheduleTarget } from './schedules.ts';
 import { sendBulk } from './send-bulk.ts';
 import type { ErrorListener, Handler, Runner, Sent } from './topic-types.ts';
 import type { FindTracer } from './tracing.ts';
+import type { UnreadMessages } from './unread-messages.ts';
 import { QueueWorker } from './worker.ts';
 
 /** What the handles of one client share. */
@@ -68,6 +68,7 @@ export interface QueueContext extends TaskHost {
   readonly senders: WeakSet<object>;
   /** Connections that no long poll is using. */
   readonly idlePollers: KafkaClient[];
+  readonly unread: UnreadMessages;
   /** Call it for a settlement that `close` has to wait for, and its result once that has ended. */
   readonly beginSettling: () => () => void;
   readonly onError: ErrorListener;
@@ -165,6 +166,7 @@ class SourceHandle implements Receiver {
     const settler = new Settler(context.kafka, source);
     const deadlines = new Deadlines(context.kafka.ports.clock, context.kafka.strictTimeoutMs);
     const settle: Settle = (receipt, action, durationMs, settled, report) => {
+      context.unread.delete(receipt);
       const endSettling = context.beginSettling();
       const done: typeof settled = (outcome) => {
         if (!deadlines.end(pending)) return;
@@ -174,7 +176,10 @@ class SourceHandle implements Receiver {
       const pending = deadlines.start(() => done(context.kafka.timeoutError()));
       settler.push({ receipt, action, durationMs, report, done });
     };
-    const ackOf: Holder['ackOf'] = (receipt, report) => ({ source, receipt, session: null, report });
+    const ackOf: Holder['ackOf'] = (receipt, report) => {
+      context.unread.delete(receipt);
+      return { source, receipt, session: null, report };
+    };
     this.#holder = { host: context, settle, ackOf };
   }
 
@@ -201,8 +206,11 @@ class SourceHandle implements Receiver {
     const max = integer('max', options.max ?? 1, 1, QUEUE_LIMITS.messages);
     const lockMs = durationWithin('lock', options.lock);
     const waitMs = milliseconds('wait', options.wait ?? 0);
-    const received = await this.#withPoller((poller) => receiveWithin(poller, this.#source, { max, waitMs, lockMs }));
-    return received.map((each) => new HeldMessage(this.name, each, this.#holder));
+    const { unread } = this.context;
+    const received = await this.#withPoller((poller) =>
+      unread.poll(poller, () => receiveWithin(poller, this.#source, { max, waitMs, lockMs })),
+    );
+    return received.map((each) => unread.add(this.name, each, this.#holder));
   }
 
   async get(job: JobRef): Promise<Job | null> {

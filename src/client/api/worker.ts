@@ -19,6 +19,7 @@ import type { KafkaClient } from '../kafka-client.ts';
 import { BackupRenewals } from '../queue/backup-renewals.ts';
 import type { CommitAck } from '../queue/commit-call.ts';
 import { applyConfigs } from '../queue/declare.ts';
+import { LeaderCheck } from '../queue/leader-check.ts';
 import { pollMessages, settleMessages } from '../queue/queue-requests.ts';
 import type { QueueSource, Receipt, ReceivedMessage } from '../queue/queue-requests.ts';
 import { queueNode } from '../queue/queue-route.ts';
@@ -48,11 +49,13 @@ const HOARD_MS = 500;
 /** For handlers to react to their signal, after the timeout of `stop`. */
 const ABORT_GRACE_MS = 1000;
 /** For a node to confirm the last settlements, after that. */
-const RETURN_WAIT_MS = 2000;
+export const RETURN_WAIT_MS = 2000;
 /** A worker ends at most this long after the timeout of `stop`. */
 export const ABANDON_MS = ABORT_GRACE_MS + RETURN_WAIT_MS;
 /** A job whose handler cannot be stopped waits this long for the process to exit. */
 const EXIT_MS = 3000;
+/** A stop this soon after an uncaught error is a crash, and not a deploy. */
+const CRASH_MS = 60_000;
 /** A lock is looked at this often during its duration, and renewed once that fraction has passed. */
 const RENEWALS_PER_LOCK = 8;
 /** After a new thread has failed to load the handler. */
@@ -122,6 +125,8 @@ export class QueueWorker extends BackgroundTask {
   /** Starts the id of each session, so that leaders know when this worker is back. */
   #id: string | null = null;
   #sessionCount = 0;
+  /** The last uncaught error of the process, and the jobs that may have caused it. */
+  #crash: { readonly at: number; readonly running: WeakSet<HeldMessage> } | null = null;
   #failedNode: number | null = null;
   #renewal: { readonly timer: Timer; readonly intervalMs: number } | null = null;
 
@@ -151,7 +156,9 @@ export class QueueWorker extends BackgroundTask {
     };
     this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
     this.kafka.onClose(this.pacer.betweenHandlers(() => this.#sendDue()));
+    const unlisten = this.#threads === null ? this.kafka.ports.onUncaughtError?.(() => this.#noteCrash()) : undefined;
     this.kafka.onClose(() => {
+      unlisten?.();
       this.#renewal?.timer.cancel();
       this.#abortRunning();
       this.#threads?.close();
@@ -163,12 +170,15 @@ export class QueueWorker extends BackgroundTask {
     if (!this.kafka.closed) this.#threads?.release(await this.#threads.acquire());
     this.#isPolling = true;
     let isConfigured = false;
+    const leaders = new LeaderCheck(this.kafka, this.#plan.source.topic, this.onError);
     const polling = this.repeat(async () => {
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
       isConfigured = true;
+      leaders.runIfDue(this.#now());
       await this.kafka.retry(() => this.#poll()).catch(failIfDeleted);
     });
     await this.untilStopping(polling);
+    if (this.#crash !== null && this.#now() - this.#crash.at > CRASH_MS) this.#crash = null;
     await this.#leave();
     await Promise.allSettled([polling]);
     // The last poll may have brought more.
@@ -189,11 +199,22 @@ export class QueueWorker extends BackgroundTask {
     await super.abandon();
   }
 
+  #noteCrash(): void {
+    if (this.stopping) return;
+    this.#crash = { at: this.#now(), running: new WeakSet([...this.#slots].flatMap(({ message }) => message ?? [])) };
+  }
+
+  /** Such a job is not returned, so the node counts it as that of a lost consumer. */
+  #mayHaveCrashed(message: HeldMessage): boolean {
+    return this.stopping && this.#crash?.running.has(message) === true;
+  }
+
   #returnRunning(): void {
     const running = new Set([...this.#slots].map(({ message }) => message));
     if (running.size > 0) this.#threads?.close();
     for (const { received, message } of this.#leases.values()) {
-      if (!running.has(message) || message.transaction?.state === 'committing') continue;
+      if (!running.has(message) || message.transaction?.state === 'committing' || this.#mayHaveCrashed(message))
+        continue;
       if (this.#threads === null) this.#settle(received, 'postpone', EXIT_MS, () => undefined);
       else this.#return(received, true);
     }
@@ -419,6 +440,7 @@ export class QueueWorker extends BackgroundTask {
   #finish(lease: Lease, hasFailed: boolean, value: unknown): void {
     const { received, message } = lease;
     if (value === NOT_STARTED) this.#return(received);
+    else if (message.wasInterrupted && this.#mayHaveCrashed(message)) this.#leases.delete(received);
     else if (message.wasInterrupted) this.#return(received, true);
     else if (hasFailed && message.isInterruption(value)) this.#return(received, true);
     // An ack without its transaction would lose the sends.

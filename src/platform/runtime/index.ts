@@ -12,6 +12,7 @@ export { listenTcp, NodeNetwork } from './node-network.ts';
 export { usableCores } from './cpu-limit.ts';
 export { NodeCron } from './node-cron.ts';
 export { startNodeThread } from './node-thread.ts';
+export { onUncaughtError } from './uncaught-errors.ts';
 export { NodeWorker } from './node-worker.ts';
 export { NodePatterns } from './node-patterns.ts';
 export { nodeRandom } from './node-random.ts';
