@@ -65,6 +65,32 @@ it.each([
 );
 
 it.each([
+  ['node 1 is silent', (cluster) => cluster.machine(1).pause()],
+  ['node 2 is silent', (cluster) => cluster.machine(2).pause()],
+  ['the disk of a leader hangs', (cluster) => (cluster.machine(1).disk.syncDelay = 25_000)],
+  ['the disk of a follower hangs', (cluster) => (cluster.machine(3).disk.syncDelay = 25_000)],
+])('a worker keeps short locks on two partitions while %s', (_name, fail) =>
+  tell({ settings: ['disk.stall.timeout.ms=20000'] }, async (stage) => {
+    const { cluster } = stage;
+    const assignments = [1, 2].map((leader) => [leader, 3 - leader, 3]);
+    await stage.topic('jobs', { assignments, configs: { 'queue.mode': 'queue' } });
+    const kafka = kafkaClient(new User(stage, 'app'), [1, 2, 3]);
+    const client = openClient(kafka, () => {});
+    for (const partition of [0, 1])
+      for (const jobMs of ['2000', '90000']) await cluster.wait(client.produce('jobs', jobMs, { partition }));
+    const queue = await cluster.wait(client.queue('jobs'));
+    let starts = 0;
+    queue.work((job) => ((starts += 1), kafka.sleep(Number(job.text()))), { concurrency: 8, lock: '2s' });
+    await cluster.run(1000);
+    fail(cluster);
+    await cluster.run(25_000);
+    cluster.heal();
+    await cluster.run(12_000);
+    expect(starts).toBe(4);
+  }),
+);
+
+it.each([
   ['a worker that does not return', {}, { consumerId: 'w.1' }, 30],
   ['a worker, with an explicit grace period', { 'queue.failover.grace.ms': '5000' }, { consumerId: 'w.1' }, 5],
   ['a receipt', {}, { lockMs: 12_000 }, 12],

@@ -547,7 +547,7 @@ export class QueueWorker extends BackgroundTask {
 
   async #renewElsewhere(sentBy: number): Promise<void> {
     const overdue = this.#settler.overdue(sentBy);
-    if (overdue === null) return;
+    if (overdue === null) return this.#backup.reset();
     const renewed = await this.#backup.renew(overdue);
     for (const lease of this.#leases.values()) if (renewed.has(lease.received)) lease.lockedAt = this.#now();
   }
