@@ -16,7 +16,7 @@ export type NodeState =
 export interface HealthFacts {
   /** It reaches no controller, and a peer says that it is fenced or demoted. */
   readonly isOutdated: boolean;
-  /** A recent heartbeat response said so. */
+  /** A recent heartbeat response said so, or a peer while that response is overdue. */
   readonly isDemoted: boolean;
   /** It reaches no majority of the voters. They may be down, or it may be cut off. */
   readonly isIsolated: boolean;

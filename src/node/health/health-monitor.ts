@@ -26,6 +26,8 @@ interface PeerView {
   readonly isSteady?: boolean;
   /** It has a controller, which has fenced or demoted the caller. */
   readonly isCallerOut: boolean;
+  /** Absent from older releases. */
+  readonly isCallerDemoted?: true;
 }
 
 const isNodeList = (value: unknown): boolean => Array.isArray(value) && value.every(Number.isInteger);
@@ -213,6 +215,7 @@ export class HealthMonitor implements NodeHealth {
       syncMs: report.disk === 'ok' ? null : this.#disk.measure(),
       ...(report.pauses !== undefined && { isSteady: this.#pauses.isSteady(this.#node.options.ports.clock.now()) }),
       isCallerOut: this.#node.serving.hasSession && (caller?.fenced === true || caller?.demotion !== undefined),
+      ...(this.#node.serving.hasSession && caller?.demotion !== undefined && { isCallerDemoted: true }),
     };
   }
 
@@ -223,8 +226,13 @@ export class HealthMonitor implements NodeHealth {
     if (isIsolated && !this.facts.isIsolated)
       options.ports.log.log('warn', 'this node reaches no majority of the voters', { silent: silent.join() });
     this.silent = silent;
-    const isOutdated = !hasController && [...this.#views.values()].some(({ isCallerOut }) => isCallerOut);
-    this.facts = { isIsolated, isOutdated, isDemoted: hasController && lifecycle.isDemoted };
+    const views = [...this.#views.values()];
+    const isOutdated = !hasController && views.some(({ isCallerOut }) => isCallerOut);
+    // The controller may have moved behind the broken link, where heartbeats do not find it.
+    const isReportedDemoted =
+      !this.#isWithin(lifecycle.answeredAt, UNHEARD) &&
+      views.some(({ askedAt, isCallerDemoted }) => isCallerDemoted === true && askedAt > lifecycle.answeredAt);
+    this.facts = { isIsolated, isOutdated, isDemoted: hasController && (lifecycle.isDemoted || isReportedDemoted) };
   }
 
   #closeStuck(image: MetadataImage, silent: readonly NodeId[]): void {
