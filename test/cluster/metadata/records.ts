@@ -82,6 +82,7 @@ export const EVERY_RECORD: readonly MetadataRecord[] = [
   { kind: 'broker-demoted', ...life, demotion: { reason: 'disk-slow', peers: [] } },
   { kind: 'broker-demoted', ...life },
   { kind: 'broker-demoted', ...life, demotion: { reason: 'link-broken', peers: [life.node] } },
+  { kind: 'broker-demoted', ...life, demotion: { reason: 'node-pausing', peers: [] } },
   { kind: 'broker-fenced', ...life },
 ];
 
