@@ -58,6 +58,8 @@ const EXIT_MS = 3000;
 const CRASH_MS = 60_000;
 /** A lock is looked at this often during its duration, and renewed once that fraction has passed. */
 const RENEWALS_PER_LOCK = 8;
+/** Renewals at other nodes start this long before half of a lock has passed. Earlier ones would only add to an overload. */
+const FAILOVER_MS = 5000;
 /** After a new thread has failed to load the handler. */
 const RELOAD_PAUSE_MS = 1000;
 const NOT_STARTED = Symbol('not started');
@@ -539,7 +541,7 @@ export class QueueWorker extends BackgroundTask {
       const now = this.#now();
       this.kafka.ports.clock.defer(() => {
         this.#abortUnconfirmed(now);
-        void this.#renewElsewhere(now - intervalMs / 2);
+        void this.#renewElsewhere(now - Math.max(intervalMs / 2, lockMs / 2 - FAILOVER_MS));
       });
     });
     this.#renewal = { timer, intervalMs };

@@ -1,5 +1,5 @@
 /**
- * Chooses the odd one out from what the nodes report about their links, disks and pauses. Only nodes of one failure domain are demoted at a time.
+ * Chooses the odd one out from the nodes' reports on their links, disks and pauses. Only nodes of one failure domain are demoted at a time.
  * Every voter collects the reports, so a new controller has them at once. See docs/internals/failure-detection.md.
  */
 import type { Incarnation, NodeId } from '../../../raft/index.ts';
