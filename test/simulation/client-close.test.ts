@@ -140,7 +140,7 @@ it('returns the received messages that the application has not read', () =>
 
 it('tells a worker of a partition without a leader, and a group consumer of a deleted topic', () =>
   withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
-    const [told, handled] = [[], []];
+    const [told, handled]: [string[], string[]] = [[], []];
     const options = { onError: ({ message }) => told.push(message) };
     const handler = (message) => void handled.push(message.text());
     const queue = await run(client.queue('q', { partitions: 3, replicationFactor: 1 }));

@@ -1,6 +1,6 @@
 /** Observes the uncaught errors of the process, without handling them. */
 
-// oxlint-disable-next-line flotilla/no-module-state -- one listener serves all, because Node warns of more than ten
+/** One listener of the process serves all, because Node warns of more than ten. */
 const listeners = new Set<() => void>();
 
 function notify(): void {
