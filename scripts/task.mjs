@@ -28,6 +28,7 @@ const TASKS = {
   'fuzz:queues': ['none', 'fuzz/queues/main.ts', 'send any queue request to a simulated cluster with messages'],
   'generated:beanstalk': ['none', 'interop/beanstalk/generated.ts', 'compare generated sequences with beanstalkd'],
   'generated:amqp': ['bin', 'interop/amqp/generated/main.ts', 'compare generated AMQP sequences with RabbitMQ'],
+  'restarts:openwire': ['bin', 'interop/openwire/restarts.ts', "roll the nodes under Spring's JMS consumers"],
   'generated:openwire': ['bin', 'interop/openwire/generated.ts', 'compare generated JMS sequences with ActiveMQ'],
   interop: ['bin', 'interop/main.ts', 'compare stock clients with the real servers'],
   'interop:amqp': ['bin', 'interop/amqp/main.ts', 'compare the AMQP clients'],

@@ -1,167 +1,108 @@
 import jakarta.jms.*;
 import java.util.*;
 import java.util.concurrent.*;
-import java.util.function.IntPredicate;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.activemq.ActiveMQConnection;
 import org.apache.activemq.ActiveMQConnectionFactory;
 
 /**
- * Seeded sequences of sends, receives, acknowledgements, commits, rollbacks and closes, by two sessions on two queues. Consumers pull and
- * every call waits for its response, so a sequence has one right result. On both servers, every receive must return the message and the
- * delivery count that SessionModel predicts.
+ * Plays each Sequence on both servers, and compares the messages, delivery counts and dead letters.
  *
  * Arguments: first seed, number of sequences, ActiveMQ's address, Flotilla's addresses.
  */
 public class SequenceDriver {
-  static final String OPTIONS = "?jms.prefetchPolicy.all=0&jms.alwaysSyncSend=true&jms.sendAcksAsync=false&jms.dispatchAsync=false"
-      + "&jms.redeliveryPolicy.initialRedeliveryDelay=0&jms.redeliveryPolicy.redeliveryDelay=0&jms.redeliveryPolicy.maximumRedeliveries=-1";
-  static final int STEPS = 40, LANES = 25, MESSAGE_WAIT_MS = 60_000, EMPTY_WAIT_MS = 100;
+  static final int LANES = 40, LATE_DEAD_LETTERS_MS = 2000;
 
-  record Selector(String text, IntPredicate test) {}
+  static class Server {
+    final boolean isActiveMq;
+    final List<String> addresses;
+    final Map<Long, List<Integer>> dead = new ConcurrentHashMap<>();
 
-  static final Selector ALL = new Selector(null, n -> true);
-  static final Selector[] SELECTORS = {ALL, ALL, ALL, new Selector("n % 2 = 0", n -> n % 2 == 0), new Selector("n > 5", n -> n > 5),
-      new Selector("n BETWEEN 2 AND 12 OR missing = 1", n -> n >= 2 && n <= 12)};
-
-  final Connection connection;
-  final boolean isActiveMq;
-  final String prefix;
-  final SessionModel.Queue[] queues = {new SessionModel.Queue(), new SessionModel.Queue()};
-  final List<String> trace = new ArrayList<>();
-
-  SequenceDriver(Connection connection, boolean isActiveMq, String prefix) {
-    this.connection = connection;
-    this.isActiveMq = isActiveMq;
-    this.prefix = prefix;
-  }
-
-  class Actor {
-    final String name;
-    final Session session;
-    final SessionModel model;
-    MessageConsumer consumer;
-    Message last;
-
-    Actor(int index, int mode) throws JMSException {
-      name = "abc".charAt(index) + ":";
-      session = connection.createSession(mode == Session.SESSION_TRANSACTED, mode);
-      model = new SessionModel(isActiveMq, mode);
-      trace.add(name + "mode " + mode);
+    Server(boolean isActiveMq, List<String> addresses) throws JMSException {
+      this.isActiveMq = isActiveMq;
+      this.addresses = addresses;
+      Session session = connect(0, "").createSession(false, Session.AUTO_ACKNOWLEDGE);
+      session.createConsumer(session.createQueue("ActiveMQ.DLQ")).setMessageListener(message -> {
+        try {
+          dead.computeIfAbsent(message.getLongProperty("seed"), seed -> new CopyOnWriteArrayList<>()).add(message.getIntProperty("n"));
+        } catch (JMSException error) {
+          throw new RuntimeException(error);
+        }
+      });
     }
 
-    void send(int queue, int n) throws JMSException {
-      trace.add(name + "send " + n + " to " + queue);
-      Message message = session.createMessage();
-      message.setIntProperty("n", n);
-      session.createProducer(session.createQueue(prefix + queue)).send(message);
-      model.send(queues[queue], n);
-    }
-
-    boolean receive(int queue, Selector selector) throws JMSException {
-      if (consumer == null) {
-        trace.add(name + "consume " + queue + (selector == ALL ? "" : " where " + selector.text));
-        consumer = session.createConsumer(session.createQueue(prefix + queue), selector.text);
-        model.openConsumer(queues[queue], selector.test);
-      }
-      String expected = model.receive();
-      Message message = consumer.receive(expected.equals("-") ? EMPTY_WAIT_MS : MESSAGE_WAIT_MS);
-      String actual = message == null ? "-" : message.getIntProperty("n") + "/" + message.getIntProperty("JMSXDeliveryCount");
-      trace.add(name + actual);
-      if (!actual.equals(expected)) throw new JMSException("expected " + expected);
-      if (message != null) last = message;
-      return message != null;
-    }
-
-    void acknowledge() throws JMSException {
-      if (session.getTransacted()) session.commit();
-      else if (last != null) last.acknowledge();
-      else return;
-      trace.add(name + "ack");
-      model.acknowledge();
-    }
-
-    void rollback() throws JMSException {
-      trace.add(name + "rollback");
-      if (session.getTransacted()) session.rollback();
-      else session.recover();
-      model.rollback();
-    }
-
-    void closeConsumer() throws JMSException {
-      trace.add(name + "close consumer");
-      if (consumer != null) consumer.close();
-      consumer = null;
-      model.closeConsumer();
-    }
-
-    void close() throws JMSException {
-      trace.add(name + "close");
-      session.close();
-      model.close();
-    }
-  }
-
-  void play(SplittableRandom random) throws JMSException {
-    Actor[] actors = new Actor[2];
-    for (int step = 0; step < STEPS; step++) {
-      int index = random.nextInt(2), action = random.nextInt(step < 4 ? 5 : 20), queue = random.nextInt(4) / 3;
-      if (actors[index] == null) actors[index] = new Actor(index, Math.max(0, random.nextInt(-1, 5)));
-      Actor actor = actors[index];
-      if (action < 5) actor.send(queue, step);
-      else if (action < 13) actor.receive(queue, SELECTORS[random.nextInt(SELECTORS.length)]);
-      else if (action < 16) actor.acknowledge();
-      else if (action < 18) actor.rollback();
-      else if (action < 19) actor.closeConsumer();
-      else actor.close();
-      if (action >= 13) actor.last = null;
-      if (action == 19) actors[index] = null;
-    }
-    for (Actor actor : actors) if (actor != null) actor.close();
-    for (int queue = 0; queue < queues.length; queue++) {
-      Actor drain = new Actor(2, Session.AUTO_ACKNOWLEDGE);
-      while (drain.receive(queue, ALL)) continue;
-      drain.close();
-    }
-  }
-
-  /** Its trace, or null if it has failed. */
-  static List<String> run(String address, boolean isActiveMq, String prefix, long seed) throws JMSException {
-    Connection connection = new ActiveMQConnectionFactory("tcp://" + address + OPTIONS).createConnection();
-    var driver = new SequenceDriver(connection, isActiveMq, prefix);
-    try (connection) {
+    ActiveMQConnection connect(long node, String options) throws JMSException {
+      String address = addresses.get(Math.floorMod(node, addresses.size()));
+      var connection = (ActiveMQConnection) new ActiveMQConnectionFactory("tcp://" + address + options).createConnection();
       connection.start();
-      driver.play(new SplittableRandom(seed));
-      return driver.trace;
-    } catch (JMSException error) {
-      System.out.println("seed " + seed + " on " + (isActiveMq ? "ActiveMQ" : "Flotilla") + ": " + driver.trace + ": " + error);
-      return null;
+      return connection;
     }
+
+    List<Integer> deadLetters(long seed) {
+      return dead.getOrDefault(seed, List.of()).stream().sorted().toList();
+    }
+
+    /** The sequences that have given what the model predicts. */
+    final Map<Long, Sequence> passed = new ConcurrentHashMap<>();
+
+    /** Returns the prefix of destinations that the lane can use again. A failed sequence leaves messages in them. */
+    String play(long seed, String reused) {
+      String prefix = reused == null ? UUID.randomUUID() + "-" : reused;
+      Sequence sequence = new Sequence(this, prefix, seed);
+      try {
+        sequence.play(reused == null);
+        passed.put(seed, sequence);
+        return prefix;
+      } catch (Exception error) {
+        System.out.println("seed " + seed + " on " + (isActiveMq ? "ActiveMQ" : "Flotilla") + ": " + sequence.trace + ": " + error);
+        return null;
+      }
+    }
+  }
+
+  static String verdict(Server activeMq, Server flotilla, long seed) {
+    Sequence theirs = activeMq.passed.get(seed), ours = flotilla.passed.get(seed);
+    if (theirs == null || ours == null) return "failed";
+    if (!activeMq.deadLetters(seed).equals(theirs.model.dead) || !flotilla.deadLetters(seed).equals(ours.model.dead))
+      return "failed: a late dead letter";
+    if (theirs.trace.equals(ours.trace)) return "identical";
+    int at = 0;
+    while (theirs.trace.get(at).equals(ours.trace.get(at))) at++;
+    boolean isCount = withoutCounts(theirs.trace.get(at)).equals(withoutCounts(ours.trace.get(at)));
+    // From here on the application fails on other messages, so only each server's model knows its dead letters.
+    if (!isCount) return theirs.model.hasReordered ? "order of returned messages" : "failed: other messages";
+    if (!theirs.model.dead.equals(ours.model.dead) && !theirs.model.hasReordered) return "failed: other dead letters";
+    var causes = ours.model.miscounts.isEmpty() ? theirs.model.miscounts : ours.model.miscounts;
+    return causes.isEmpty() ? "failed: another count" : "excused: " + causes.iterator().next();
+  }
+
+  static String withoutCounts(String line) {
+    return line.replaceAll("/\\d+", "");
   }
 
   public static void main(String[] args) throws Exception {
     long first = Long.parseLong(args[0]), end = first + Long.parseLong(args[1]);
-    Map<String, Integer> verdicts = new ConcurrentSkipListMap<>();
-    List<Callable<Void>> lanes = new ArrayList<>();
-    for (int each = 0; each < LANES; each++) {
-      int lane = each;
-      lanes.add(() -> {
-        String prefix = null;
-        for (long seed = first + lane; seed < end; seed += LANES) {
-          if (prefix == null) prefix = UUID.randomUUID() + ".";
-          List<String> theirs = run(args[2], true, prefix, seed), ours = run(args[3 + lane % (args.length - 3)], false, prefix, seed);
-          boolean hasFailed = theirs == null || ours == null;
-          verdicts.merge(hasFailed ? "failed" : theirs.equals(ours) ? "identical" : "with listed differences", 1, Integer::sum);
-          if ((seed - first) % 100 == 99) System.out.println("so far: " + verdicts);
-          // A failed sequence leaves messages in its queues.
-          if (hasFailed) prefix = null;
-        }
-        return null;
-      });
-    }
-    var pool = Executors.newFixedThreadPool(LANES);
-    var finished = pool.invokeAll(lanes);
-    pool.shutdown();
-    for (var lane : finished) lane.get();
-    System.out.println("seeds " + first + " to " + (end - 1) + ": " + verdicts);
-    System.exit(verdicts.isEmpty() || verdicts.containsKey("failed") ? 1 : 0);
+    Server activeMq = new Server(true, List.of(args[2])), flotilla = new Server(false, List.of(args).subList(3, args.length));
+    AtomicLong next = new AtomicLong(first);
+    Runnable lane = () -> {
+      String theirs = null, ours = null;
+      for (long seed; (seed = next.getAndIncrement()) < end; ) {
+        theirs = activeMq.play(seed, theirs);
+        ours = flotilla.play(seed, ours);
+        if ((seed - first) % 100 == 99) System.out.println(seed - first + 1 + " played");
+      }
+    };
+    Executors.newCachedThreadPool().invokeAll(Collections.nCopies(LANES, Executors.callable(lane)));
+    Thread.sleep(LATE_DEAD_LETTERS_MS);
+    Map<String, List<Long>> verdicts = new TreeMap<>();
+    for (long seed = first; seed < end; seed++) verdicts.computeIfAbsent(verdict(activeMq, flotilla, seed), key -> new ArrayList<>()).add(seed);
+    if (end == first + 1)
+      for (Server server : List.of(activeMq, flotilla)) server.passed.values().forEach(each -> System.out.println(each.trace));
+    int dead = flotilla.dead.values().stream().mapToInt(List::size).sum();
+    System.out.println("seeds " + first + " to " + (end - 1) + ", with " + dead + " dead letters:");
+    System.out.println("   all  those that close each consumer first");
+    verdicts.forEach((verdict, seeds) -> System.out.printf("%6d %6d  %s (first: seed %d)%n",
+        seeds.size(), seeds.stream().filter(Sequence::closesConsumersFirst).count(), verdict, seeds.get(0)));
+    System.exit(verdicts.isEmpty() || verdicts.keySet().stream().anyMatch(each -> each.startsWith("failed")) ? 1 : 0);
   }
 }
