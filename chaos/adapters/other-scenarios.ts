@@ -1,4 +1,4 @@
-/** The scenarios of STOMP, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
+/** The scenarios of STOMP, OpenWire, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
 import { beanstalkTubes } from './beanstalk/scenarios.ts';
 import { httpQueue } from './http/scenarios.ts';
 import { lookups } from './lookups/scenario.ts';
@@ -6,6 +6,7 @@ import { revocation } from './mixed/revocation.ts';
 import { crossing, edges, fullQueue, halfMessages } from './mixed/scenarios.ts';
 import { nativeSubscriptions } from './native/subscriptions.ts';
 import { nativeWorkers } from './native/workers.ts';
+import { jmsAttempts } from './openwire/attempts.ts';
 import { rocketGroups, rocketLeases, rocketPull } from './rocketmq/scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { stompGroups, stompQueue, stompTopics } from './stomp/scenarios.ts';
@@ -14,6 +15,7 @@ export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'stomp-queue': stompQueue,
   'stomp-groups': stompGroups,
   'stomp-topics': stompTopics,
+  'jms-attempts': jmsAttempts,
   beanstalk: beanstalkTubes,
   'rocketmq-pull': rocketPull,
   'rocketmq-leases': rocketLeases,

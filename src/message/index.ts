@@ -60,6 +60,7 @@ export {
   KEY_PROPERTY,
   toJmsPriority,
 } from './jms-fields.ts';
+export { DEAD_LETTER_QUEUE, isExpiredTransient } from './jms-expiry.ts';
 export { describeBatchFit, readBatchFit } from './batch-fit.ts';
 export type { BatchFit } from './batch-fit.ts';
 export {

@@ -22,6 +22,9 @@ export interface CloseCause {
   readonly message: string;
 }
 
+/** The client has done nothing wrong, so the messages that it holds have not failed. */
+export const isForced = ({ kind }: CloseCause): boolean => kind === 'shutdown' || kind === 'operator';
+
 export interface ConsumerInfo {
   /** The name that the protocol's clients use. */
   readonly queue: string;

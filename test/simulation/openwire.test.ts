@@ -138,6 +138,98 @@ it('widens the prefetch for delivered messages, and counts only those that the a
   expect(await contents('seen')).toBe('b d');
 });
 
+const sequenceOf = ({ message }) => message.messageId.brokerSequence;
+
+it.each(['SessionId', 'ConnectionId'])('counts no prefetched message of another consumer for a %s', async (kind) => {
+  const [client, next] = [await connect(), await connect(2)];
+  await client.send(`orders${kind},prices${kind}`, 'a b');
+  const id = await client.consume(`orders${kind}`);
+  await client.take();
+  await client.consume(`prices${kind}`);
+  await client.remove({ ...id, kind }, sequenceOf((await client.take())[0]));
+  await next.consume(`orders${kind}`);
+  expect(await next.bodies()).toBe('a b');
+  await next.consume(`prices${kind}`);
+  expect(await next.bodies()).toBe('a! b');
+});
+
+it('counts crashes only for the message in progress, and exempts the others from the limit of the client', async () => {
+  await (await connect()).send('crash', 'a b');
+  for (const expected of ['a b', 'a! b!', 'a!! b!', 'a!!! b!']) {
+    const client = await connect(2);
+    await client.consume('crash');
+    const held = await client.take();
+    expect(shown(held)).toBe(expected);
+    const marks = held.map(({ message }) => message.properties?.includes('redeliveryDelay') === true);
+    expect(marks).toEqual([false, expected !== 'a b']);
+    client.wire.destroy();
+  }
+});
+
+it('delivers again what the client poisons as a duplicate, or for failures on an earlier connection', async () => {
+  const client = await connect(1, RECONNECT);
+  await client.send('audit', 'a');
+  await client.consume('audit');
+  const [first] = await client.take();
+  const { messageId } = first.message;
+  await client.succeed(client.wire.ack(first, { ackType: ACK.poison, last: { ...messageId, brokerSequence: 1 } }));
+  const poisonCause = { message: 'Suppressing duplicate delivery on connection, consumer ID:x' };
+  await client.succeed(client.wire.ack((await client.take())[0], { ackType: ACK.poison, poisonCause }));
+  const [third] = await client.take();
+  expect(third).toMatchObject({ redeliveries: 1, message: { messageId: { text: idKey(messageId) } } });
+  expect(idKey(third.message.messageId)).not.toBe(idKey(messageId));
+});
+
+it('does not count a commit that a failover has rolled back', async () => {
+  await (await connect()).send('aborted', 'a');
+  for (const ending of ['close', 'close', 'poison']) {
+    const client = await connect(1, RECONNECT);
+    const id = await client.consume('aborted');
+    const transactionId = client.wire.begin();
+    const [held] = await client.take();
+    client.wire.send(client.wire.ack(held, { transactionId, last: { ...held.message.messageId, brokerSequence: 1 } }));
+    expect(await client.complete(transactionId)).toMatch(ROLLED_BACK);
+    if (ending === 'close') await client.remove(id, sequenceOf(held));
+    else {
+      await client.succeed(client.wire.ack(held, { ackType: ACK.poison }));
+      expect(await client.bodies()).toBe('a!');
+    }
+  }
+});
+
+it('keeps no message for a topic subscriber that acknowledges late, and still applies its prefetch', async () => {
+  const client = await connect();
+  await client.consume('topic://lazy', { prefetch: 72 });
+  const large = properties(['padding', 'string', 'x'.repeat(500_000)]);
+  for (let sent = 0; sent < 80; sent += 1) await client.send('topic://lazy', `${sent}`, large);
+  const held = await client.take();
+  expect(held.length).toBe(72);
+  await client.succeed(client.wire.ack(held[3], { ackType: ACK.standard, first: held[0].message.messageId, count: 4 }));
+  expect(await client.bodies()).toBe('72 73 74 75');
+});
+
+it('finishes the range of a durable subscriber whose count leaves out a message', async () => {
+  const client = await connect(1, { clientId: 'lazy' });
+  await client.consume('topic://skipped', { subscriptionName: 's', prefetch: 4 });
+  await client.send('topic://skipped', 'a b c d e f g h');
+  const [a, , , d] = await client.take();
+  await client.succeed(client.wire.ack(d, { ackType: ACK.standard, first: a.message.messageId, count: 3 }));
+  expect(await client.bodies()).toBe('e f g h');
+});
+
+it('refuses a send beyond the frame limit, fails its transaction and keeps the connection', async () => {
+  const client = await connect(1, { faultTolerant: true });
+  const large = client.wire.message('files', '', { kind: 'bytes', content: Buffer.alloc(17 << 20) });
+  await client.succeed({ kind: 'ProducerInfo', producerId: large.producerId, windowSize: 1000 });
+  expect(await client.call(large)).toMatch('exceeds the limit');
+  const transactionId = client.wire.begin();
+  client.wire.send({ ...large, transactionId });
+  expect(await client.complete(transactionId)).toMatch(ROLLED_BACK);
+  expect(client.commands.map(({ kind, size }) => [kind, size >> 20])).toEqual([['ProducerAck', 17]]);
+  await client.send('files', 'small');
+  expect(await contents('files')).toBe('small');
+});
+
 it('answers pulls, in the order of priority and delay', async () => {
   const client = await connect(3);
   await client.send('pull', 'late', properties(['AMQ_SCHEDULED_DELAY', 'long', 2000]));
@@ -152,9 +244,10 @@ it('answers pulls, in the order of priority and delay', async () => {
   expect(results).toEqual(['urgent 0', 'normal 0', ' 1', ' 1', 'late 0']);
 });
 
-it('dead-letters poisoned and expired messages', async () => {
+it('dead-letters poisoned messages, and expired ones that are persistent', async () => {
   const client = await connect();
   await client.consume('poison');
+  await client.send('poison,unread', 'transient', { expiration: 1, persistent: false });
   await client.send('poison', 'expired', { expiration: 1 });
   await client.send('poison', 'bad');
   const [bad] = await client.take();
@@ -395,7 +488,7 @@ it('refuses what it lacks by name, and closes only the connection of a bad frame
     'network of brokers': { kind: 'BrokerInfo' },
   };
   for (const [hex, reason] of [
-    ['7fffffff', 'exceeds the limit'],
+    ['7fffffff03', 'exceeds the limit'],
     ['0000000163', 'unexpected type 99'],
     ['00000000', 'truncated'],
   ]) {

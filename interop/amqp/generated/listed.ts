@@ -65,11 +65,10 @@ export class ListedDifferences {
       queue.requeued = queue.requeued.filter((held) => queue.seen.get(idOf(held)) === held);
   }
 
-  /** When a channel closes with several messages, Flotilla dead-letters none of them before it has failed alone. */
+  /** When a channel closes with several messages, Flotilla counts only the oldest, and dead-letters none before it has failed alone. */
   sparesNeighbours(lost: readonly Held[]): boolean {
     return lost.some(({ queue, holder }) => {
-      const limit = this.#queues.get(queue)?.options.arguments['x-delivery-limit'];
-      return Number(limit) >= 0 && lost.filter((other) => other.holder === holder).length > 1;
+      return isQuorum(this.#queues.get(queue)?.options) && lost.filter((other) => other.holder === holder).length > 1;
     });
   }
 

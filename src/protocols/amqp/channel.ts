@@ -232,6 +232,7 @@ export class Channel {
   /** Responds after the requeue, so that the client finds its messages again on another channel. */
   async #close(): Promise<Outcome> {
     await this.#sendLastConfirms();
+    this.consuming.onCleanClose();
     await this.session.close();
     const { output, id } = this.#context;
     if (this.#state !== 'closed') output.method(id, 'channel.close-ok', {});

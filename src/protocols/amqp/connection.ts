@@ -10,7 +10,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { Owner } from '../../queue/routing/index.ts';
 import { userName } from '../../security/index.ts';
-import { Admission, noSessionMemory, shownFields, startHeartbeat } from '../../server/index.ts';
+import { Admission, isForced, noSessionMemory, shownFields, startHeartbeat } from '../../server/index.ts';
 import type {
   ClientConnection,
   CloseCause,
@@ -161,9 +161,11 @@ export class AmqpConnection implements Session<Command> {
     else this.#connection.close();
   }
 
-  onClose({ kind, message }: CloseCause): void {
+  onClose(cause: CloseCause): void {
+    const { kind, message } = cause;
+    if (isForced(cause) && 'owner' in this.#state) this.#state.owner.countNone();
     const text = kind === 'shutdown' ? "broker forced connection closure with reason 'shutdown'" : message;
-    const reply = kind === 'shutdown' || kind === 'operator' ? 'CONNECTION_FORCED' : 'RESOURCE_ERROR';
+    const reply = isForced(cause) ? 'CONNECTION_FORCED' : 'RESOURCE_ERROR';
     const isListening = this.#state.name === 'open' || (kind === 'operator' && 'client' in this.#state);
     if (isListening && kind !== 'done') this.#output.close(0, new AmqpError(reply, text), null);
     this.#release({ name: 'closed' });
@@ -228,6 +230,7 @@ export class AmqpConnection implements Session<Command> {
     const finishing: Open = { ...open, name: 'finishing' };
     this.#state = finishing;
     await Promise.all([...this.#channels.values()].map((channel) => channel.finish()));
+    if (shouldReply) for (const { consuming } of this.#channels.values()) consuming.onCleanClose();
     await open.owner.close();
     if (this.#state !== finishing) return;
     if (shouldReply) this.#output.method(0, 'connection.close-ok', {});

@@ -4,8 +4,8 @@
  * Clients pipeline, and expect each command to see the effects of those before it. Puts and deletes of reserved jobs keep their order
  * in the queue service, so they overlap and share commits. Any other command runs alone.
  */
-import { Admission, OrderedReplies } from '../../server/index.ts';
-import type { ClientConnection, ConsumerInfo, Session as ServerSession } from '../../server/index.ts';
+import { Admission, isForced, OrderedReplies } from '../../server/index.ts';
+import type { ClientConnection, CloseCause, ConsumerInfo, Session as ServerSession } from '../../server/index.ts';
 import { CommandReader } from './command-reader.ts';
 import type { Command } from './command-reader.ts';
 import { errorLine } from './responses.ts';
@@ -116,9 +116,9 @@ export class BeanstalkConnection implements ServerSession<Command> {
     if (this.#replies.length === 0) this.#connection.close();
   }
 
-  onClose(): void {
+  onClose(cause: CloseCause): void {
     this.#admission.close();
-    this.#session.close();
+    this.#session.close(isForced(cause));
   }
 
   consumers(): readonly ConsumerInfo[] {

@@ -129,7 +129,8 @@ export class Reservations {
   }
 
   /** Releases the jobs. */
-  close(): void {
+  close(isForced: boolean): void {
+    if (isForced) this.#consumer?.countOnly?.([]);
     this.#consumer?.close();
     this.#onEnd('TIMED_OUT');
   }

@@ -69,8 +69,8 @@ export class Session {
     return (this.#handlers[command.name] as (command: Executable) => Outcome)(command);
   }
 
-  close(): void {
-    this.reservations.close();
+  close(isForced: boolean): void {
+    this.reservations.close(isForced);
     this.#server.clients.delete(this.#client);
   }
 

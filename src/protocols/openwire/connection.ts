@@ -12,13 +12,14 @@ import { Admission, checkCredentials, requiresLogin, startHeartbeat } from '../.
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../server/index.ts';
 import { isGenerated } from './client-ids.ts';
 import type { Holder } from './client-ids.ts';
-import { encodeFrame, FRAME_BYTES_MAX, nextFrameBytes, readFrame } from './codec/index.ts';
+import { encodeFrame, FRAME_BYTES_MAX, frameTooLarge, nextFrameBytes, readFrame } from './codec/index.ts';
 import type { Command, CommandOf, Draft, Frame } from './codec/index.ts';
 import type { ServerState } from './context.ts';
 import { negotiate } from './negotiation.ts';
 import { DONE, exceptionOf, refusal, unsupported } from './outcome.ts';
 import type { Outcome, Refusal, Step } from './outcome.ts';
 import { OpenWireSession } from './session.ts';
+import type { Ending } from './session.ts';
 
 /** Commands that are started and not complete. */
 const PIPELINE_MAX = 8192;
@@ -49,6 +50,8 @@ export class OpenWireConnection implements Session<Frame> {
   #loggedOut: Promise<void> = Promise.resolve();
   #isFaultTolerant = false;
   #running = 0;
+  /** What is still to come of a frame beyond the limit. */
+  #excessBytes = 0;
   /** A command is running that later ones must wait for. */
   #isBusy = false;
   /** `ending`: no more bytes will come, but what was received is executed. `finishing`: no more commands start. */
@@ -60,10 +63,20 @@ export class OpenWireConnection implements Session<Frame> {
   }
 
   read(): Frame | null {
-    const frame = readFrame(this.#connection.input);
-    if (typeof frame !== 'string') return frame;
-    this.#connection.fail(frame);
-    return null;
+    const { input } = this.#connection;
+    this.#excessBytes -= input.skip(this.#excessBytes);
+    const frame = readFrame(input);
+    if (typeof frame === 'string') {
+      this.#connection.fail(frame);
+      return null;
+    }
+    this.#excessBytes += frame?.excessBytes ?? 0;
+    return frame;
+  }
+
+  /** Discarded bytes take no memory, but the deadline of a request applies to them. */
+  partialBytes(): number {
+    return Math.min(this.#excessBytes, 1);
   }
 
   start(frame: Frame): boolean {
@@ -84,7 +97,7 @@ export class OpenWireConnection implements Session<Frame> {
 
   expectedBytes(): number {
     const { input } = this.#connection;
-    const bytes = nextFrameBytes(input);
+    const bytes = this.#excessBytes > 0 ? 0 : nextFrameBytes(input);
     return bytes > input.length && bytes - 4 <= FRAME_BYTES_MAX ? bytes : 0;
   }
 
@@ -122,26 +135,30 @@ export class OpenWireConnection implements Session<Frame> {
     this.#state = 'finishing';
     this.#keepAlive?.cancel();
     this.#admission?.close();
-    void this.#logOut(null);
+    void this.#logOut(kind === 'done' || kind === 'stuck' ? 'lost' : 'forced');
   }
 
   consumers(): ConsumerInfo[] {
     return this.#session?.subscribers.list().flatMap((each) => each.list?.() ?? []) ?? [];
   }
 
-  #admits({ command, bytes }: Frame): boolean {
+  #admits({ command, bytes, excessBytes = 0 }: Frame): boolean {
     const connection = this.#connection;
     if (this.#running >= (isGoodbye(command) ? 1 : PIPELINE_MAX)) return false;
     const mustDrain = connection.unsentBytes >= UNSENT_BYTES_MAX || this.#server.node.clients.responses.over;
     const isSilent = command.kind === 'MessageAck' && !command.responseRequired;
     if (mustDrain && !isSilent && connection.isBacklogged) return false;
-    return this.#admission?.admit('content' in command ? bytes : null) ?? true;
+    return this.#admission?.admit('content' in command ? bytes + excessBytes : null) ?? true;
   }
 
   #run(command: Request, frame: Frame): void {
-    const step = this.#execute(command);
+    const discardedBytes = frame.excessBytes === undefined ? 0 : frame.bytes + frame.excessBytes;
+    const step = this.#execute(
+      command,
+      discardedBytes > 0 ? refusal('too-large', frameTooLarge(discardedBytes)) : null,
+    );
     const runsAlone = step instanceof Promise;
-    if (!runsAlone && step.kind !== 'overlapping') return this.#complete(command, step);
+    if (!runsAlone && step.kind !== 'overlapping') return this.#complete(command, step, discardedBytes);
     // The publish buffer counts the messages that it has taken.
     const bytes = 'content' in command && !runsAlone ? COMMAND_BYTES : this.sizeOf(frame);
     this.#connection.hold(bytes);
@@ -156,18 +173,18 @@ export class OpenWireConnection implements Session<Frame> {
     });
   }
 
-  #execute(command: Request): Step {
+  #execute(command: Request, tooLarge: Refusal | null): Step {
     if (command.kind === 'BrokerInfo') return fatal(unsupported('a network of brokers'));
     if (command.kind === 'ConnectionInfo') return this.#logIn(command);
     if (isGoodbye(command)) return this.#logOut(command.lastDelivered).then(() => DONE);
     if (command.kind === 'ShutdownInfo') this.finish();
-    else if (this.#session !== null) return this.#session.execute(command);
+    else if (this.#session !== null) return this.#session.execute(command, tooLarge);
     else if (command.kind !== 'KeepAliveInfo' && command.kind !== 'ConnectionControl')
       return fatal(refusal('invalid', `expected ConnectionInfo, but got ${command.kind}`));
     return DONE;
   }
 
-  #complete(command: Request, outcome: Outcome): void {
+  #complete(command: Request, outcome: Outcome, discardedBytes = 0): void {
     if (outcome.kind === 'error') this.#refuse(command, outcome);
     else if (command.responseRequired)
       this.#write(
@@ -175,7 +192,7 @@ export class OpenWireConnection implements Session<Frame> {
           ? { kind: 'KeepAliveInfo' }
           : { kind: 'Response', correlationId: command.commandId },
       );
-    if ('content' in command) this.#session?.sender.freeWindow(command);
+    if ('content' in command) this.#session?.sender.freeWindow(command, discardedBytes);
   }
 
   #refuse(command: Request, failure: Refusal): void {
@@ -227,7 +244,10 @@ export class OpenWireConnection implements Session<Frame> {
       silentChecksMax: 4,
       send: () => this.#write({ kind: 'KeepAliveInfo' }),
       isExcused: () => connection.isPaused || clock.now() < checksFrom,
-      onSilence: () => connection.fail(`no command or keep-alive for more than ${inactivityMs} ms`),
+      onSilence: () => {
+        void this.#logOut('lost');
+        connection.fail(`no command or keep-alive for more than ${inactivityMs} ms`);
+      },
     });
   }
 
@@ -249,6 +269,7 @@ export class OpenWireConnection implements Session<Frame> {
     if (clientId.length > CLIENT_ID_LENGTH_MAX)
       return refusal('client-id', `a client id has at most ${CLIENT_ID_LENGTH_MAX} characters`);
     const evict = (): Promise<void> => {
+      void this.#logOut('forced');
       connection.abort({ kind: 'done', message: 'the client has reconnected' });
       return this.#loggedOut;
     };
@@ -289,12 +310,12 @@ export class OpenWireConnection implements Session<Frame> {
     return DONE;
   }
 
-  /** The client may log in again. `lastDelivered` is null if it has not said goodbye. */
-  #logOut(lastDelivered: number | null): Promise<void> {
+  /** The client may log in again. */
+  #logOut(ending: Ending): Promise<void> {
     const session = this.#session;
     if (this.#holder !== null) this.#server.clientIds.release(this.#holder);
     this.#session = this.#holder = null;
-    return (this.#loggedOut = session?.close(lastDelivered) ?? this.#loggedOut);
+    return (this.#loggedOut = session?.close(ending) ?? this.#loggedOut);
   }
 
   readonly #write = (command: Draft): void => {

@@ -4,6 +4,7 @@ import { errorDetails } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { endsGroup, hasExpired } from '../../queue/activemq/index.ts';
+import { redeliveriesOf } from '../../queue/service/index.ts';
 import type { Delivery, SourcedReceipt } from '../../queue/service/index.ts';
 import type { ConsumerInfo } from '../../server/index.ts';
 import { ACK, encodeFrame, FRAME_BYTES_MAX } from './codec/index.ts';
@@ -14,13 +15,16 @@ import type { FeedListener } from './feeds.ts';
 import { idKey, messageOf, positionId, producedId } from './message-mapping.ts';
 import { DONE, firstRefusal, overlapping, refusal, unsupported } from './outcome.ts';
 import type { Outcome, Step } from './outcome.ts';
+import { isDuplicateReport, withRequeueMark } from './redeliveries.ts';
 import { validPrefetch } from './subscriber.ts';
 import type { Subscriber, SubscriberContext } from './subscriber.ts';
+import { TopicWindow } from './topic-window.ts';
 import type { Transaction } from './transactions.ts';
-import { Unacknowledged, UNSEEN } from './unacknowledged.ts';
+import { REQUEUE, Unacknowledged, UNSEEN } from './unacknowledged.ts';
 import type { Feed, Pending } from './unacknowledged.ts';
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
+const ACK_TYPES: readonly number[] = Object.values(ACK);
 const EXPIRED = errorDetails({ name: 'Expired', message: 'the message has expired' });
 const TOO_LARGE = errorDetails({ message: `the message exceeds OpenWire's frame limit of ${FRAME_BYTES_MAX} bytes` });
 export const UNMATCHED = refusal('stale', 'the consumer does not hold the acknowledged messages in that order');
@@ -37,6 +41,8 @@ export class Consumer implements Subscriber, FeedListener {
   readonly #parts: readonly Destination[];
   readonly #feeds: Feeds;
   readonly #unacknowledged: Unacknowledged;
+  /** Takes the place of `#unacknowledged` for a subscriber that is not durable. */
+  readonly #window: TopicWindow | null;
   #prefetch: number;
   #pull: Pull | null = null;
   #isOpen = false;
@@ -48,6 +54,7 @@ export class Consumer implements Subscriber, FeedListener {
     this.#info = info;
     this.#parts = parts;
     this.#prefetch = validPrefetch(info.prefetch);
+    this.#window = info.subscriptionName === null && parts.every(isTopic) ? new TopicWindow() : null;
     this.#feeds = new Feeds(context, info, this);
     this.#unacknowledged = new Unacknowledged(context.memory, (feed) => {
       this.#applyPrefetch(feed);
@@ -73,13 +80,17 @@ export class Consumer implements Subscriber, FeedListener {
     return Promise.all([this.#feeds.close(), this.#unacknowledged.close(lastDelivered)]);
   }
 
+  onLost(): void {
+    this.#unacknowledged.onLost();
+  }
+
   list(): ConsumerInfo[] {
     return [...this.#feeds.open].map(({ destination: { kind, name }, queue, consumer }) => ({
       queue: kind === 'queue' ? name : `${kind}://${name}`,
       topic: this.#context.queues.topicOf(queue),
       tag: `${this.id.session}:${this.id.value}`,
       prefetch: this.#prefetch,
-      unacknowledged: consumer.unacknowledged,
+      unacknowledged: this.#window?.size ?? consumer.unacknowledged,
     }));
   }
 
@@ -105,7 +116,8 @@ export class Consumer implements Subscriber, FeedListener {
   }
 
   onOpened(feed: Feed): void {
-    const wanted = this.#prefetch > 0 ? Infinity : Number(this.#pull !== null);
+    const room = this.#window === null ? Infinity : Math.max(0, this.#prefetch - this.#window.size);
+    const wanted = this.#prefetch > 0 ? room : Number(this.#pull !== null);
     this.#applyPrefetch(feed);
     feed.consumer.setCredit(this.#isOpen && this.#context.mayDeliver() ? wanted : 0);
   }
@@ -119,6 +131,8 @@ export class Consumer implements Subscriber, FeedListener {
     }
     this.#context.deliver(frames);
     if (this.#prefetch === 0) this.#setPull(frames.length > 0 ? null : this.#pull);
+    // A skipped message has used credit, but no ack will follow.
+    else if (this.#window !== null && frames.length < deliveries.length) this.onOpened(feed);
   }
 
   /** The protocol cannot take a message back, and the client would dead-letter a second copy. A commit reports its own losses. */
@@ -132,7 +146,8 @@ export class Consumer implements Subscriber, FeedListener {
   }
 
   acknowledge(ack: CommandOf<'MessageAck'>, transaction: Transaction | null): Step {
-    const { ackType, poisonCause, responseRequired } = ack;
+    if (this.#window !== null) return this.#advance(this.#window, ack, transaction);
+    const { ackType, responseRequired } = ack;
     const held = this.#unacknowledged;
     const { messages, isExact } = held.named(ack);
     if (ackType === ACK.delivered || ackType === ACK.redelivered) {
@@ -144,22 +159,45 @@ export class Consumer implements Subscriber, FeedListener {
       return unsupported(`the acknowledgement type ${ackType}`);
     if (isConsumed && transaction !== null)
       return isExact ? transaction.addAcks(messages, ack) : transaction.fail(UNMATCHED);
-    const cause =
-      ackType === ACK.poison ? errorDetails({ name: poisonCause?.className, message: poisonCause?.message }) : EXPIRED;
     const settled = messages
       .filter(({ state }) => state !== 'committing')
       .map((each) =>
         isConsumed
           ? held.settle(each, { kind: 'ack', mayLinger: !responseRequired, endsGroup: each.endsGroup })
-          : held.settle(each, { kind: 'reject' }, cause),
+          : this.#reject(each, ack, messages.at(-1)?.sequence === ack.last.brokerSequence),
       );
     if (isExact) return overlapping(firstRefusal(settled));
-    // A stale ack is only logged, but no failover explains this one. ActiveMQ too checks the ranges only of queues.
+    // A stale ack is only logged, but no failover explains this one.
     const isReported =
       isConsumed && !this.#context.client.failoverReconnect && messages[0]?.feed.destination.kind === 'queue';
     return overlapping(
       firstRefusal([...settled, Promise.resolve(isReported ? refusal('invalid', UNMATCHED.message) : UNMATCHED)]),
     );
+  }
+
+  #advance(window: TopicWindow, ack: CommandOf<'MessageAck'>, transaction: Transaction | null): Outcome {
+    const { ackType, last } = ack;
+    if (ackType === ACK.unmatched || !ACK_TYPES.includes(ackType))
+      return unsupported(`the acknowledgement type ${ackType}`);
+    const size = window.size;
+    if (window.advance(last.brokerSequence)) transaction?.onCurrentAck(ack);
+    if (window.size < size) this.onFlow();
+    return DONE;
+  }
+
+  /**
+   * The client also gives up on messages that have not failed, and those are delivered again.
+   * @param isCurrent the ack is not about a copy from an earlier connection
+   */
+  #reject(pending: Pending, { ackType, poisonCause }: CommandOf<'MessageAck'>, isCurrent: boolean): Promise<Outcome> {
+    const [held, { client, redeliveries }] = [this.#unacknowledged, this.#context];
+    if (ackType === ACK.expired) return held.settle(pending, { kind: 'reject' }, EXPIRED);
+    const isDuplicate = isDuplicateReport(poisonCause?.message ?? '');
+    if (isDuplicate) redeliveries.onDuplicate();
+    if (isDuplicate || pending.isExcused || (client.failoverReconnect && !isCurrent))
+      return held.settle(pending, REQUEUE);
+    const cause = errorDetails({ name: poisonCause?.className, message: poisonCause?.message });
+    return held.settle(pending, { kind: 'reject' }, cause);
   }
 
   #applyPrefetch({ consumer, seen }: Feed): void {
@@ -184,8 +222,8 @@ export class Consumer implements Subscriber, FeedListener {
 
   /** Returns its frame, unless it is settled instead. */
   #dispatch(feed: Feed, delivery: Delivery): Buffer | undefined {
-    const { clock, client, nextSequence, announce, noLocal } = this.#context;
-    const { source, partition, offset, token } = delivery;
+    const { clock, client, nextSequence, announce, noLocal, redeliveries } = this.#context;
+    const { source, partition, offset, token, priority } = delivery;
     const receipt = { source, partition, offset, token };
     const [now, sequence] = [clock.wallNow(), nextSequence()];
     const produced = producedId(delivery, sequence);
@@ -194,23 +232,27 @@ export class Consumer implements Subscriber, FeedListener {
       return void feed.consumer.settle(receipt, { kind: 'ack', mayLinger: true, filtered: true });
     if (hasExpired(delivery, now))
       return void feed.consumer.settle({ ...receipt, report: EXPIRED }, { kind: 'reject' });
-    const id =
+    const usualId =
       produced !== null && !this.#unacknowledged.has(idKey(produced))
         ? produced
         : positionId(delivery, feed.queueId, sequence);
-    const message = messageOf(delivery, id, feed.destination, now);
+    const id = redeliveries.idOf(delivery, usualId);
+    const message = messageOf(withRequeueMark(delivery), id, feed.destination, now);
     const { destination, replyTo } = message;
     const frame = encodeFrame({
       kind: 'MessageDispatch',
       consumerId: this.id,
       destination,
       message,
-      redeliveries: delivery.attempts - 1,
+      redeliveries: redeliveriesOf(delivery),
     });
     if (frame.length > FRAME_BYTES_MAX)
       return void feed.consumer.settle({ ...receipt, report: TOO_LARGE }, { kind: 'reject' });
     if (replyTo !== null) announce(replyTo);
-    this.#unacknowledged.add({ key: idKey(id), sequence, feed, receipt, endsGroup: endsGroup(delivery) });
+    this.#window?.add(sequence, this.#prefetch);
+    if (this.#window !== null) void feed.consumer.settle(receipt, { kind: 'ack' });
+    else
+      this.#unacknowledged.add({ key: idKey(id), sequence, feed, receipt, priority, endsGroup: endsGroup(delivery) });
     return frame;
   }
 }

@@ -57,14 +57,14 @@ export class Sender {
   }
 
   /** Call it when a send has ended, however. */
-  freeWindow({ producerId, responseRequired, content, properties }: Message): void {
+  freeWindow({ producerId, responseRequired, content, properties }: Message, discardedBytes: number): void {
     if (
       responseRequired ||
       producerId === null ||
       this.#windowed.get(producerId.session)?.has(producerId.value) !== true
     )
       return;
-    const size = MESSAGE_OVERHEAD_BYTES + (content?.length ?? 0) + (properties?.length ?? 0);
+    const size = MESSAGE_OVERHEAD_BYTES + discardedBytes + (content?.length ?? 0) + (properties?.length ?? 0);
     this.#context.write({ kind: 'ProducerAck', producerId, size });
   }
 

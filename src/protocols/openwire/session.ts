@@ -28,6 +28,9 @@ function isRestored(command: Command): boolean {
   return ['DestinationInfo', 'SessionInfo', 'ProducerInfo', 'ConsumerInfo', 'ConnectionControl'].includes(command.kind);
 }
 
+/** The last delivered sequence of the client's goodbye. `lost`: it may have crashed. `forced`: the node has ended the connection. */
+export type Ending = number | 'lost' | 'forced';
+
 export class OpenWireSession {
   readonly context: SessionContext;
   readonly subscribers: Subscribers;
@@ -58,13 +61,14 @@ export class OpenWireSession {
     );
   }
 
-  execute(command: Command): Step {
+  /** @param tooLarge set for a send whose body was discarded */
+  execute(command: Command, tooLarge: Refusal | null): Step {
     this.isRestoring &&= isRestored(command);
     if ('commandId' in command && command.commandId > 0) {
       if (command.commandId !== this.#received.last + 1) this.#received.first = command.commandId;
       this.#received.last = command.commandId;
     }
-    if ('content' in command) return this.#send(command);
+    if ('content' in command) return this.#send(command, tooLarge);
     switch (command.kind) {
       case 'MessageAck':
         return this.#acknowledge(command);
@@ -104,12 +108,13 @@ export class OpenWireSession {
   }
 
   /** Rolls back open transactions, returns unacknowledged messages and deletes temporary destinations. */
-  async close(lastDelivered: number | null): Promise<void> {
-    // Without a goodbye nobody knows which message stopped the client, and the queues have their own rule for that.
-    if (lastDelivered === null) void this.#owner.close();
+  async close(ending: Ending): Promise<void> {
+    if (ending === 'forced') this.#owner.countNone();
+    if (ending === 'lost') for (const subscriber of this.subscribers.list()) subscriber.onLost?.();
+    if (typeof ending !== 'number') void this.#owner.close();
     for (const transaction of this.#transactions.values()) transaction.end();
     this.#transactions.clear();
-    await this.#removeConsumers(lastDelivered ?? -1);
+    await this.#removeConsumers(typeof ending === 'number' ? ending : -1);
     await this.#owner.close();
     this.context.memory.clear();
   }
@@ -118,11 +123,11 @@ export class OpenWireSession {
     return id.kind === 'xa' ? NO_XA : (this.#transactions.get(id.value) ?? NOT_BEGUN);
   }
 
-  #send(message: Message): Step {
-    if (message.transactionId === null) return this.sender.send(message);
+  #send(message: Message, tooLarge: Refusal | null): Step {
+    if (message.transactionId === null) return tooLarge ?? this.sender.send(message);
     const transaction = this.#find(message.transactionId);
     if ('kind' in transaction) return transaction;
-    const copies = this.sender.prepare(message);
+    const copies = tooLarge ?? this.sender.prepare(message);
     const outcome = 'kind' in copies ? transaction.fail(copies) : transaction.addSend(message, copies);
     return message.responseRequired ? outcome : DONE;
   }

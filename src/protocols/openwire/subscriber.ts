@@ -3,6 +3,7 @@ import type { ConsumerInfo } from '../../server/index.ts';
 import type { CommandOf, ConsumerId, Destination } from './codec/index.ts';
 import type { SessionContext } from './context.ts';
 import type { Outcome, Step } from './outcome.ts';
+import type { Redeliveries } from './redeliveries.ts';
 import type { Transaction } from './transactions.ts';
 
 const PREFETCH_MAX = 65_535;
@@ -13,6 +14,7 @@ export interface SubscriberContext extends SessionContext {
   readonly nextSequence: () => number;
   /** Call it before dispatching a message with this reply address. */
   readonly announce: (replyTo: Destination) => void;
+  readonly redeliveries: Redeliveries;
   /** Deliveries have taken or freed session memory. */
   readonly onMemory: () => void;
 }
@@ -23,6 +25,8 @@ export interface Subscriber {
   open(): Outcome | Promise<Outcome>;
   /** Also after a failed `open`. `lastDelivered`: see `nextSequence`. */
   close(lastDelivered: number): Promise<unknown> | undefined;
+  /** Before `close`, if the client may have crashed. */
+  onLost?(): void;
   acknowledge?(ack: CommandOf<'MessageAck'>, transaction: Transaction | null): Step;
   /** With a prefetch of 0, asks for one message. A timeout of 0 never ends, and one of -1 does not wait. */
   pull?(timeoutMs: number): void;

@@ -1,5 +1,6 @@
 /** The consumers and browsers of a connection, by id. Unsupported options are refused here, by name. */
 import { compileSqlFilter, FILTER_LIMITS, JMS_DIALECT, selectorBytesMax } from '../../message/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
 import { Advisories, isAdvisory, isTemporaryAdvisory } from './advisories.ts';
 import { Browser } from './browser.ts';
@@ -10,9 +11,11 @@ import { describe, isTopic, partsOf } from './destination.ts';
 import { isQueueWildcard } from './feeds.ts';
 import { DONE, quoted, refusal, unsupported } from './outcome.ts';
 import type { Outcome, Refusal } from './outcome.ts';
+import { Redeliveries } from './redeliveries.ts';
 import type { Subscriber, SubscriberContext } from './subscriber.ts';
 
 const SUBSCRIBERS_MAX = 1000;
+const MEMORY_RETRY_MS = 1000;
 
 const keyOf = ({ session, value }: ConsumerId): string => `${session}:${value}`;
 
@@ -44,6 +47,7 @@ export class Subscribers {
   readonly #advisories = new Set<Advisories>();
   readonly #mayDeliver: () => boolean;
   #isFlowing = true;
+  #awaitsMemory = false;
 
   constructor(context: SessionContext) {
     // Above those of the client's earlier connections, which it may still name.
@@ -54,6 +58,7 @@ export class Subscribers {
       mayDeliver: () => this.#isFlowing,
       nextSequence: () => (sequence += 1),
       announce: (replyTo) => this.#advisories.forEach((each) => each.announce(replyTo)),
+      redeliveries: new Redeliveries(),
       onMemory: () => this.onFlow(),
     };
   }
@@ -70,6 +75,7 @@ export class Subscribers {
   }
 
   onFlow(): void {
+    if (this.#context.memory.isOverdrawn && !this.#awaitsMemory) void this.#awaitMemory();
     const isFlowing = this.#mayDeliver();
     if (isFlowing === this.#isFlowing) return;
     this.#isFlowing = isFlowing;
@@ -103,6 +109,17 @@ export class Subscribers {
     await entry.subscriber.close(lastDelivered);
     this.onFlow();
     return DONE;
+  }
+
+  /** A client that acknowledges in batches frees nothing until it gets more messages, but other connections may. */
+  async #awaitMemory(): Promise<void> {
+    const { clock, memory, connection } = this.#context;
+    this.#awaitsMemory = true;
+    await sleep(clock, MEMORY_RETRY_MS);
+    if (connection.isClosed) return;
+    this.#awaitsMemory = false;
+    memory.remove(0);
+    this.onFlow();
   }
 
   #create(info: CommandOf<'ConsumerInfo'>): Subscriber | Refusal {

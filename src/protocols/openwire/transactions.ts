@@ -65,11 +65,15 @@ export class Transaction {
     return this.#failure ?? DONE;
   }
 
-  addAcks(messages: readonly Pending[], { ackType, last }: CommandOf<'MessageAck'>): Outcome {
-    // The application received this on the current connection, so it began to commit after the failover and no ack was lost.
+  /** It acknowledges a message that the application received on the current connection. */
+  onCurrentAck({ ackType }: CommandOf<'MessageAck'>): void {
+    // So it began to commit after the failover, and no ack was lost.
     // An individual ack after a send proves nothing: the client also answers a redelivery with one while it commits.
-    if (messages.at(-1)?.sequence === last.brokerSequence && (ackType === ACK.standard || this.session === null))
-      this.mayBeReplayed = false;
+    if (ackType === ACK.standard || this.session === null) this.mayBeReplayed = false;
+  }
+
+  addAcks(messages: readonly Pending[], ack: CommandOf<'MessageAck'>): Outcome {
+    if (messages.at(-1)?.sequence === ack.last.brokerSequence) this.onCurrentAck(ack);
     for (const pending of messages) {
       if (isInTransaction(pending) && !this.#acks.has(pending))
         this.fail(refusal('conflict', 'another transaction has acknowledged one of its messages'));
@@ -82,6 +86,7 @@ export class Transaction {
   }
 
   async commit(): Promise<Outcome> {
+    if (this.#failure !== null) this.#excuse(this.#failure);
     const outcome = this.#failure === null ? await this.#apply() : rolledBack(this.#failure.message);
     this.end();
     return outcome;
@@ -107,12 +112,17 @@ export class Transaction {
     const result = await queues.commit({ sends, settlements }, sends);
     if (result.kind === 'error') {
       const { outcome, code, message } = result;
+      this.#excuse(result);
       if (outcome === 'aborted') return { ...rolledBack(message), isFatal: code === 'stale' };
       return { ...refusal(code, commitFailure(result)), isFatal: true };
     }
     for (const pending of acks) pending.owner.forget(pending);
     connection.countPublished(sends.length);
     return DONE;
+  }
+
+  #excuse({ code }: Refusal): void {
+    if (code === 'unavailable' || code === 'stale') for (const pending of this.#acks) pending.isExcused = true;
   }
 
   /** For one more message. False if the transaction has failed. */

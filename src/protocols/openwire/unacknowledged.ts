@@ -27,16 +27,22 @@ export interface Pending {
   readonly feed: Feed;
   readonly receipt: SourcedReceipt;
   readonly endsGroup: boolean;
+  readonly priority: number;
   /** `enlisted`: an open transaction has acknowledged it. */
   state: 'sent' | 'seen' | 'enlisted' | 'committing' | 'finished';
+  /** The cluster has failed its commit, which the client counts as a failure of the message. */
+  isExcused: boolean;
 }
 
 export const UNSEEN: Settlement = { kind: 'release', uncounted: true };
+/** The application may have seen it, but it has not failed. */
+export const REQUEUE: Settlement = { kind: 'release', delayMs: 0, failed: false };
 const REDELIVER: Settlement = { kind: 'release', delayMs: 0 };
 /** As the last delivered sequence: the application may have seen any message. */
 export const UNKNOWN_SEQUENCE = -2;
 
 const memoryOf = ({ key }: Pending): number => 2 * (UNACKNOWLEDGED_BYTES + key.length);
+const releaseOf = ({ isExcused }: Pending): Settlement => (isExcused ? REQUEUE : REDELIVER);
 export const isInTransaction = ({ state }: Pending): boolean => state === 'enlisted' || state === 'committing';
 
 export class Unacknowledged {
@@ -44,6 +50,8 @@ export class Unacknowledged {
   readonly #memory: MemoryCharge;
   readonly #onChange: (feed: Feed) => void;
   #isClosed = false;
+  /** The highest sequence that the application has acknowledged. */
+  #lastConsumed = -1;
 
   /** @param onChange a message of the feed was seen or finished */
   constructor(memory: MemoryCharge, onChange: (feed: Feed) => void) {
@@ -59,8 +67,8 @@ export class Unacknowledged {
     return [...this.#byKey.values()];
   }
 
-  add(fields: Omit<Pending, 'owner' | 'state'>): void {
-    const pending: Pending = { owner: this, state: 'sent', ...fields };
+  add(fields: Omit<Pending, 'owner' | 'state' | 'isExcused'>): void {
+    const pending: Pending = { owner: this, state: 'sent', isExcused: false, ...fields };
     this.#byKey.set(pending.key, pending);
     this.#memory.force(memoryOf(pending));
   }
@@ -83,7 +91,15 @@ export class Unacknowledged {
       if (each.sequence >= (from?.sequence ?? 0)) range.push(each);
       if (each === to) break;
     }
-    const isExact = ackType === ACK.delivered || (from !== undefined && range.length === count);
+    // With DUPS_OK_ACKNOWLEDGE on a topic, the count leaves out messages whose listener threw. The rest would fill the prefetch.
+    const isInOrder =
+      to.feed.destination.kind === 'topic' &&
+      range.length > count &&
+      from?.sequence === first?.brokerSequence &&
+      to.sequence === last.brokerSequence &&
+      range.every(({ priority, state }) => priority === to.priority && state === 'sent');
+    const isExact =
+      ackType === ACK.delivered || (isInOrder && from != null) || (from !== undefined && range.length === count);
     return { messages: isExact ? range : from ? [from, to] : [to], isExact };
   }
 
@@ -95,6 +111,7 @@ export class Unacknowledged {
   }
 
   settle(pending: Pending, settlement: Settlement, report?: ErrorDetails): Promise<Outcome> {
+    if (settlement.kind === 'ack') this.#lastConsumed = Math.max(this.#lastConsumed, pending.sequence);
     this.forget(pending);
     return pending.feed.consumer.settle(report ? { ...pending.receipt, report } : pending.receipt, settlement);
   }
@@ -112,15 +129,34 @@ export class Unacknowledged {
   restore(pending: Pending): void {
     if (!isInTransaction(pending)) return;
     pending.state = 'seen';
-    if (this.#isClosed) void this.settle(pending, REDELIVER);
+    if (this.#isClosed) void this.settle(pending, releaseOf(pending));
   }
 
-  /** Returns all that no transaction holds. What cannot be released now is released when the queue's consumer closes. */
+  /** The client is gone without a goodbye. Call it before the queues' consumers close. */
+  onLost(): void {
+    const started = this.#started();
+    for (const feed of new Set(this.values().map((each) => each.feed)))
+      feed.consumer.countOnly?.(started.flatMap((each) => (each.feed === feed && !each.isExcused ? each.receipt : [])));
+  }
+
+  /**
+   * Returns all that no transaction holds. What cannot be released now is released when the queue's consumer closes.
+   * @param lastDelivered a session or connection names the highest of all its consumers, which says nothing about the others
+   */
   close(lastDelivered: number): Promise<unknown> {
     this.#isClosed = true;
-    const wasSeen = ({ state, sequence }: Pending): boolean =>
-      state === 'seen' || sequence <= lastDelivered || lastDelivered === UNKNOWN_SEQUENCE;
+    const isUnknown = lastDelivered === UNKNOWN_SEQUENCE;
+    const last = isUnknown ? this.#started().at(-1) : this.values().find(({ sequence }) => sequence === lastDelivered);
+    const seenUpTo = Math.max(last?.sequence ?? -1, this.#lastConsumed);
+    const settlementOf = (each: Pending): Settlement =>
+      each.state === 'seen' || each.sequence <= seenUpTo ? releaseOf(each) : isUnknown ? REQUEUE : UNSEEN;
     const free = this.values().filter((each) => !isInTransaction(each));
-    return Promise.all(free.map((each) => this.settle(each, wasSeen(each) ? REDELIVER : UNSEEN)));
+    return Promise.all(free.map((each) => this.settle(each, settlementOf(each))));
+  }
+
+  /** What the application was working on. Clients report that late, but a consumer takes its messages in order. */
+  #started(): Pending[] {
+    const seen = this.values().filter(({ state }) => state !== 'sent');
+    return seen.length > 0 ? seen : this.values().slice(0, 1);
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { Timer } from '../../platform/ports/index.ts';
 import { userName } from '../../security/index.ts';
-import { Admission, checkCredentials, OrderedReplies, startHeartbeat } from '../../server/index.ts';
+import { Admission, checkCredentials, isForced, OrderedReplies, startHeartbeat } from '../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session, SessionDetails } from '../../server/index.ts';
 import { connectedFrame, readConnect } from './connect-request.ts';
 import type { ConnectRequest } from './connect-request.ts';
@@ -147,11 +147,12 @@ export class StompConnection implements Session<Frame | Refusal> {
     this.#connection.flushSoon();
   }
 
-  onClose({ kind, message }: CloseCause): void {
+  onClose(cause: CloseCause): void {
+    const { kind, message } = cause;
     if (kind !== 'done' && kind !== 'shutdown') this.#writeError(message);
     this.#admission?.close();
     this.#heartBeats?.cancel();
-    void this.#session?.close();
+    void this.#session?.close(isForced(cause));
     if (this.#session !== null) this.#countChurn('closed');
     this.#transport.end();
   }

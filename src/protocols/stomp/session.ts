@@ -105,6 +105,7 @@ export class StompSession {
       case 'ABORT':
         return this.#transactions.abort(frame);
       case 'DISCONNECT':
+        this.#unacknowledged.onCleanClose();
         return this.close().then(() => DONE);
       case 'CONNECT':
       case 'STOMP':
@@ -113,7 +114,8 @@ export class StompSession {
   }
 
   /** Discards open transactions, releases unacknowledged messages and deletes temporary queues. */
-  close(): Promise<void> {
+  close(isForced = false): Promise<void> {
+    if (isForced) this.#owner.countNone();
     if (this.#closing === null && this.#claim !== null) this.context.clientIds.delete(this.#claim);
     return (this.#closing ??= this.#owner.close());
   }

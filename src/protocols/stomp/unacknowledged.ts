@@ -138,6 +138,15 @@ export class Unacknowledged {
     return (settled.length === 1 ? settled[0] : undefined) ?? firstRefusal(settled);
   }
 
+  /** Many clients disconnect cleanly when a handler throws, so each subscription's oldest message counts. The rest was prefetched. */
+  onCleanClose(): void {
+    const visited = new Set<Subscription>();
+    for (const { subscription, receipt } of this.#byId.values()) {
+      if (!visited.has(subscription)) subscription.consumer.countOnly?.([receipt]);
+      visited.add(subscription);
+    }
+  }
+
   forget(taken: readonly Pending[]): void {
     const wasOverdrawn = this.#memory.isOverdrawn;
     for (const pending of taken) {

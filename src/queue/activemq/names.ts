@@ -1,7 +1,6 @@
 /** The routing keys and queue names that ActiveMQ's destinations stand for. */
 export { bindingKey, TOPIC_EXCHANGE, virtualTopicOf } from '../routing/index.ts';
 
-export const DEAD_LETTER_QUEUE = 'ActiveMQ.DLQ';
 export const NAME_BYTES_MAX = 255;
 /** A JMS client chooses the rest of these queues' names. */
 export const TEMP_QUEUE_PREFIX = 'ActiveMQ.TempQueue.';

@@ -1,13 +1,13 @@
 /** Creates queues and topic subscriptions on first use, with ActiveMQ's behaviour as their policy. A queue that exists keeps its own. */
 import { queueMode, topicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import { JMS_DIALECT } from '../../message/index.ts';
+import { DEAD_LETTER_QUEUE, JMS_DIALECT } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Security } from '../../security/index.ts';
 import { topicOfQueue } from '../routing/index.ts';
 import type { BindingDeclaration, CommitResult, RoutedTransaction, RoutingResult, Session } from '../routing/index.ts';
 import { ok } from '../service/index.ts';
-import { bindingKey, DEAD_LETTER_QUEUE, TOPIC_EXCHANGE, virtualTopicOf } from './names.ts';
+import { bindingKey, TOPIC_EXCHANGE, virtualTopicOf } from './names.ts';
 
 const FILTER = 'x-filter-sql';
 /** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */

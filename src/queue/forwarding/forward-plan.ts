@@ -2,10 +2,12 @@
 import { readBatchHeader } from '../../../storage/batch/index.ts';
 import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import {
+  DEAD_LETTER_QUEUE,
   deadLetterHeaders,
   HEADERS,
   headerText,
   HISTORY_HEADERS,
+  isExpiredTransient,
   isForwardedBatch,
   originHeaders,
   readDeadLetter,
@@ -41,7 +43,7 @@ export interface Destination {
   readonly create: boolean;
 }
 
-export type Route = Destination | { readonly kind: 'cycle' } | { readonly kind: 'refused'; readonly reason: string };
+export type Route = Destination | { readonly kind: 'dropped' } | { readonly kind: 'refused'; readonly reason: string };
 
 /** Where an exchange sends a message. */
 export interface ExchangeRoute {
@@ -96,11 +98,13 @@ function destinationOf({ policy }: ForwardSource, { cause, record }: ForwardedMe
   return { ...to(policy.deadLetterTopic, null), create: true };
 }
 
-export function routeOf(source: ForwardSource, message: ForwardedMessage): Route {
+export function routeOf(source: ForwardSource, message: ForwardedMessage, now: number): Route {
   const destination = destinationOf(source, message);
   if (typeof destination === 'string') return { kind: 'refused', reason: destination };
+  if (destination.topic === DEAD_LETTER_QUEUE && isExpiredTransient(message.record.headers, message.cause, now))
+    return { kind: 'dropped' };
   const path = pathOf(source, message);
-  if (path.includes(destination.topic)) return { kind: 'cycle' };
+  if (path.includes(destination.topic)) return { kind: 'dropped' };
   return path.length > PATH_MAX
     ? { kind: 'refused', reason: `forwarded more than ${PATH_MAX} times in a row` }
     : destination;

@@ -270,8 +270,8 @@ export class Forwarder implements LaneOwner {
     const routed = this.#exchangeRoute(message);
     if (routed !== null || this.#isFanOut(offset)) return this.#fanOut(message, routed, parked);
     if (isOrphanedHalf(this.context.image(), halfOf(message))) return this.#settle([offset], 'dropped');
-    const route = routeOf(this.#source(), message);
-    if (route.kind === 'cycle') return this.#settle([offset], 'dropped');
+    const route = routeOf(this.#source(), message, this.context.clock.wallNow());
+    if (route.kind === 'dropped') return this.#settle([offset], 'dropped');
     if (route.kind === 'refused') return this.#bury([offset], route.reason);
     const topic = this.#topics.resolve(route);
     if (topic === 'pending') return this.#intake.postpone(offset);

@@ -93,6 +93,8 @@ export interface Owner {
   session(): Session;
   /** An error if the user has reached its limit of AMQP channels. */
   checkChannel(): RoutingError | null;
+  /** Before `close`, if the node ends the connection: its unsettled messages use up no attempt. */
+  countNone(): void;
   /** Closes its sessions and deletes its exclusive queues. It need not be awaited. */
   close(): Promise<void>;
 }
@@ -275,7 +277,7 @@ type SharedOption =
   | 'onDeliveries'
   | 'onRevoked';
 
-export type Settling = Pick<QueueConsumer, 'settle' | 'enlist'>;
+export type Settling = Pick<QueueConsumer, 'settle' | 'enlist' | 'countOnly'>;
 
 export interface RoutedTransaction {
   /**

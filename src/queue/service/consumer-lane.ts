@@ -1,7 +1,7 @@
 /** One partition of a consumer, on the consumer's node: what it holds there, and what it has asked the leader for. */
 import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { IDLE_STATUS } from '../engine/index.ts';
+import { among, IDLE_STATUS } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
 import type { Enlistment } from './commit/types.ts';
 import { CONSUME } from './leader-consume.ts';
@@ -46,6 +46,8 @@ export class ConsumerLane implements SettlementOwner {
   taking = 0;
   /** The next ready message; null while that is not known. */
   next: Announcement | null = null;
+  /** The deliveries that its close counts against; null: all. */
+  counted: readonly engine.Receipt[] | null = null;
   readonly #router: Router;
   readonly #request: Omit<ConsumeRequest, 'reclaim'>;
   readonly #owner: LaneOwner;
@@ -226,7 +228,8 @@ export class ConsumerLane implements SettlementOwner {
   #sendClose(release: boolean): void {
     const [held, settling] = [this.#locked(), [...[...this.settling].flat(), ...this.#unsettled]];
     const seen = [...held, ...settling].map(({ offset }) => offset);
-    const holdings = { held, settling, release };
+    const requeued = release && this.counted !== null ? among(held, [...this.counted, ...settling], false) : undefined;
+    const holdings = { held, settling, release, requeued };
     this.#attachment.send({ kind: 'close', seen, release: release && this.settling.size === 0, holdings });
   }
 

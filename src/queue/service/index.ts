@@ -1,7 +1,7 @@
 /** Public API of the node-wide queue service. */
 export type * from './messages.ts';
 export type { FanOut } from './fan-out.ts';
-export { failuresOf } from './messages.ts';
+export { failuresOf, redeliveriesOf } from './messages.ts';
 export { defineOnLeader, LEADERSHIP_LOST, peekOffsets, withSubscription } from './leader-calls.ts';
 export { contentBytes, payloadBytes } from '../engine/message/index.ts';
 export { changeTopic, deleteQueue, registerSubscription } from './queue-admin.ts';

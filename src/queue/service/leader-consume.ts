@@ -8,7 +8,7 @@ import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
-import { among } from '../engine/index.ts';
+import { among, IDLE_STATUS } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
 import { payloadBytes } from '../engine/message/index.ts';
 import { LEADERSHIP_LOST, withSubscription } from './leader-calls.ts';
@@ -54,6 +54,8 @@ export interface Holdings {
   /** Their settlements are under way. */
   readonly settling: readonly engine.Receipt[];
   readonly release: boolean;
+  /** Those of `held` that have not failed. */
+  readonly requeued?: readonly engine.Receipt[] | undefined;
 }
 
 export type ConsumeCommand =
@@ -183,10 +185,15 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
     return { held: this.#consumer.held().filter(({ offset }) => seen.has(offset)), settling: [], release };
   }
 
-  #close({ held, settling, release }: Holdings): void {
+  #close({ held, settling, release, requeued = [] }: Holdings): void {
     this.#consumer.drainCredit();
     const unseen = among(this.#consumer.held(), [...held, ...settling], false);
     if (unseen.length > 0) void this.#subscription.settle(unseen, { kind: 'return' });
+    if (requeued.length > 0) {
+      void this.#subscription.settle(among(this.#consumer.held(), requeued), { kind: 'release', failed: false });
+      // The rest was not alone, so it is not dead-lettered yet.
+      this.#consumer.setStatus({ ...IDLE_STATUS, holdsOthers: true });
+    }
     this.#consumer.detach(release ? 'release' : 'keep', settling);
     this.#stop();
     this.#stream.end(OK);

@@ -62,6 +62,11 @@ export function failuresOf({ attempts, requeues = 0 }: Pick<Delivery, 'attempts'
   return attempts - 1 - requeues;
 }
 
+/** For clients whose one counter both marks a redelivery and limits the attempts. Requeues raise it to 1 and no further. */
+export function redeliveriesOf(delivery: Pick<Delivery, 'attempts' | 'requeues'>): number {
+  return Math.max(failuresOf(delivery), Math.min(delivery.attempts - 1, 1));
+}
+
 export type Settlement =
   /** `mayLinger`: the client is not waiting for the result, so the commit may wait up to 5 ms for other changes. */
   | {

@@ -199,6 +199,11 @@ export class NodeConsumer implements Consumer, LaneOwner {
     return this.#options.session?.onCancel() ?? Promise.resolve();
   }
 
+  countOnly(deliveries: readonly SourcedReceipt[]): void {
+    if (this.#closed) return;
+    for (const lane of this.#lanes) lane.counted = deliveries.filter((each) => this.#holderOf(each) === lane);
+  }
+
   close(unsettled: 'release' | 'keep' = 'release'): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -173,6 +173,8 @@ export interface QueueConsumer {
   setCredit(credit: number): void;
   /** Stops deliveries at once, and closes when all that it holds is settled. Resolves after an auto-delete. */
   cancel(): Promise<void>;
+  /** Before `close`: only these deliveries may have failed. The others are requeued without using up an attempt. */
+  countOnly?(deliveries: readonly SourcedReceipt[]): void;
   /** Releases the unsettled messages. */
   close(): void;
 }

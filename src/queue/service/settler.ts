@@ -11,6 +11,8 @@ import type { Result } from './result.ts';
 const ACK: engine.Settlement = { kind: 'ack' };
 const LINGERING_ACK: engine.Settlement = { kind: 'ack', mayLinger: true };
 const WITHHOLDING_ACK: engine.Settlement = { ...LINGERING_ACK, withholdsResult: true };
+/** One object, so that a returned prefetch is one run. */
+const RETURN: engine.Settlement = { kind: 'return' };
 /** An upper estimate of an error between nodes. */
 const ERROR_BYTES = 6 << 10;
 const NONE: readonly engine.Receipt[] = [];
@@ -43,7 +45,7 @@ export function engineSettlement(settlement: Settlement): engine.Settlement {
   if (settlement.uncounted === true)
     return settlement.wasStarted === true
       ? { kind: 'return', wasStarted: true, ...(settlement.delayMs !== undefined && { delayMs: settlement.delayMs }) }
-      : { kind: 'return' };
+      : RETURN;
   if (settlement.failed === false) return settlement;
   return settlement.delayMs === undefined && settlement.priority === undefined ? { kind: 'retry' } : settlement;
 }

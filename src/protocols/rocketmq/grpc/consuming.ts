@@ -5,7 +5,8 @@
  * instead, and keeps its messages while it is connected, for up to three hours.
  */
 import { Inbox } from '../../../queue/rocketmq/inbox/index.ts';
-import { contentBytes } from '../../../queue/service/index.ts';
+import type { InboxClose } from '../../../queue/rocketmq/inbox/index.ts';
+import { contentBytes, redeliveriesOf } from '../../../queue/service/index.ts';
 import type { Delivery, Receipt, Result, Settlement } from '../../../queue/service/index.ts';
 import type { ConsumerInfo } from '../../../server/index.ts';
 import { reportIgnored } from '../ignored.ts';
@@ -157,12 +158,11 @@ export class Consuming {
     );
   }
 
-  /** @param releasesAll a simple consumer's messages too */
-  close(which: (inbox: Inbox) => boolean, releasesAll = false): void {
+  close(which: (inbox: Inbox) => boolean, how?: InboxClose): void {
     for (const [key, inbox] of this.#inboxes) {
       if (!which(inbox)) continue;
       this.#inboxes.delete(key);
-      inbox.close(releasesAll);
+      inbox.close(how);
     }
   }
 
@@ -197,7 +197,7 @@ export class Consuming {
 
   #send(call: Call, request: ReceiveRequest, { topic }: Consumed, invisibleMs: number, delivery: Delivery): void {
     const { node, connection, admission } = this.#client;
-    const { partition, offset, token, attempts, lockMs } = delivery;
+    const { partition, offset, token, lockMs } = delivery;
     const message = writeMessage(node.options.ports.crypto, delivery, {
       topic: request.messageQueue?.topic ?? {},
       fallbackId: `${topic.id}-${partition}-${offset}`,
@@ -205,7 +205,7 @@ export class Consuming {
         receiptHandle: `${topic.id}:${partition}:${offset}:${token}:${invisibleMs}`,
         queueId: partition,
         queueOffset: offset,
-        deliveryAttempt: attempts,
+        deliveryAttempt: redeliveriesOf(delivery) + 1,
         invisibleDuration: timeOf(lockMs),
       },
     });

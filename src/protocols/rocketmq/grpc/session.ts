@@ -8,6 +8,7 @@ import { millis, present } from '../../../../raft/index.ts';
 import { WorkBudget } from '../../../../storage/index.ts';
 import type { ConnectionHandler, Http2Stream, Timer } from '../../../platform/ports/index.ts';
 import type { AccessKeys, AuthResult } from '../../../security/index.ts';
+import { isForced } from '../../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { RequestLogin } from '../request-login.ts';
 import { IDLE_MS } from '../server.ts';
@@ -166,10 +167,10 @@ export class GrpcSession implements Session<Step> {
     this.#connection.close();
   }
 
-  onClose({ kind }: CloseCause): void {
+  onClose(cause: CloseCause): void {
     this.#sweep?.cancel();
     for (const call of this.#calls) call.abandon();
-    this.#services?.consuming.close(() => true, kind === 'operator');
+    this.#services?.consuming.close(() => true, { releasesAll: cause.kind === 'operator', isOrderly: isForced(cause) });
     this.#services?.client.admission.close();
     // The library may be the caller.
     this.#server.clock.defer(() => this.#http2.onClose('local'));

@@ -70,6 +70,13 @@ export interface Receive {
 
 const keyOf = ({ partition, offset, token }: Receipt): string => `${partition}:${offset}:${token}`;
 
+export interface InboxClose {
+  /** Whatever `releasesOnClose` says. A simple consumer's messages otherwise stay locked. */
+  readonly releasesAll?: boolean;
+  /** The client has not crashed, so the released messages use up no attempt. */
+  readonly isOrderly?: boolean;
+}
+
 export class Inbox {
   readonly #clock: Clock;
   readonly #options: InboxOptions;
@@ -165,9 +172,9 @@ export class Inbox {
     return this.#consumer.settle({ ...receipt, source: this.#options.source }, settlement);
   }
 
-  /** @param releasesAll whatever `releasesOnClose` says */
-  close(releasesAll = false): void {
+  close({ releasesAll = false, isOrderly = false }: InboxClose = {}): void {
     if (this.#closed) return;
+    if (isOrderly) this.#consumer?.countOnly?.([]);
     this.#closed = true;
     this.#options.connection.unretain(this.#retainedBytes);
     for (const receive of this.#waiting.keys()) if (this.#remove(receive)) receive.respond(this.#failure ?? ok([]));

@@ -14,7 +14,7 @@ export class ConnectionOwner implements Owner, Client {
   readonly #clients: () => Iterable<Client>;
   readonly #parts: OwnerParts;
   readonly #onClosed: () => void;
-  readonly #sessions = new Set<Session>();
+  readonly #sessions = new Set<OwnerSession>();
   #closing: Promise<unknown> | null = null;
 
   /** `clients` lists the owners of this node. */
@@ -40,10 +40,14 @@ export class ConnectionOwner implements Owner, Client {
   }
 
   session(): Session {
-    const session: Session = new OwnerSession(this.#parts, () => this.#sessions.delete(session));
+    const session: OwnerSession = new OwnerSession(this.#parts, () => this.#sessions.delete(session));
     this.#sessions.add(session);
     if (this.#closing !== null) void session.close();
     return session;
+  }
+
+  countNone(): void {
+    for (const session of this.#sessions) session.countNone();
   }
 
   async close(): Promise<void> {

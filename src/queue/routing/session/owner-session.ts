@@ -154,6 +154,10 @@ export class OwnerSession extends SessionPublishes implements api.Session {
     return this.#onQueue(queue, () => this.#get(queue, options));
   }
 
+  countNone(): void {
+    for (const consumer of this.#consumers) consumer.countOnly?.([]);
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     this.#onClosed();

@@ -26,6 +26,8 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   readonly #held = new Map<number, Kept>();
   #taken: Delivery[] = [];
   #credit: number;
+  /** The offsets that its close counts against; null: all. */
+  #counted: ReadonlySet<number> | null = null;
   /** Set once it is cancelled. */
   #detached: Promise<void> | null = null;
 
@@ -112,9 +114,14 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
     return (this.#detached ??= this.#queue.detach(this));
   }
 
+  countOnly(deliveries: readonly SourcedReceipt[]): void {
+    this.#counted = new Set(deliveries.map(({ offset }) => offset));
+  }
+
   close(): void {
     this.#returnTaken();
-    for (const message of this.#held.values()) this.#queue.settle(message, { kind: 'release' });
+    for (const message of this.#held.values())
+      this.#queue.settle(message, { kind: 'release', failed: this.#counted?.has(message.offset) ?? true });
     this.#held.clear();
     void this.cancel();
   }

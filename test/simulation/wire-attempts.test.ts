@@ -1,0 +1,87 @@
+/** Which ends of a connection use up the attempts of its messages, on each protocol whose deliveries end with the connection. */
+import { beforeAll, expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { PROTOCOLS } from '../../src/config/index.ts';
+import { timeOf } from '../../src/protocols/rocketmq/grpc/api.ts';
+import { DRIVERS } from './conformance/drivers.ts';
+import { orClosed } from './conformance/rig.ts';
+
+const cluster = new SimCluster({
+  seed: 1,
+  nodes: 3,
+  settings: ['protocols=all,openwire', 'amqp.guest.loopback.only=false'],
+});
+const { clock, network } = cluster.clientPorts('consumer');
+const GROUP = { name: 'g' };
+const GOODBYES = {
+  'amqp channel': (wire) => wire.send(1, 'channel.close', {}),
+  'amqp connection': (wire) => wire.send(0, 'connection.close', {}),
+  'stomp connection': (wire) => wire.send('DISCONNECT'),
+};
+
+beforeAll(() => cluster.startAll(), 120_000);
+
+async function fill(queue: string, bodies: string): Promise<void> {
+  const queues = cluster.node(1).node.queues.as({ principal: 'User:admin', host: '127.0.0.1' }, 'test');
+  await cluster.wait(queues.declare(queue, { configs: { 'queue.delivery.limit': '2', 'queue.dead.letter': 'bury' } }));
+  for (const body of bodies)
+    await cluster.wait(queues.publish(queue, { key: null, value: Buffer.from(body), headers: [] }));
+}
+
+async function hold(protocol: string, name: string) {
+  const client = DRIVERS.find((each) => each.protocol === protocol).create(clock);
+  const { wire } = client;
+  let bodies = '';
+  const onMessage = (body): string => (bodies += String(Buffer.from(body)));
+  await cluster.wait(wire.connect(network, 'node3', PROTOCOLS[protocol].defaultPort));
+  if (protocol === 'rocketmq.grpc') {
+    const request = { group: GROUP, messageQueue: { topic: { name } }, batchSize: 9, autoRenew: true };
+    const { messages } = await cluster.wait(
+      wire.call('ReceiveMessage', { ...request, longPollingTimeout: timeOf(9000) }),
+    );
+    for (const { body } of messages) onMessage(body);
+  } else {
+    await cluster.wait(client.logIn('guest', 'guest'));
+    void orClosed(client.consume(name, onMessage));
+  }
+  await cluster.run(300);
+  return { wire, bodies };
+}
+
+it.each(Object.keys(GOODBYES))('a clean close of the %s counts for the oldest message only', async (title) => {
+  const [[protocol], queue, held] = [title.split(' '), title.replace(' ', '-'), []];
+  await fill(queue, 'abc');
+  for (let round = 0; round < 3; round += 1) {
+    const { wire, bodies } = await hold(protocol, queue);
+    held.push(bodies);
+    GOODBYES[title](wire);
+    await cluster.run(100);
+  }
+  expect(held).toEqual(['abc', 'a', 'bc']);
+});
+
+it("the termination of RocketMQ's push consumer counts for no message", async () => {
+  await fill('terminated', 'ab');
+  for (let round = 0; round < 3; round += 1) {
+    const { wire, bodies } = await hold('rocketmq.grpc', 'terminated');
+    expect(bodies).toBe('ab');
+    await cluster.wait(wire.call('NotifyClientTermination', { group: GROUP }));
+  }
+});
+
+it("a node's restart counts for no message, and the client's crash does", async () => {
+  const protocols = ['amqp', 'stomp', 'openwire', 'beanstalk', 'rocketmq.grpc'];
+  for (const protocol of protocols) await fill(protocol.replace('.', '-'), 'a');
+  for (const ending of ['restart', 'restart', 'crash', 'crash', 'dead']) {
+    for (const protocol of protocols) {
+      const { wire, bodies } = await hold(protocol, protocol.replace('.', '-'));
+      expect(bodies, `${protocol} before ${ending}`).toBe(ending === 'dead' ? '' : 'a');
+      if (ending === 'crash') wire.destroy();
+    }
+    if (ending !== 'restart') continue;
+    await cluster.wait(cluster.stop(3));
+    await cluster.wait(cluster.start(3));
+    // If the node led the queue, the message may wait out the grace period.
+    await cluster.run(6000);
+  }
+});
