@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { TestCluster } from '../../chaos/testing.ts';
 import { EXIT } from '../../src/cli/exit-code.ts';
@@ -95,6 +95,7 @@ function allowedConfig(type: ConfigDefinition['type']): string {
 
 const configRow = ({ key, type, default: value, doc }: ConfigDefinition): string =>
   row(code(key), defaultOf(value), allowedConfig(type), doc);
+const isQueueConfig = ({ key }: ConfigDefinition): boolean => key.startsWith('queue.');
 const topicDefaults = TOPIC_CONFIGS.filter(({ clusterKey }) => clusterKey !== null);
 
 /** Page, header of the table, rows. */
@@ -117,7 +118,11 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
     '| broker config | default of the topic config |',
     topicDefaults.map(({ key, clusterKey }) => row(code(clusterKey ?? ''), code(key))),
   ],
-  ['docs/reference/settings.md', '| group config | default | allowed | meaning |', GROUP_CONFIGS.map(configRow)],
+  [
+    'docs/reference/settings.md',
+    '| group config | default | allowed | meaning |',
+    GROUP_CONFIGS.filter((each) => !isQueueConfig(each)).map(configRow),
+  ],
   [
     'docs/reference/kafka.md',
     '| key | request | versions |',
@@ -137,28 +142,12 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
   ],
 ];
 
-interface Documented {
-  readonly usage: string;
-  readonly options: readonly string[];
+/** The commands below `parent` that do something. */
+function subcommandsOf(parent: Command): readonly string[] {
+  return parent.commands.flatMap((each) =>
+    each.commands.length === 0 ? [each.name()] : subcommandsOf(each).map((name) => `${each.name()} ${name}`),
+  );
 }
-
-const optionRow = ({ flags, description, defaultValue }: Option): string =>
-  row(code(flags), `${description}${defaultValue === undefined ? '' : ` (default: ${String(defaultValue)})`}`);
-
-/** Every command that does something, below `path`. */
-function commandsBelow(command: Command, path: string): readonly Documented[] {
-  return command.commands.flatMap((each) => {
-    const name = `${path} ${each.name()}`;
-    const usage = each.registeredArguments.reduce((text, argument) => {
-      const inner = `${argument.name()}${argument.variadic ? '...' : ''}`;
-      return `${text} ${argument.required ? `<${inner}>` : `[${inner}]`}`;
-    }, name);
-    const isGroup = each.commands.length > 0 && each.options.length === 0;
-    return [...(isGroup ? [] : [{ usage, options: each.options.map(optionRow) }]), ...commandsBelow(each, name)];
-  });
-}
-
-const byUsage = (left: Documented, right: Documented): number => (left.usage < right.usage ? -1 : 1);
 
 describe('documents', () => {
   it('have no link that leads nowhere', () => {
@@ -186,25 +175,17 @@ describe('documents', () => {
     expect(rowsUnder(read(page), header)).toEqual(rows);
   });
 
-  it('docs/reference/cli.md has every command with its options', () => {
-    const header = '| option | meaning |';
-    const [start = '', ...sections] = read('docs/reference/cli.md').split(/^### /m);
-    const shared = rowsUnder(start, header);
-    const inherited = [...shared, ...rowsUnder(start, '| option of a queue | meaning |')];
-    const documented = sections.map((section) => ({
-      usage: section.slice(0, section.indexOf('\n')).replaceAll('`', ''),
-      options: rowsUnder(section, header),
-    }));
-    const all = commandsBelow(
-      buildProgram(() => undefined),
-      'flotilla',
-    );
-    expect(documented.toSorted(byUsage)).toEqual(
-      all
-        .map(({ usage, options }) => ({ usage, options: options.filter((each) => !inherited.includes(each)) }))
-        .toSorted(byUsage),
-    );
-    expect(all.find(({ usage }) => usage === 'flotilla cluster quorum')?.options).toEqual(shared);
+  it('docs/reference/settings.md names the topic configs that a group takes too', () => {
+    const shared = GROUP_CONFIGS.filter(isQueueConfig);
+    expect(TOPIC_CONFIGS.slice(-shared.length).map(configRow)).toEqual(shared.map(configRow));
+    expect(read('docs/reference/settings.md')).toContain(`from \`${shared[0]?.key}\` to \`${shared.at(-1)?.key}\``);
+  });
+
+  it('docs/reference/cli.md lists every command', () => {
+    const rows = rowsUnder(read('docs/reference/cli.md'), '| command | subcommands | purpose |');
+    const listed = rows.map((each) => each.split(/ ?\| ?/).slice(1, 3));
+    const all = buildProgram(() => undefined).commands.map((each) => [code(each.name()), codes(subcommandsOf(each))]);
+    expect(Object.fromEntries(listed)).toEqual(Object.fromEntries(all));
   });
 
   it('docs/reference/cli.md has every exit code', () => {
