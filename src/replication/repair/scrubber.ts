@@ -1,7 +1,7 @@
 /**
  * The background scrub: once in each interval, a throttled pass reads every replica of this node, and compares it with that of
  * the next node that can be read. Between passes, and without known damage, its timer fires once an hour.
- * See docs/internals/scrub.md.
+ * See docs/internals/repair.md.
  */
 import { millis, offset } from '../../../raft/index.ts';
 import type { GroupId, NodeId } from '../../../raft/index.ts';
