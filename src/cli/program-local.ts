@@ -220,7 +220,7 @@ function logCommand(setExitCode: SetExitCode): Command {
 /** Listed here; `run.ts` hands it over before options are read. */
 function chaosCommand(): Command {
   return new Command('chaos')
-    .description('test clusters with simulated and real faults: run, replay, exec, live, mutants, explore')
+    .description('test clusters with simulated and real faults: run, replay, exec, live, damage, mutants, explore')
     .argument('[arguments...]', 'see `flotilla chaos --help`')
     .helpOption(false);
 }

@@ -69,7 +69,7 @@ function policyCommands(policy: Command, on: On): void {
   const set = inVhost(add(policy, 'set', 'create or replace a policy').argument('<name>'))
     .argument('<pattern>', 'a regular expression for the names of queues or exchanges')
     .argument('<key=value...>', "RabbitMQ's policy keys")
-    .option('--apply-to <target>', 'all (default), exchanges, queues, classic_queues or quorum_queues')
+    .option('--apply-to <target>', 'all (default), exchanges, queues, classic_queues, quorum_queues or streams')
     .option(
       '--priority <number>',
       'of several matching policies, the highest applies (default 0)',

@@ -18,7 +18,7 @@ export function protocolGate(
     onChange(isOpen);
     for (const [protocol, server] of Object.entries(servers)) {
       if (server.setAvailable === undefined) continue;
-      if (!isOpen) log.log('warn', 'closing client connections while this node is fenced', { protocol });
+      if (!isOpen) log.log('warn', 'closing client connections while this node is fenced or demoted', { protocol });
       server.setAvailable(isOpen);
     }
   };

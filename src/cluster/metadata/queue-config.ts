@@ -116,7 +116,7 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
     'queue.failover.grace.ms',
     { kind: 'integer', min: 0, max: 3_600_000 },
     '5000',
-    'Time for a consumer to reclaim its messages after a leader change. If unset, workers get up to 60 s.',
+    'Time for a consumer to reclaim its messages after a leader change. If unset, workers get 30 s.',
   ),
   config('queue.filter.sql', filter(compileSqlFilter), '', 'SQL-92 condition on headers. Other messages are skipped.'),
   config('queue.filter.tags', filter(compileTagFilter), '', 'Tags to deliver. Other messages are skipped.'),
