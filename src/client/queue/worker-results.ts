@@ -14,8 +14,8 @@ const RECENT_MS = 10_000;
 /** A remembered value has about this many bytes at most, counting {@link FIELD_BYTES} for each field. */
 const RECENT_BYTES = 8192;
 const FIELD_BYTES = 64;
-/** A small buffer may be a view of Node's pool, but not of more. */
-const POOL_BYTES = 64 << 10;
+/** A small buffer may be a view of Node's pool, but not of more. In Node 26 that is 64 KiB and some padding. */
+const POOL_BYTES = 65 << 10;
 /** Partition, offset, token and time. */
 const FIELDS = 4;
 const UNFIT = Symbol('unfit');
