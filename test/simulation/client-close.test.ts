@@ -152,9 +152,24 @@ it('tells a worker of a partition without a leader, and a group consumer of a de
     cluster.kill(cluster.leader('q', 1));
     await cluster.run(65_000);
     expect(told.join()).toContain('topic t does not exist');
-    expect(told.join()).toContain('q-1 has had no leader');
+    expect(told.join()).toContain('partition 1 has no leader');
     await cluster.startAll();
     await run([client.produce('q', 'job', { partition: 1 }), client.produce('t', 'event')]);
     await cluster.run(10_000);
     expect(handled.sort()).toEqual(['event', 'job']);
   }));
+
+it.each([
+  ['is out of touch with the controller', {}],
+  ['partition 0 has no majority', { replicationFactor: 2, config: { replication: 'quorum' } }],
+])('tells a worker whose leader has lost its followers: %s', (problem, options) =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q', options));
+    const told = new Promise((onError) => queue.work(never, { onError }));
+    await cluster.run(1000);
+    const [{ leader, replicas }] = (await run(cluster.client('operator').topic('q'))).partitions;
+    for (const node of replicas) if (node !== leader) cluster.kill(node);
+    expect((await cluster.wait(told, 200_000)).message).toContain(problem);
+    await cluster.startAll();
+  }),
+);

@@ -176,7 +176,7 @@ export class QueueWorker extends BackgroundTask {
     const polling = this.repeat(async () => {
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
       isConfigured = true;
-      leaders.runIfDue(this.#now());
+      if (this.#session !== null) leaders.runIfDue(this.#session.node);
       await this.kafka.retry(() => this.#poll()).catch(failIfDeleted);
     });
     await this.untilStopping(polling);
