@@ -29,5 +29,6 @@ export * from './schema/served.ts';
 export type { ShareFetchResponse } from './schema/share-fetch.ts';
 export * from './schema/share-record.ts';
 export * from './schema/transaction-record.ts';
+export * from './schema/commit-session-record.ts';
 export { WireError } from './wire-error.ts';
 export { BACKUP_READ_BYTES_MAX } from './schema/backup-requests.ts';

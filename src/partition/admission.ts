@@ -49,6 +49,8 @@ export type BatchOrigin =
       readonly isVerified?: boolean;
       /** It is part of a queue transaction, not of a Kafka client's. */
       readonly isQueueCommit?: boolean;
+      /** Its messages need not all fit under a length limit while a consumer is waiting. */
+      readonly mayOverfill?: boolean;
       /** Appends the batch in the partition's place, once it has passed every check and is no duplicate. Null: it did not. */
       readonly propose?: ((batch: ProposedBatch) => ProposeResult | null) | undefined;
       /** Asked just before the append. True: the batch is not appended. */

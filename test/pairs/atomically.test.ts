@@ -49,6 +49,8 @@ class Side {
   readonly #queues: readonly Queue[];
   readonly #topic: string;
   readonly #held: QueueMessage[] = [];
+  /** The queues that have the `dedupeId`. */
+  readonly #deduplicating = new Set<number>();
 
   constructor(client: Client, queues: readonly Queue[], topic: string) {
     [this.#client, this.#queues, this.#topic] = [client, queues, topic];
@@ -66,8 +68,14 @@ class Side {
 
   async plainly({ acks, sends, events }: Step, name: string): Promise<void> {
     for (const job of this.#held.splice(0, acks)) await job.ack({ result: name });
-    for (const [at, { queue, key, id, more }] of sends.entries())
-      await this.#queues[queue].send(`${name}.${at}`, { key, ...id, ...more });
+    for (const [at, { queue, key, id, more }] of sends.entries()) {
+      const isDuplicate = 'dedupeId' in id && this.#deduplicating.has(queue);
+      await this.#queues[queue].send(`${name}.${at}`, { key, ...id, ...more }).catch((error) => {
+        // A documented limit: a full queue refuses the plain send of a duplicate, which a commit drops.
+        if (!isDuplicate || error.code !== 'POLICY_VIOLATION') throw error;
+      });
+      if ('dedupeId' in id) this.#deduplicating.add(queue);
+    }
     for (let at = 0; at < events; at += 1) await this.#client.produce(this.#topic, `${name}.${at}`);
   }
 
@@ -101,18 +109,6 @@ async function stateOf(queue: Queue): Promise<unknown> {
   };
 }
 
-/** A documented limit: a duplicate `dedupeId` takes room until its verdict. So a queue with a limit gets that id only once. */
-function withoutRepeatedDedupeIds({ steps, policies }: Program): Step[] {
-  const used = new Set<number>();
-  const isKept = ({ queue, id }: Step['sends'][number]): boolean => {
-    if (!('dedupeId' in id && 'maxLength' in policies[queue])) return true;
-    const isFirst = !used.has(queue);
-    used.add(queue);
-    return isFirst;
-  };
-  return steps.map((step) => ({ ...step, sends: step.sends.filter(isKept) }));
-}
-
 const failureOf = (call: Promise<void>) =>
   call.then(
     () => null,
@@ -134,7 +130,7 @@ it.each(firsts)('atomically does what its calls would do, or nothing: programs f
   const play = async (program: Program, number: number): Promise<void> => {
     const sides = ['plain', 'atomic'].map((kind) => Side.open(client, `${kind}-${number}`, program, kind));
     const [plain, atomic] = await Promise.all(sides);
-    for (const [at, step] of withoutRepeatedDedupeIds(program).entries()) {
+    for (const [at, step] of program.steps.entries()) {
       const name = `${number}.${at}`;
       const where = `step ${name} of ${JSON.stringify(program)}`;
       if (step.receives && at > 0) await Promise.all([plain.receive(), atomic.receive()]);

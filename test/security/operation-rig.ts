@@ -43,6 +43,10 @@ export const REQUESTS = {
     kafka: ['queueOperation', { operation: 'findJob', input: Buffer.from('{"jobId":"j"}') }],
     http: ['GET /job?jobId=j'],
   },
+  isDuplicate: {
+    groups: QUEUE,
+    kafka: ['queueOperation', { operation: 'isDuplicate', input: Buffer.from('{"dedupeId":"d"}') }],
+  },
   duplicates: { groups: QUEUE, kafka: ['queueDuplicates', { ...DELAYED, count: 1 }] },
   redrive: {
     groups: QUEUE,

@@ -1,9 +1,11 @@
 /** A commit that its client repeats takes effect once, whichever attempt comes first and whichever node fails. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { RecordMeanings } from '../../src/cli/log-dump/record-meaning.ts';
+import { AdminClient } from '../../src/client/index.ts';
 import { CommitSessions, SESSIONS_MAX } from '../../src/coordinators/transactions/commit-sessions.ts';
 import { TransactionPool } from '../../src/coordinators/transactions/index.ts';
-import { API_TABLE, errorName, WireCodec } from '../../src/kafka-wire/index.ts';
+import { API_TABLE, errorName, partitionOfKey, WireCodec } from '../../src/kafka-wire/index.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -30,7 +32,7 @@ async function start(nodes: number, topics: readonly string[] = ['a', 'b'], prod
     for (const queue of queues) expect((await run(queue.counts())).ready).toBe(count);
   };
   const commit = () => client.atomically((tx) => queues.forEach((queue) => tx.send(queue, 'v')));
-  return { cluster, queues, run, attempt, commit, expectReady };
+  return { cluster, client, queues, run, attempt, commit, expectReady };
 }
 
 it.each(PATHS)('%s recognizes a repeat after a restart, and fences what it has refused', async (_, topics, id) => {
@@ -88,6 +90,71 @@ it.each(PATHS)('a commit by %s outlasts a paused node, which adds nothing when i
   await cluster.resume(leader);
   await cluster.pass(5000);
   await expectReady(0);
+});
+
+it.each(PATHS)('%s takes no earlier commit for the one that it refuses', async (_, topics, id) => {
+  const { run, attempt } = await start(1, topics, id);
+  for (const sequence of [0, 1]) expect(await run(attempt(0, { sequence }))).toBe('NONE');
+  for (const sequence of [2, 2, 3]) expect(await run(attempt(1, { sequence }))).toMatch(/ final$/);
+});
+
+it('does not commit again for a session that a burst of others has evicted', async () => {
+  const { run, attempt, expectReady } = await start(1);
+  const update = vi.spyOn(CommitSessions.prototype, 'update');
+  expect(await run(attempt(0))).toBe('NONE');
+  const [sessions, [identity, , now]] = [update.mock.contexts[0], update.mock.calls[0]];
+  update.mockRestore();
+  for (let number = 0; number < SESSIONS_MAX; number += 1)
+    for (const record of sessions.update({ ...identity, session: `s${number}` }, 'id', now)) sessions.apply(record);
+  expect(await run(attempt(1))).toBe('REQUEST_TIMED_OUT');
+  await expectReady(1);
+  expect(sessions.mayHaveForgotten(identity, now + 3_600_000)).toBe(false);
+});
+
+it.each([
+  ['has grown', 6, (admin) => admin.createPartitions('q', 6)],
+  ['was recreated smaller', 1, (admin, other) => admin.deleteTopic('q').then(() => other.queue('q'))],
+])('places keys by the current partitions of a queue that %s', async (_, count, change) => {
+  const { cluster, client, run } = await start(1, []);
+  const [queue, keys] = [await run(client.queue('q', { partitions: 3 })), ['a', 'b', 'c', 'd', 'e', 'f']];
+  await run(client.atomically((tx) => tx.send(queue, 'first')).then(() => queue.purge()));
+  await run(change(new AdminClient(cluster.client()), cluster.connect()));
+  await run(client.atomically((tx) => keys.forEach((key) => tx.send(queue, key, { key }))));
+  const places = (await run(queue.peek())).map((job) => `${job.text()} ${job.partition}`);
+  expect(places.sort()).toEqual(keys.map((key) => `${key} ${partitionOfKey(Buffer.from(key), count)}`));
+});
+
+it('sends no message without a key to a partition that has lost its only replica', async () => {
+  const { cluster, client, run } = await start(3, []);
+  const queue = await run(client.queue('q', { partitions: 3, replicationFactor: 1 }));
+  const commit = () => run(client.atomically((tx) => tx.send(queue, 'v')));
+  await commit();
+  await cluster.kill(cluster.leader('q', 1));
+  await cluster.pass(15_000);
+  for (let count = 0; count < 12; count += 1) await commit();
+});
+
+it('needs no room for a duplicate dedupeId, until its window ends', async () => {
+  const { cluster, client, queues, run, expectReady } = await start(1, ['a']);
+  const commit = (...ids) =>
+    client.atomically((tx) => ids.forEach((dedupeId) => tx.send(queues[0], 'v', { dedupeId, dedupeWindow: '5s' })));
+  await run(commit('x'));
+  await run(commit('x', 'y'));
+  await cluster.pass(5000);
+  expect(await run(commit('x').catch(({ code }) => code))).toBe('POLICY_VIOLATION');
+  await expectReady(2);
+});
+
+it('shows a session in a log dump', () => {
+  const [record] = new CommitSessions(new WireCodec()).update(
+    { session: 's', sequence: 3, attempt: 1 } as never,
+    'id',
+    0,
+  );
+  expect(new RecordMeanings().of('transactions', record)).toMatchObject({
+    key: { data: { session: 's' } },
+    value: { data: { sequence: 3, committedBy: 'id' } },
+  });
 });
 
 it('keeps a session for a day, and forgets the oldest beyond the limit', () => {

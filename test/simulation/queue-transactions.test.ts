@@ -194,7 +194,7 @@ it('commits to every kind of target with one pooled id, and fails whole', () =>
   }));
 
 it.each(['x-max-length', 'x-max-length-bytes'])('commits exceed %s only by the room of waiting consumers', (limit) =>
-  story({ nodes: 1, mayBeSplit: true }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
+  story({ nodes: 1 }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
     const client = connect();
     const sends = (count) => Array.from({ length: count }, () => send('short', 'x'));
     await client.queue('short', { [limit]: 2, 'x-overflow': 'reject-publish' });
@@ -214,6 +214,37 @@ it.each(['x-max-length', 'x-max-length-bytes'])('commits exceed %s only by the r
     await ok(result);
     for (const count of [12, 12, 1]) await ok(commit(client, sends(count)));
     await cluster.run(1000);
+    acks = false;
+    await ok(commit(client, sends(11)));
+    await cluster.run(100);
+    expect(await cluster.wait(commit(client, sends(2)))).toMatchObject(failure('full'));
+    await ok(commit(client, sends(1)));
+    expect(await counts('short')).toEqual({ acquired: 10, ready: 2 });
+  }),
+);
+
+it.each(['x-max-length', 'x-max-length-bytes'])('AMQP and STOMP exceed %s only while a consumer keeps up', (limit) =>
+  story({ nodes: 1, mayBeSplit: true }, async ({ cluster, connect, ok, commit, prepare, counts }) => {
+    const client = connect();
+    const sends = (count) => Array.from({ length: count }, () => send('short', 'x'));
+    await client.queue('short', { [limit]: 2, 'x-overflow': 'reject-publish' });
+    await cluster.run(100);
+    expect(await cluster.wait(commit(client, sends(3)))).toMatchObject(failure('full'));
+    const logged = [];
+    cluster.machine(1).log.listener = (message) => logged.push(message);
+    let acks = true;
+    const onDeliveries = (deliveries) => {
+      if (acks) for (const each of deliveries) void consumer.settle(each, ACK);
+    };
+    const { consumer } = await client.consume('short', { prefetch: 10, onDeliveries });
+    await cluster.run(100);
+    const { decide, result } = await prepare(client, [...sends(40), send('out')]);
+    await ok(client.publish('', 'short', 'x'));
+    decide();
+    await ok(result);
+    for (const count of [100, 100, 1]) await ok(commit(client, sends(count)));
+    await cluster.run(1000);
+    expect(logged.filter((message) => message.includes('exceeds the length limit'))).toHaveLength(1);
     acks = false;
     await ok(commit(client, sends(11)));
     await cluster.run(100);

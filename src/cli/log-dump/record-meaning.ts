@@ -6,6 +6,9 @@
  */
 import { decodeRecord as decodeMetadata } from '../../cluster/metadata/index.ts';
 import {
+  COMMIT_SESSION_KEY_TYPE,
+  commitSessionKey,
+  commitSessionValue,
   consumerProtocolAssignment,
   consumerProtocolSubscription,
   groupMetadataKey,
@@ -33,12 +36,17 @@ interface KeyAndValue {
 }
 
 /** Schemas of key and value, by the type in the key. */
-const OFFSET_TYPES: readonly (readonly [key: DataSchema, value: DataSchema])[] = [
+type RecordTypes = Readonly<Record<number, readonly [key: DataSchema, value: DataSchema]>>;
+
+const OFFSET_TYPES: RecordTypes = [
   [offsetCommitKey, offsetCommitValue],
   [offsetCommitKey, offsetCommitValue],
   [groupMetadataKey, groupMetadataValue],
 ];
-const TRANSACTION_TYPES = [[transactionLogKey, transactionLogValue]] as const;
+const TRANSACTION_TYPES: RecordTypes = {
+  0: [transactionLogKey, transactionLogValue],
+  [COMMIT_SESSION_KEY_TYPE]: [commitSessionKey, commitSessionValue],
+};
 
 export class RecordMeanings {
   readonly #codec = new WireCodec();
@@ -63,7 +71,7 @@ export class RecordMeanings {
     return decoded.kind === 'record' ? toFact(decoded.record) : bytesFact(value);
   }
 
-  #typed(types: readonly (readonly [key: DataSchema, value: DataSchema])[], record: KeyAndValue): Meaning {
+  #typed(types: RecordTypes, record: KeyAndValue): Meaning {
     const { key, value } = record;
     const type = key === null || key.length < 2 ? -1 : int16(key);
     const schemas = types[type];

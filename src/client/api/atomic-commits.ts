@@ -9,7 +9,7 @@ import { CommitSessions } from '../queue/commit-sessions.ts';
 import { checkFunction } from './arguments.ts';
 import { AtomicDraft } from './atomic-draft.ts';
 import type { DraftContent, DraftSend } from './atomic-draft.ts';
-import { withoutHeldJobIds, withoutRepeatedIds } from './atomic-duplicates.ts';
+import { withoutHeldIds, withoutRepeatedIds } from './atomic-duplicates.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
 import type { Enlistment } from './held-message.ts';
 import { messageId } from './message.ts';
@@ -89,7 +89,7 @@ export class AtomicCommits {
       return { node, positions: new Map(sends.map((send, at) => [send, messages[at]])) };
     } catch (error) {
       const isFull = error instanceof CommitError && error.outcome === 'aborted' && error.code === 'POLICY_VIOLATION';
-      const rest = isFull ? await withoutHeldJobIds(kafka, sends, acks) : sends;
+      const rest = isFull ? await withoutHeldIds(kafka, sends, acks) : sends;
       if (rest.length === sends.length) throw error;
       return rest.length + acks.length === 0 ? { node: -1, positions: new Map() } : this.#send(rest, acks);
     }

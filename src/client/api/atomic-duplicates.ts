@@ -1,7 +1,9 @@
 /** The sends of a transaction that the client leaves out, because plain sends would have dropped them as duplicates. */
 import { HEADERS, headerText } from '../../message/index.ts';
+import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { CommitAck } from '../queue/commit-call.ts';
+import { queueOperation } from '../queue/queue-operation.ts';
 import type { DraftSend } from './atomic-draft.ts';
 import { jobHolding } from './dedupe-sender.ts';
 import { messageId } from './message.ts';
@@ -22,8 +24,18 @@ export function withoutRepeatedIds(sends: readonly DraftSend[]): readonly DraftS
   });
 }
 
-/** Leaves out the jobs whose id belongs to an unfinished job that this transaction does not acknowledge. */
-export async function withoutHeldJobIds(
+/** False also if the cluster does not tell, as below feature level 5. The refusal of the commit then stands. */
+async function isDuplicate(kafka: KafkaClient, topic: string, dedupeId: string): Promise<boolean> {
+  try {
+    return await kafka.within(queueOperation<boolean>(kafka, 'isDuplicate', { topic }, { dedupeId }));
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return false;
+  }
+}
+
+/** Leaves out each send with a used `dedupeId`, or with the id of an unfinished job that this transaction does not acknowledge. */
+export async function withoutHeldIds(
   kafka: KafkaClient,
   sends: readonly DraftSend[],
   acks: readonly CommitAck[],
@@ -32,7 +44,10 @@ export async function withoutHeldJobIds(
     acks.map(({ source: { topic }, receipt: { partition, offset } }) => messageId({ topic, partition, offset })),
   );
   const isHeld = async ({ record: { topic, headers = [] }, isQueue }: DraftSend): Promise<boolean> => {
-    const jobId = isQueue ? headerText(headers, HEADERS.jobId) : null;
+    if (!isQueue || headers.some(({ key }) => key === HEADERS.debounce)) return false;
+    const dedupeId = headerText(headers, HEADERS.dedupeId);
+    if (dedupeId !== null) return isDuplicate(kafka, topic, dedupeId);
+    const jobId = headerText(headers, HEADERS.jobId);
     const holder = jobId === null ? null : await jobHolding(kafka, topic, jobId);
     return holder !== null && !freed.has(messageId(holder));
   };

@@ -173,8 +173,9 @@ export class CommitCall {
 
   #nextBody({ id, sequence }: CommitSession, route: CommitRoute | null): Encodable<typeof API.request> {
     const records: readonly OutgoingRecord[] = (route ?? this.#request).sends;
-    const sends = records.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }) => {
-      return { topic, partition, timestamp, key, value, headers };
+    const sends = records.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }, at) => {
+      const isPlaced = route !== null && this.#request.sends[at]?.partition === undefined;
+      return { topic, partition, isPlaced, timestamp, key, value, headers };
     });
     const acks = this.#request.acks.map(({ source: { topic, group = '' }, receipt, session, report = null }) => {
       const { partition, offset, token } = receipt;

@@ -2,40 +2,19 @@
  * The last commit of each client session, as records of `__transaction_state` (docs/internals/queue-transactions.md).
  * It reflects what is appended, which may not be committed yet. Needs feature level 5.
  */
-import { WireError } from '../../kafka-wire/index.ts';
-import type { DataSchema, Decoded, WireCodec } from '../../kafka-wire/index.ts';
+import { COMMIT_SESSION_KEY_TYPE, commitSessionKey, commitSessionValue, WireError } from '../../kafka-wire/index.ts';
+import type { Decoded, WireCodec } from '../../kafka-wire/index.ts';
 import type { CommitIdentity } from '../../queue/service/index.ts';
 import { encode, int16, recordBytes } from '../log/index.ts';
 import type { KeyValueRecord } from '../log/index.ts';
 
-/** Far from Kafka's key types. */
-const KEY_TYPE = 21_000;
 const KEPT_MS = 24 * 3_600_000;
+/** Twice the time for which a client repeats a commit. */
+const RECENT_MS = 10 * 60_000;
 /** Of one partition. Beyond it, the session that has been idle longest is forgotten. */
 export const SESSIONS_MAX = 10_000;
 
-const KEY = {
-  name: 'CommitSessionKey',
-  versions: [0, 0],
-  flexible: null,
-  fields: { session: 'string' },
-} as const satisfies DataSchema;
-
-const VALUE = {
-  name: 'CommitSessionValue',
-  versions: [0, 0],
-  flexible: 0,
-  fields: {
-    sequence: 'int16',
-    /** Earlier attempts can no longer commit. */
-    attempt: 'int32',
-    /** The transactional id that has committed it, or null. */
-    committedBy: 'string?',
-    updatedAt: 'int64',
-  },
-} as const satisfies DataSchema;
-
-type LastCommit = Decoded<typeof VALUE.fields>;
+type LastCommit = Decoded<typeof commitSessionValue.fields>;
 
 interface Entry extends LastCommit {
   readonly bytes: number;
@@ -43,11 +22,11 @@ interface Entry extends LastCommit {
   isFresh: boolean;
 }
 
-export const isSessionRecord = ({ key }: KeyValueRecord): boolean => key.length >= 2 && int16(key) === KEY_TYPE;
+export const isSessionRecord = ({ key }: KeyValueRecord): boolean =>
+  key.length >= 2 && int16(key) === COMMIT_SESSION_KEY_TYPE;
 
 export class CommitSessions {
   readonly #codec: WireCodec;
-  /** The least recently written first. */
   readonly #entries = new Map<string, Entry>();
   #liveBytes = 0;
 
@@ -72,8 +51,8 @@ export class CommitSessions {
     const { key, value } = record;
     if (value !== null && value.length < 2) return 'a value without a version';
     try {
-      const { session } = this.#codec.decodeData(KEY, 0, key, 2);
-      const last = value && this.#codec.decodeData(VALUE, int16(value), value, 2);
+      const { session } = this.#codec.decodeData(commitSessionKey, 0, key, 2);
+      const last = value && this.#codec.decodeData(commitSessionValue, int16(value), value, 2);
       const bytes = last === null ? 0 : recordBytes(record);
       this.#liveBytes += bytes - (this.#entries.get(session)?.bytes ?? 0);
       this.#entries.delete(session);
@@ -102,6 +81,11 @@ export class CommitSessions {
     return sequence === last.sequence && last.committedBy === null && attempt >= last.attempt;
   }
 
+  /** Whether the session may have been evicted so recently that its client still repeats a commit. */
+  mayHaveForgotten({ session }: CommitIdentity, wallNow: number): boolean {
+    return this.size >= SESSIONS_MAX && !this.#entries.has(session) && this.#oldest().updatedAt + RECENT_MS > wallNow;
+  }
+
   /** The records that make this attempt the session's last. */
   update(
     { session, sequence, attempt }: CommitIdentity,
@@ -110,8 +94,7 @@ export class CommitSessions {
   ): KeyValueRecord[] {
     const record = this.#encode(session, { sequence, attempt, committedBy, updatedAt: Math.floor(wallNow) });
     if (this.size < SESSIONS_MAX || this.#entries.has(session)) return [record];
-    const [oldest = ''] = this.#entries.keys();
-    return [this.#encode(oldest, null), record];
+    return [this.#encode(this.#oldest().session, null), record];
   }
 
   onLoaded(): void {
@@ -128,8 +111,19 @@ export class CommitSessions {
     return tombstones;
   }
 
+  /** By time, because a rewrite of the log puts old sessions behind new ones. */
+  #oldest(): { readonly session: string; readonly updatedAt: number } {
+    let oldest = { session: '', updatedAt: Infinity };
+    for (const [session, { updatedAt }] of this.#entries)
+      if (updatedAt < oldest.updatedAt) oldest = { session, updatedAt };
+    return oldest;
+  }
+
   #encode(session: string, last: LastCommit | null): KeyValueRecord {
     const codec = this.#codec;
-    return { key: encode(codec, KEY_TYPE, KEY, 0, { session }), value: last && encode(codec, 0, VALUE, 0, last) };
+    return {
+      key: encode(codec, COMMIT_SESSION_KEY_TYPE, commitSessionKey, 0, { session }),
+      value: last && encode(codec, 0, commitSessionValue, 0, last),
+    };
   }
 }

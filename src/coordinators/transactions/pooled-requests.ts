@@ -91,11 +91,11 @@ export async function resolvePooled(
   if (found.kind === 'refused') return coordinatorError(found.error);
   const { partition } = found;
   const { sessions } = partition.image;
+  const wallNow = coordinator.options.clock.wallNow();
+  if (sessions.mayHaveForgotten(identity, wallNow)) return FORGOTTEN;
   const committedBy = sessions.committedBy(identity);
   if (committedBy === null && !sessions.mayCommit(identity)) return SUPERSEDED;
-  const error = await partition.writeSessions(
-    sessions.update(identity, committedBy, coordinator.options.clock.wallNow()),
-  );
+  const error = await partition.writeSessions(sessions.update(identity, committedBy, wallNow));
   if (error !== 0) return coordinatorError(error);
   const isCommitted = committedBy !== null;
   return ok({ isCommitted, isMarked: !isCommitted || (await partition.untilMarked(committedBy)), next: null });

@@ -194,7 +194,14 @@ export const queueCommit = {
   flexible: 0,
   request: {
     /** With -1, the node chooses the partition or the timestamp. */
-    sends: struct('[]', { topic: 'string', partition: 'int32 = -1', timestamp: 'int64 = -1', ...CONTENT }),
+    sends: struct('[]', {
+      topic: 'string',
+      partition: 'int32 = -1',
+      /** The client chose the partition from its metadata. Unless this is a repeat, the node refuses an outdated choice. */
+      isPlaced: 'bool 1+ = false',
+      timestamp: 'int64 = -1',
+      ...CONTENT,
+    }),
     /** `consumerId` and `report` are as in QueueSettle. */
     acks: struct('[]', {
       ...SOURCE,

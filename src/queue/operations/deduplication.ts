@@ -34,6 +34,7 @@ export class Deduplication {
   readonly #replace: LeaderCall<readonly number[], true>;
   readonly #duplicates: LeaderCall<SentRange, KnownDuplicates>;
   readonly #findJob: LeaderCall<string, { readonly job: JobPlace | null }>;
+  readonly #isUsed: LeaderCall<string, boolean>;
   readonly #probe: LeaderCall<readonly JobPlace[], readonly JobStage[]>;
   #warnAt = -Infinity;
 
@@ -42,6 +43,7 @@ export class Deduplication {
     this.#claim = this.#define('dedupe-claim', (dedupe, rows) => dedupe.claim(rows));
     this.#replace = this.#define('dedupe-replace', (dedupe, offsets) => dedupe.replace(offsets));
     this.#findJob = this.#define('job-find', (dedupe, jobId) => dedupe.findJob(Buffer.from(jobId)));
+    this.#isUsed = this.#define('dedupe-used', (dedupe, dedupeId) => dedupe.isUsed(Buffer.from(dedupeId)));
     this.#probe = this.#define('job-probe', (dedupe, jobs) => dedupe.stages(jobs));
     // A leader whose log is too short may have been deposed.
     this.#duplicates = this.#define('dedupe-duplicates', (dedupe, { offset, count }, { logEnd }) =>
@@ -52,6 +54,10 @@ export class Deduplication {
 
   duplicates(topicId: string, range: SentRange): Promise<Result<KnownDuplicates>> {
     return this.#duplicates({ topicId, partition: range.partition }, range, VERDICT_WAIT_MS);
+  }
+
+  isUsed(topicId: string, dedupeId: string): Promise<Result<boolean>> {
+    return this.#isUsed({ topicId, partition: 0 }, dedupeId);
   }
 
   async findJob(topicId: string, jobId: string): Promise<Result<MessageId | null>> {
@@ -126,6 +132,21 @@ export const duplicates: Operation<SentRange, KnownDuplicates, Deduplication> = 
   level: { min: FeatureLevel.V3, needs: 'deduplication needs' },
   service: Deduplication,
   run: ({ topic }, range, service) => service.duplicates(topic.id, range),
+  audit: null,
+};
+
+/** Whether a message with this id would be dropped now. A writer learns the same by sending it. */
+export const isDuplicate: Operation<{ readonly dedupeId: string }, boolean, Deduplication> = {
+  fields: { dedupeId: (value) => typeof value === 'string' },
+  permission: { topic: 'write' },
+  check({ topic }, { dedupeId }) {
+    if (queueMode(topic) === null) return queueError('conflict', `topic ${topic.name} is not a queue`);
+    if (/\p{Surrogate}/u.test(dedupeId)) return queueError('invalid', 'a deduplication id must be well-formed text');
+    return notWithin('the byte length of a deduplication id', Buffer.byteLength(dedupeId), 1, HEADER_LIMITS.keyBytes);
+  },
+  level: { min: FeatureLevel.V5, needs: 'looking up a deduplication id needs' },
+  service: Deduplication,
+  run: ({ topic }, { dedupeId }, service) => service.isUsed(topic.id, dedupeId),
   audit: null,
 };
 

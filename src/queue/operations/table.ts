@@ -2,7 +2,7 @@
 import { browse } from './browse.ts';
 import { cancel } from './cancel.ts';
 import { counts } from './counts.ts';
-import { duplicates, findJob } from './deduplication.ts';
+import { duplicates, findJob, isDuplicate } from './deduplication.ts';
 import { deletion } from './delete.ts';
 import { eraseHistory, history, replay } from './history/index.ts';
 import { jobs } from './jobs.ts';
@@ -37,6 +37,7 @@ export const OPERATIONS = {
   eraseHistory,
   duplicates,
   findJob,
+  isDuplicate,
   find,
   trace,
 } as const;

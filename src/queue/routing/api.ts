@@ -282,6 +282,7 @@ export type Settling = Pick<QueueConsumer, 'settle' | 'enlist' | 'countOnly'>;
 export interface RoutedTransaction {
   /**
    * It must succeed wherever separate sends would. In a cluster that cannot have a transaction coordinator, it sends and then settles.
+   * While a consumer is waiting, it may exceed a length limit.
    */
   readonly mayBeSplit?: boolean;
   /** `mustRoute`: the commit fails if the message has no target. */

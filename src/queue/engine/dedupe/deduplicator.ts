@@ -132,6 +132,16 @@ export class Deduplicator {
     return this.#host.guard(() => (this.#owner?.isLoaded === true ? { job: this.#owner.holder(id) } : null));
   }
 
+  /** At the owner. Resolves once the row that it has read is committed. Null while the ids are being loaded. */
+  async isUsed(dedupeId: Uint8Array): Promise<boolean | null> {
+    const id = { hashA: 0, hashB: 0, hashC: 0 };
+    this.#hash.fill(id, dedupeId, 0, dedupeId.length, false);
+    const [host, owner] = [this.#host, this.#owner];
+    const isUsed = host.guard(() => (owner?.isLoaded === true ? owner.isUsed(id, host.clock.wallNow()) : null));
+    if (isUsed === null) host.schedule();
+    return isUsed === true ? this.#onceCommitted(true) : isUsed;
+  }
+
   /** A deposed leader would report a cancelled job as unfinished, and a new one as lost. */
   async stages(jobs: readonly JobPlace[]): Promise<readonly JobStage[] | null> {
     // The claimant may come from the transaction that acknowledges the job, and its marker may have arrived first.

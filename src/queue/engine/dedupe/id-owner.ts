@@ -132,6 +132,12 @@ export class IdOwner {
     return current === null || current.isForgotten ? null : placeOf(current.row);
   }
 
+  /** Whether a message with this deduplication id would be a duplicate now. */
+  isUsed(id: HashedId, wallNow: number): boolean {
+    const row = this.#find(id)?.row;
+    return row !== undefined && row.time <= wallNow && wallNow < endOf(row);
+  }
+
   /** What has yet to be resolved before these rows can be claimed. */
   conflicts(rows: IdRows, resolutions?: Resolutions): Conflict[] {
     const conflicts: Conflict[] = [];

@@ -2,7 +2,7 @@
  * What a publish counts as under a length limit.
  *
  * Plain sends reach waiting consumers one by one, so they never pile up. A commit cannot be split, so the part that those consumers
- * have room for is not counted. A queue therefore exceeds its limit by at most that room.
+ * have room for is not counted. A queue therefore exceeds its limit by at most that room, unless the commit may overfill it.
  */
 
 export type Amount = readonly [count: number, bytes: number];

@@ -53,6 +53,7 @@ const DIRTY_PAGES_MAX = 4096;
 const LAG_MAX = 500_000;
 /** The wall clock can jump, so it is read again after this long. */
 const SLEEP_MS_MAX = 500;
+const OVERFILL_WARN_MS = 3_600_000;
 
 export interface QueuePartitionOptions {
   readonly partition: Partition;
@@ -113,6 +114,7 @@ export class QueuePartition implements QueueHooks {
   #deferred = false;
   #immediate = false;
   #loads = 0;
+  #overfillWarnAt = -Infinity;
   #truncations = 0;
 
   constructor(options: QueuePartitionOptions) {
@@ -302,7 +304,7 @@ export class QueuePartition implements QueueHooks {
     batch: Uint8Array,
     count: number,
     committer: number | null,
-    { isQueueCommit = false }: BatchOrigin & { readonly internal: false },
+    { isQueueCommit = false, mayOverfill = false }: BatchOrigin & { readonly internal: false },
   ): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
@@ -312,11 +314,13 @@ export class QueuePartition implements QueueHooks {
     // Consumers that wait beside a full queue are not taking its messages, so one message always counts.
     const least = isQueueCommit ? Math.max(1, delayedCount(batch, this.#options.clock.wallNow())) : count;
     // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
-    const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
+    const fullAt = (added: number, addedBytes: number, overfills = false): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
-        const room = isQueueCommit || reserved !== null ? subscription.waitingRoom : 0;
-        const [open = 0, openBytes = 0] = reserved?.get(subscription) ?? [];
+        const waiting = isQueueCommit || reserved !== null ? subscription.waitingRoom : 0;
+        const room = overfills && waiting > 0 ? waiting + added : waiting;
+        const [open = 0, openBytes = 0] =
+          waiting > 0 && (overfills || !isQueueCommit) ? [] : (reserved?.get(subscription) ?? []);
         // Messages that wait for the verdict on their ids are about to be ready.
         const pending = [open + state.undecidedCount, openBytes + state.undecidedBytes(countsValues)] as const;
         const [messages, bytes] = lengthDemand(pending, [added, addedBytes], least, room);
@@ -331,9 +335,26 @@ export class QueuePartition implements QueueHooks {
     const full = fullAt(count, size);
     if (full === undefined) return null;
     const limits = `queue.max.length=${full.policy.lengthMax ?? -1}, queue.max.bytes=${full.policy.bytesMax ?? -1}`;
+    // Its messages would pass one by one if the consumers keep up, which cannot be known before they are stored.
+    if (mayOverfill && fullAt(count, size, true) === undefined) {
+      this.#warnOfOverfill(count, limits);
+      return null;
+    }
     const reason = `the queue is full (${limits}): consume messages or raise the limit`;
     const fit = count === 1 ? null : batchFit(batch, countsValues, (...part) => fullAt(...part) !== undefined);
     return { kind: 'queue-full', reason, fit };
+  }
+
+  #warnOfOverfill(messages: number, limits: string): void {
+    const [{ clock, sink }, { topic, index: partition }] = [this.#options, this.#partition.id];
+    if (clock.now() < this.#overfillWarnAt) return;
+    this.#overfillWarnAt = clock.now() + OVERFILL_WARN_MS;
+    sink.log('warn', 'accepted a commit that exceeds the length limit of its queue', {
+      topic,
+      partition,
+      messages,
+      limits,
+    });
   }
 
   #refuseUnserved(): PartitionRefusal | null {

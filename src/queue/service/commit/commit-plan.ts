@@ -30,7 +30,7 @@ export interface PlannedBatch {
 export interface PlannedPart {
   readonly participant: Participant;
   readonly batches: PlannedBatch[];
-  /** For leaders of 0.4.0, which count waiting consumers only if it is set. */
+  /** While a consumer is waiting, it may exceed a length limit by more than the prefetch. */
   readonly mayOverfill: boolean;
   /** By group. */
   readonly settlements: Map<string, SettleRun[]>;

@@ -18,7 +18,6 @@ export type TransactionRef = { readonly transactionalId: string; readonly produc
 interface AppendRequest {
   readonly transaction: TransactionRef;
   readonly batch: Uint8Array;
-  /** Read only by leaders of 0.4.0. */
   readonly mayOverfill: boolean;
   /** An earlier attempt of the commit may still reserve its room. */
   readonly isRepeat?: boolean;
@@ -62,7 +61,7 @@ function hasOtherTransaction({ producers }: Partition, own: TransactionRef): boo
 function produce(
   partition: Partition,
   queues: QueueEngine,
-  { batch, settles }: AppendRequest,
+  { batch, settles, mayOverfill }: AppendRequest,
 ): Promise<ProduceOutcome | 'stale'> {
   return new Promise((resolve) => {
     let isStale = false;
@@ -72,7 +71,7 @@ function produce(
       isStale = result === 'stale';
       return typeof result === 'object' ? result : null;
     };
-    const origin = { ...ORIGIN, propose: settles === null ? undefined : propose };
+    const origin = { ...ORIGIN, mayOverfill, propose: settles === null ? undefined : propose };
     // The partition keeps and stamps its buffer, and this one may be sent again.
     partition.produce(Buffer.from(batch), 'all', origin, (outcome) => resolve(isStale ? 'stale' : outcome));
   });

@@ -1,8 +1,8 @@
 /** QueueCommit: sends and acknowledgements that take effect together. */
 import { IMPORTED_PRODUCER_MIN } from '../../../../../storage/batch/index.ts';
-import { API_TABLE, errorCode, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
+import { API_TABLE, errorCode, partitionOfKey, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
-import { REPORT_LIMITS } from '../../../../message/index.ts';
+import { partitionKey, REPORT_LIMITS } from '../../../../message/index.ts';
 import { aborted } from '../../../../queue/service/index.ts';
 import type { CommitIdentity, Consumer, QueueError, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
@@ -32,6 +32,16 @@ function invalidIdentity({ session, sequence, attempt, producerId, coordinator }
   );
 }
 
+/** Its topic has grown or was recreated, or it has no key and another partition could take it. */
+function isMisplaced(broker: QueueBroker, send: Request['sends'][number]): boolean {
+  const partitions = broker.image().topicsByName.get(send.topic)?.partitions ?? [];
+  if (!send.isPlaced || partitions.length === 0) return false;
+  const key = partitionKey(send);
+  if (key !== null) return send.partition !== partitionOfKey(key, partitions.length);
+  const chosen = partitions[send.partition];
+  return chosen === undefined || (chosen.leader === null && partitions.some(({ leader }) => leader !== null));
+}
+
 export function commitHandler(
   broker: QueueBroker,
   consumerOf: (ack: Ack, context: RequestContext) => Consumer | undefined,
@@ -49,6 +59,13 @@ export function commitHandler(
         outOfRange('the bytes of all results', reportBytes, 0, REPORT_LIMITS.request) ??
         invalidIdentity(request) ??
         broker.serving.queueRefusal;
+      const misplaced = refusal === null && !request.isRepeat && sends.find((send) => isMisplaced(broker, send));
+      if (misplaced)
+        return respond({
+          errorCode: errorCode('UNKNOWN_TOPIC_OR_PARTITION'),
+          errorMessage: `the partitions of topic ${misplaced.topic} have changed`,
+          messages: [],
+        });
       const result =
         (refusal && aborted(refusal)) ??
         (await broker.queues.as(context.caller, 'QueueCommit').commit({
