@@ -89,7 +89,7 @@ export class Client {
     if (this.#isRoutedLate) return 'listed: a transaction is routed at its commit';
     if (this.#isCommitRefused) return 'listed: a refused commit applies nothing';
     if (this.#hasClosed && this.#listed.mayStayHeld(this.#requeued)) return 'listed: single active consumer';
-    if (this.#hasClosed && this.#listed.sparesNeighbours(this.#requeued))
+    if (this.#hasClosed && this.#listed.sparesNeighbours(step, this.#requeued))
       return 'listed: delivery limit of a closed channel';
     return this.#listed.dropsRequeued(this.#requeued, consumed) ? 'listed: requeue at the length limit' : null;
   }

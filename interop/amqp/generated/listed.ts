@@ -65,10 +65,12 @@ export class ListedDifferences {
       queue.requeued = queue.requeued.filter((held) => queue.seen.get(idOf(held)) === held);
   }
 
-  /** When a channel closes with several messages, Flotilla counts only the oldest, and dead-letters none before it has failed alone. */
-  sparesNeighbours(lost: readonly Held[]): boolean {
+  /** Of a closed channel's messages, Flotilla dead-letters none before it has failed alone. A clean close counts only the oldest. */
+  sparesNeighbours(step: Step, lost: readonly Held[]): boolean {
     return lost.some(({ queue, holder }) => {
-      return isQuorum(this.#queues.get(queue)?.options) && lost.filter((other) => other.holder === holder).length > 1;
+      const options = this.#queues.get(queue)?.options;
+      const differs = Number(options?.arguments['x-delivery-limit']) >= 0 || (step.op === 'close' && isQuorum(options));
+      return differs && lost.filter((other) => other.holder === holder).length > 1;
     });
   }
 
