@@ -197,15 +197,29 @@ it('does not count a commit that a failover has rolled back', async () => {
   }
 });
 
-it('keeps no message for a topic subscriber that acknowledges late, and still applies its prefetch', async () => {
+it.each(['topic://lazy', 'topic://lazy,queue://idle'])('keeps no body until the late ack of %s', async (name) => {
   const client = await connect();
-  await client.consume('topic://lazy', { prefetch: 72 });
+  await client.consume(name, { prefetch: 72 });
   const large = properties(['padding', 'string', 'x'.repeat(500_000)]);
   for (let sent = 0; sent < 80; sent += 1) await client.send('topic://lazy', `${sent}`, large);
   const held = await client.take();
   expect(held.length).toBe(72);
   await client.succeed(client.wire.ack(held[3], { ackType: ACK.standard, first: held[0].message.messageId, count: 4 }));
   expect(await client.bodies()).toBe('72 73 74 75');
+  const poisonCause = { message: 'Suppressing duplicate delivery on connection' };
+  await client.succeed(client.wire.ack(held[4], { ackType: ACK.poison, poisonCause }));
+  expect(await client.bodies()).toMatch(/^(76)?$/);
+});
+
+it('reopens the window of a subscriber whose topics have each used its whole prefetch', async () => {
+  const client = await connect();
+  await client.consume('topic://x,y,z', { prefetch: 64 });
+  await client.send('topic://x,y,z', Array(50).fill('burst').join(' '));
+  const held = await client.take();
+  for (let at = 31; at < held.length; at += 32)
+    await client.succeed(client.wire.ack(held[at], { ackType: ACK.standard, count: 32 }));
+  await client.send('topic://x', 'next');
+  expect(await client.bodies()).toBe('next');
 });
 
 it('finishes the range of a durable subscriber whose count leaves out a message', async () => {
@@ -262,6 +276,17 @@ it('dead-letters poisoned messages, and expired ones that are persistent', async
   expect(decodeProperties(dead[1].message.properties)).toContainEqual(
     property('dlqDeliveryFailureCause', 'string', 'Boom: why'),
   );
+});
+
+it('dead-letters an expired STOMP message, which is not persistent by default', async () => {
+  const [jms, stomp] = [await connect(), await cluster.wait(new StompClient().connect(network, 'node2', STOMP_PORT))];
+  open.push(stomp);
+  await cluster.wait(stomp.logIn());
+  await cluster.wait(stomp.request('SEND', { destination: '/queue/unread', expires: 1, via: 'stomp' }, 'late'));
+  await jms.consume('ActiveMQ.DLQ', { selector: "via = 'stomp'" });
+  const dead = await jms.take(2000);
+  expect(shown(dead)).toBe('late');
+  await jms.succeed(jms.wire.ack(dead[0]));
 });
 
 it('gives replayed and redriven copies new ids, which show as the original one', async () => {

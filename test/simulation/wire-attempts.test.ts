@@ -18,6 +18,11 @@ const GOODBYES = {
   'amqp connection': (wire) => wire.send(0, 'connection.close', {}),
   'stomp connection': (wire) => wire.send('DISCONNECT'),
 };
+const ACK_ALL = {
+  amqp: (wire) => wire.send(1, 'basic.ack', { multiple: true }),
+  stomp: (wire, frames) => frames.forEach(({ headers }) => wire.send('ACK', { id: headers.ack })),
+  openwire: (wire, frames) => frames.forEach((frame) => wire.send(wire.ack(frame))),
+};
 
 beforeAll(() => cluster.startAll(), 120_000);
 
@@ -31,6 +36,7 @@ async function fill(queue: string, bodies: string): Promise<void> {
 async function hold(protocol: string, name: string) {
   const client = DRIVERS.find((each) => each.protocol === protocol).create(clock);
   const { wire } = client;
+  const frames = [];
   let bodies = '';
   const onMessage = (body): string => (bodies += String(Buffer.from(body)));
   await cluster.wait(wire.connect(network, 'node3', PROTOCOLS[protocol].defaultPort));
@@ -43,9 +49,11 @@ async function hold(protocol: string, name: string) {
   } else {
     await cluster.wait(client.logIn('guest', 'guest'));
     void orClosed(client.consume(name, onMessage));
+    const [handler, inner] = protocol === 'stomp' ? ['onFrame', wire.onFrame] : ['onDispatch', wire.onDispatch];
+    wire[handler] = (frame) => (frames.push(frame), inner(frame));
   }
   await cluster.run(300);
-  return { wire, bodies };
+  return { wire, bodies, frames };
 }
 
 it.each(Object.keys(GOODBYES))('a clean close of the %s counts for the oldest message only', async (title) => {
@@ -59,6 +67,24 @@ it.each(Object.keys(GOODBYES))('a clean close of the %s counts for the oldest me
   }
   expect(held).toEqual(['abc', 'a', 'bc']);
 });
+
+it.each([...Object.keys(GOODBYES), 'openwire crash'])(
+  '%s: a poison message behind others dies alone',
+  async (title) => {
+    const [[protocol], queue, held] = [title.split(' '), title.replace(' ', '-poison-'), []];
+    await fill(queue, 'abXc');
+    for (let round = 0; round < 6; round += 1) {
+      const { wire, bodies, frames } = await hold(protocol, queue);
+      held.push(bodies);
+      if (bodies !== '' && !bodies.includes('X')) ACK_ALL[protocol](wire, frames);
+      await cluster.run(100);
+      if (title in GOODBYES) GOODBYES[title](wire);
+      else wire.destroy();
+      await cluster.run(100);
+    }
+    expect(held).toEqual(['abXc', 'a', 'b', 'X', 'c', '']);
+  },
+);
 
 it("the termination of RocketMQ's push consumer counts for no message", async () => {
   await fill('terminated', 'ab');
@@ -81,7 +107,7 @@ it("a node's restart counts for no message, and the client's crash does", async 
     if (ending !== 'restart') continue;
     await cluster.wait(cluster.stop(3));
     await cluster.wait(cluster.start(3));
-    // If the node led the queue, the message may wait out the grace period.
-    await cluster.run(6000);
+    // If the node led the queue, the message may wait out the grace period, once for each change of leader.
+    await cluster.run(11_000);
   }
 });

@@ -54,7 +54,7 @@ export class Consumer implements Subscriber, FeedListener {
     this.#info = info;
     this.#parts = parts;
     this.#prefetch = validPrefetch(info.prefetch);
-    this.#window = info.subscriptionName === null && parts.every(isTopic) ? new TopicWindow() : null;
+    this.#window = info.subscriptionName === null && parts.every(isTopic) ? new TopicWindow(parts.length) : null;
     this.#feeds = new Feeds(context, info, this);
     this.#unacknowledged = new Unacknowledged(context.memory, (feed) => {
       this.#applyPrefetch(feed);
@@ -249,6 +249,8 @@ export class Consumer implements Subscriber, FeedListener {
     if (frame.length > FRAME_BYTES_MAX)
       return void feed.consumer.settle({ ...receipt, report: TOO_LARGE }, { kind: 'reject' });
     if (replyTo !== null) announce(replyTo);
+    // Beside a queue, a topic's messages keep their places, because an ack names a range of both.
+    if (this.#window === null && isTopic(feed.destination)) feed.consumer.dropContent?.(receipt);
     this.#window?.add(sequence, this.#prefetch);
     if (this.#window !== null) void feed.consumer.settle(receipt, { kind: 'ack' });
     else

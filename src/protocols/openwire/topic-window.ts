@@ -11,15 +11,21 @@ export class TopicWindow {
   size = 0;
   /** Consecutive dispatches, by the sequence of the last one. */
   readonly #steps: { sequence: number; count: number }[] = [];
+  readonly #stepsMax: number;
   #first = Infinity;
   #last = -Infinity;
+
+  /** @param topics each can use the whole prefetch before the next ack */
+  constructor(topics: number) {
+    this.#stepsMax = topics * STEPS;
+  }
 
   add(sequence: number, prefetch: number): void {
     this.#first = Math.min(this.#first, sequence);
     this.#last = sequence;
     this.size += 1;
     const step = this.#steps.at(-1);
-    if (step === undefined || (step.count >= prefetch / STEPS && this.#steps.length <= STEPS))
+    if (step === undefined || (step.count >= prefetch / STEPS && this.#steps.length <= this.#stepsMax))
       return void this.#steps.push({ sequence, count: 1 });
     step.sequence = sequence;
     step.count += 1;

@@ -175,6 +175,8 @@ export interface QueueConsumer {
   cancel(): Promise<void>;
   /** Before `close`: only these deliveries may have failed. The others are requeued without using up an attempt. */
   countOnly?(deliveries: readonly SourcedReceipt[]): void;
+  /** Of a temporary queue: frees the memory of a delivery. It keeps its place in the prefetch, and any settlement finishes it. */
+  dropContent?(delivery: SourcedReceipt): void;
   /** Releases the unsettled messages. */
   close(): void;
 }

@@ -118,6 +118,11 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
     this.#counted = new Set(deliveries.map(({ offset }) => offset));
   }
 
+  dropContent({ offset }: SourcedReceipt): void {
+    const message = this.#held.get(offset);
+    if (message !== undefined) this.#held.set(offset, this.#queue.dropContent(message));
+  }
+
   close(): void {
     this.#returnTaken();
     for (const message of this.#held.values())

@@ -31,6 +31,7 @@ import type { DiscardReason, TemporaryTotals } from './temporary-totals.ts';
 export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as const;
 
 export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'value' | 'headers' | 'priority'> {
+  /** 0 once its content is dropped. */
   readonly bytes: number;
   /** Set if other queues hold the same value. */
   readonly body: SharedBody | null;
@@ -252,11 +253,17 @@ export class TemporaryQueue {
     this.#share([recipient]);
   }
 
+  /** Returns what remains of an unacknowledged message. */
+  dropContent(message: Kept): Kept {
+    if (!this.#ended) this.#count(-1, message);
+    return { ...message, key: null, value: null, headers: [], body: null, bytes: 0 };
+  }
+
   settle(message: Kept, settlement: Settlement): void {
     if (this.#ended) return;
     this.#unacknowledged -= 1;
     this.schedule();
-    if (settlement.kind === 'ack') {
+    if (settlement.kind === 'ack' || message.bytes === 0) {
       this.#acknowledged += 1;
       return this.#count(-1, message);
     }
