@@ -32,8 +32,10 @@ export function isOldSegment(segment: Segment, ageMax: number, wallNow: number):
 
 /** A segment from before the start whose first batch does not tell its age counts as old. Closing it early deletes nothing. */
 function startOf({ isFound, firstTimestamp, writtenAt }: Segment, wallNow: number): number {
-  if (!isFound) return Math.min(writtenAt ?? wallNow, wallNow);
-  return firstTimestamp !== null && firstTimestamp >= 0 && firstTimestamp <= wallNow ? firstTimestamp : -Infinity;
+  // One that recovery has rebuilt is not found either, but has no time of writing.
+  if (!isFound && writtenAt !== null) return Math.min(writtenAt, wallNow);
+  if (firstTimestamp !== null && firstTimestamp >= 0 && firstTimestamp <= wallNow) return firstTimestamp;
+  return isFound ? -Infinity : wallNow;
 }
 
 /** @param segments those that may be compacted; `cleaned`: below it everything was, once */

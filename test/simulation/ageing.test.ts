@@ -56,6 +56,19 @@ it.each([undefined, -1])('restarts do not keep a segment open (timestamp %s)', a
   expect(partition().logStart).toBeGreaterThanOrEqual(3);
 });
 
+it('a segment that a crash left only in the journal keeps its age', async () => {
+  const { cluster, produce, batches } = await start();
+  await cluster.createTopic('t', 1, { 'cleanup.policy': 'compact' });
+  for (const value of ['old', 'new']) await produce('k', value);
+  await cluster.advanceTime('6d');
+  cluster.powerLoss(1);
+  await cluster.start(1);
+  await cluster.advanceTime('23h');
+  expect(await batches()).toEqual([0, 1]);
+  await cluster.advanceTime('2h');
+  expect(await batches()).toEqual([1]);
+});
+
 it("a producer's silence adds up across restarts, but it can repeat a batch after an outage", async () => {
   const { cluster, partition, restart, live, produce } = await start();
   await cluster.createTopic('t');
