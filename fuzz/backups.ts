@@ -109,7 +109,7 @@ async function read(parts: Parts): Promise<string> {
       }
     }
   }
-  await readCoordinators(source, manifest, []);
+  await readCoordinators(source, manifest, [], () => true);
   return manifest.partitions.some((log) => source.gaps(log).length > 0) ? 'salvaged' : 'intact';
 }
 

@@ -5,7 +5,15 @@
 import { offset } from '../../../raft/index.ts';
 import { readControlBatch, readRecords } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax, decompressStream } from '../../../storage/compression/index.ts';
-import { CoordinatorImage, decodeShareRecord, OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
+import {
+  CoordinatorImage,
+  decodeConsumerRecord,
+  decodeShareRecord,
+  isBareOffset,
+  OFFSETS_TOPIC,
+  ROCKETMQ_MARK,
+} from '../../coordinators/groups/index.ts';
+import type { NamedOffset } from '../../coordinators/groups/index.ts';
 import type { KeyValueRecord } from '../../coordinators/log/index.ts';
 import { decodeTransactionRecord, TRANSACTIONS_TOPIC } from '../../coordinators/transactions/index.ts';
 import type { Transaction } from '../../coordinators/transactions/index.ts';
@@ -33,10 +41,12 @@ export interface CoordinatorState {
 
 type GroupPositions = { -readonly [Field in 'offsets' | 'shares']: RestoreGroupRequest[Field][number][] };
 
+/** @param mayLackMark whether the offset needs RocketMQ's mark, unless it is evidently a Kafka consumer's */
 export async function readCoordinators(
   source: LogSource,
   manifest: Manifest,
   topics: readonly PlannedTopic[],
+  mayLackMark: (stored: NamedOffset) => boolean,
 ): Promise<CoordinatorState> {
   const replay = new Replay(source);
   const logsOf = (name: string): PartitionBackup[] => manifest.partitions.filter(({ topic }) => topic === name);
@@ -48,7 +58,7 @@ export async function readCoordinators(
   const groupIds = new Map<PartitionBackup, readonly string[]>();
   for (const partition of logsOf(OFFSETS_TOPIC)) {
     const image = await replay.groups(partition);
-    const found = positionsIn(image, replay.codec, planned);
+    const found = positionsIn(image, replay.codec, planned, mayLackMark);
     groupIds.set(partition, [...found.keys()].sort());
     for (const [groupId, positions] of found) groups.push({ groupId, ...positions });
   }
@@ -131,10 +141,21 @@ function recordsOf({ header, bytes }: PlacedBatch, { topic, index }: PartitionBa
   return read.records.flatMap(({ key, value }) => (key === null ? [] : [{ key, value }]));
 }
 
+/** The groups that a Kafka consumer has joined. */
+function joinedGroups(image: CoordinatorImage, codec: WireCodec): ReadonlySet<string> {
+  const joined = new Set(image.groupIds().filter((id) => image.group(id)?.protocolType));
+  for (const stored of image.others()) {
+    const decoded = decodeConsumerRecord(codec, stored);
+    if (decoded.kind === 'consumer') joined.add(decoded.groupId);
+  }
+  return joined;
+}
+
 function positionsIn(
   image: CoordinatorImage,
   codec: WireCodec,
   planned: ReadonlyMap<string, PlannedTopic>,
+  mayLackMark: (stored: NamedOffset) => boolean,
 ): ReadonlyMap<string, GroupPositions> {
   const groups = new Map<string, GroupPositions>();
   const positionsOf = (groupId: string): GroupPositions => {
@@ -142,8 +163,12 @@ function positionsIn(
     groups.set(groupId, positions);
     return positions;
   };
+  const joined = joinedGroups(image, codec);
   for (const groupId of image.groupIds()) {
-    for (const { topic: name, topicId, partition, offset: committed, metadata } of image.offsets(groupId)) {
+    for (const stored of image.offsets(groupId)) {
+      const { topic: name, topicId, partition, offset: committed } = stored;
+      const needsMark = !joined.has(groupId) && isBareOffset(stored) && mayLackMark(stored);
+      const metadata = needsMark ? ROCKETMQ_MARK : stored.metadata;
       // An offset with another id is left over from a deleted topic of the same name.
       const topic = planned.get(topicId === null ? name : `id ${topicId}`);
       if (topic?.partitions[partition] !== undefined && !topic.emptied.has(partition))

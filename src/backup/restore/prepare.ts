@@ -5,6 +5,8 @@ import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
 import { invalidKeyAcl, isAllowedAtLevel, isQuorumTopic } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../cluster/metadata/index.ts';
+import { enabledProtocols } from '../../config/index.ts';
+import { predatesMark } from '../../coordinators/groups/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import { FEATURE_NAME, FeatureLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
@@ -90,7 +92,10 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
   await client.retry(() => client.refresh(plan.topics.map(({ name }) => name)));
   const source = new LogSource(repository);
   await (options.salvage === true ? scan(options, manifest, plan, source) : requireWhole(options, manifest, plan));
-  const coordinators = await readCoordinators(source, manifest, plan.topics);
+  // A restored offset loses its commit time, which is all that keeps an unmarked one of a RocketMQ group from expiring.
+  const protocols = manifest.settings?.['protocols'] ?? plan.settings.setting('protocols') ?? '';
+  const marks = enabledProtocols(protocols.split(/[\s,]+/), []).includes('rocketmq') && (await hasLevel5(client));
+  const coordinators = await readCoordinators(source, manifest, plan.topics, (at) => marks && predatesMark(image, at));
   const losses = await findLosses(source, manifest, plan, coordinators);
   const backupAgeMs = client.ports.clock.wallNow() - manifest.timeMs;
   const warnings = [

@@ -23,5 +23,7 @@ export { alterShareGroupOffsets, deleteShareGroupOffsets, describeShareGroupOffs
 export { updateShareState } from './share/share-state.ts';
 export { restoreGroup } from './restore-group.ts';
 export { CoordinatorImage } from './coordinator-image.ts';
+export type { NamedOffset } from './coordinator-image.ts';
+export { decodeConsumerRecord } from './consumer/consumer-record.ts';
 export { decodeShareRecord } from './share/share-record.ts';
-export { RESET_MARK, ROCKETMQ_MARK } from './offsets/offset-expiry.ts';
+export { isBareOffset, predatesMark, RESET_MARK, ROCKETMQ_MARK } from './offsets/offset-expiry.ts';

@@ -4,6 +4,7 @@ import { partitionName } from '../../client/index.ts';
 import type { CommittedOffset, MirrorStatus } from '../../client/index.ts';
 import { mirrorCopyOf } from '../../cluster/metadata/index.ts';
 import type { Mirror } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MirrorHost } from '../service.ts';
 import { COPY_COMMITS } from './commit-writer.ts';
 import type { CommitResult, CommitsRequest, CopiedOffset } from './commit-writer.ts';
@@ -38,7 +39,9 @@ export class CommitCopier {
     const host = this.#host;
     const startedAt = host.options.ports.clock.wallNow();
     const known = this.#known.filter((group) => source.selectsGroup(group));
-    const { commits, shareGroups, denied } = await readGroups(source, known, isFinal);
+    const { servesRocketMq = false } = host.coordinators.groups.options;
+    const marksRocketMq = servesRocketMq && host.image().featureLevel >= FeatureLevel.V5;
+    const { commits, shareGroups, denied } = await readGroups(source, known, isFinal, marksRocketMq);
     const results = new Map<string, CommitResult>([
       ...shareGroups.map(
         (group) =>

@@ -1,5 +1,5 @@
 /** The group coordinator's side of copying commits: decides which of the source's offsets replace those stored here. */
-import { offsetCommit } from '../../coordinators/groups/index.ts';
+import { offsetCommit, ROCKETMQ_MARK } from '../../coordinators/groups/index.ts';
 import { errorCode, errorName, ERROR_CODES, ZERO_UUID } from '../../kafka-wire/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { MirrorHost } from '../service.ts';
@@ -79,7 +79,9 @@ async function writeGroup(
     if (stored === null || each.offset > stored.offset) return true;
     // A consumer that has moved here keeps its progress while it restarts. Only its own commits carry an epoch.
     if (stored.leaderTerm !== null || (hasRunHere && each.offset < stored.offset)) return false;
-    return each.offset < stored.offset || (each.metadata ?? '') !== stored.metadata || stored.committedAt < renewBefore;
+    // A commit without metadata would keep the mark.
+    const metadata = each.metadata || (stored.metadata === ROCKETMQ_MARK ? ROCKETMQ_MARK : '');
+    return each.offset < stored.offset || metadata !== stored.metadata || stored.committedAt < renewBefore;
   });
   if (due.length === 0) return { kind: 'copied' };
   const topics = due.map(({ topic, partition, offset, metadata }) => ({

@@ -1,7 +1,7 @@
 /** Reads the commits of the source's groups, with one request for many groups where the source allows it. */
 import { ClientError, findCoordinator, GroupAdmin, refuseUnlessOk } from '../../client/index.ts';
 import type { CommittedOffset } from '../../client/index.ts';
-import { OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
+import { OFFSETS_TOPIC, ROCKETMQ_MARK } from '../../coordinators/groups/index.ts';
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
 import { chunks, isMetadataCurrent } from './source.ts';
@@ -25,12 +25,19 @@ type FetchedGroup = Pick<Decoded<typeof API_TABLE.offsetFetch.schema.response>, 
  *
  * @param known groups that had commits before. A listing leaves out, without an error, those whose coordinator is moving.
  * @param isFinal also rejects while a transaction may replace a commit, or while the listing may be incomplete
+ * @param marksRocketMq marks the offsets that a RocketMQ group may have committed below feature level 5, so that they never expire
  */
-export async function readGroups(source: Source, known: Iterable<string>, isFinal: boolean): Promise<SourceGroups> {
+export async function readGroups(
+  source: Source,
+  known: Iterable<string>,
+  isFinal: boolean,
+  marksRocketMq: boolean,
+): Promise<SourceGroups> {
   const { client } = source;
   const listed = (await new GroupAdmin(client).list()).filter(({ group }) => source.selectsGroup(group));
   if (isFinal) await checkCoordinators(source);
   const shareGroups = listed.filter(({ protocolType }) => protocolType === 'share').map(({ group }) => group);
+  const neverJoined = new Set(listed.filter(({ protocolType }) => protocolType === '').map(({ group }) => group));
   const coordinators = new Map(listed.map(({ group, coordinator }) => [group, coordinator]));
   for (const group of known)
     if (!coordinators.has(group)) coordinators.set(group, await findCoordinator(client, 'group', group));
@@ -39,7 +46,9 @@ export async function readGroups(source: Source, known: Iterable<string>, isFina
   const denied: string[] = [];
   for (const node of new Set(coordinators.values())) {
     const groups = [...coordinators].filter(([, coordinator]) => coordinator === node).map(([group]) => group);
-    const isBatched = ((await client.link(node)).version(API_TABLE.offsetFetch.schema) ?? 0) >= BATCHED_VERSION;
+    const link = await client.link(node);
+    const isFlotilla = link.version(API_TABLE.queueReceive.schema) !== null;
+    const isBatched = (link.version(API_TABLE.offsetFetch.schema) ?? 0) >= BATCHED_VERSION;
     for (const some of chunks(groups, isBatched ? GROUPS_PER_REQUEST : 1)) {
       const request = {
         groupId: some[0],
@@ -53,7 +62,7 @@ export async function readGroups(source: Source, known: Iterable<string>, isFina
         if (fetched === undefined) throw new ClientError('protocol', `the OffsetFetch response omits group ${group}`);
         if (fetched.errorCode === errorCode('GROUP_AUTHORIZATION_FAILED')) denied.push(group);
         else if (fetched.errorCode !== errorCode('GROUP_ID_NOT_FOUND'))
-          commits.set(group, commitsOf(source, group, fetched));
+          commits.set(group, commitsOf(source, group, fetched, marksRocketMq && isFlotilla && neverJoined.has(group)));
       }
     }
   }
@@ -74,10 +83,14 @@ function commitsOf(
   source: Source,
   group: string,
   { errorCode: code, topics }: FetchedGroup,
+  mayBeRocketMq: boolean,
 ): readonly CommittedOffset[] {
   refuseUnlessOk(code, `offsets of group ${group}`);
   return topics.flatMap(({ name: topic, partitions }) =>
-    partitions.flatMap(({ partitionIndex: partition, committedOffset: offset, metadata, errorCode: own }) => {
+    partitions.flatMap((fetched) => {
+      const { partitionIndex: partition, committedOffset: offset, errorCode: own } = fetched;
+      const needsMark = mayBeRocketMq && !fetched.metadata && fetched.committedLeaderEpoch < 0;
+      const metadata = needsMark ? ROCKETMQ_MARK : fetched.metadata;
       if (own !== UNSTABLE || source.selectsTopic({ name: topic, internal: false }))
         refuseUnlessOk(own, `offset of group ${group} in ${topic}-${partition}`);
       return own === 0 && offset >= 0 ? [{ topic, partition, offset, metadata }] : [];

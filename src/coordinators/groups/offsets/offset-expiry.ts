@@ -31,20 +31,29 @@ export function isRocketMqOffset(stored: { readonly metadata: string } | null): 
 /** A coordinator learns of an upgrade later than the controller, and its clock may be ahead. */
 const UPGRADE_MARGIN_MS = 3_600_000;
 
+/** It may be from below feature level 5. */
+export function predatesMark(image: MetadataImage, { committedAt }: NamedOffset): boolean {
+  return image.featureLevel < FeatureLevel.V5 || committedAt < image.upgradedAt + UPGRADE_MARGIN_MS;
+}
+
+/** It has nothing that only a Kafka client sends. */
+export function isBareOffset({ metadata, leaderTerm, expiresAt }: NamedOffset): boolean {
+  return metadata === '' && leaderTerm === null && expiresAt === null;
+}
+
 /**
- * Offsets from below feature level 5 have no mark. A restore or a mirror commits them again later, so the group and the topic count
- * too: RocketMQ's clients create their topics with subscriptions.
+ * Offsets from below feature level 5 have no mark, nor have those that a Kafka tool sets for a new group. So the group and the topic
+ * count too: RocketMQ's clients create their topics with subscriptions.
  */
 export function suggestsRocketMq(
   image: MetadataImage,
   servesRocketMq: boolean,
   group: string,
-  { topic, committedAt }: NamedOffset,
+  stored: NamedOffset,
 ): boolean {
-  const isEarly = image.featureLevel < FeatureLevel.V5 || committedAt < image.upgradedAt + UPGRADE_MARGIN_MS;
-  if (servesRocketMq && isEarly) return true;
+  if (servesRocketMq && predatesMark(image, stored)) return true;
   if (image.groupConfigs.get(group)?.get('rocketmq.group') === 'true') return true;
-  const found = image.topicsByName.get(topic);
+  const found = image.topicsByName.get(stored.topic);
   return found !== undefined && queueMode(found) === 'subscriptions';
 }
 
@@ -101,8 +110,7 @@ function isExpired(rule: Rule, stored: NamedOffset, context: ExpiryContext): boo
   if (image.pending.has(rule.id, stored.topic, stored.partition)) return false;
   if (rule.reads.has(stored.topic)) return false;
   if (isRocketMqOffset(stored)) return false;
-  const isBare = stored.metadata === '' && stored.leaderTerm === null && stored.expiresAt === null;
-  if (isBare && rule.hasOnlyOffsets === true && mayBeRocketMq?.(rule.id, stored) === true) return false;
+  if (isBareOffset(stored) && rule.hasOnlyOffsets === true && mayBeRocketMq?.(rule.id, stored) === true) return false;
   return stored.expiresAt === null ? wallNow - rule.since(stored) >= retentionMs : wallNow >= stored.expiresAt;
 }
 
