@@ -70,7 +70,7 @@ export interface LogIntegrity {
   /** Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss. */
   narrow(mayGuess?: boolean): Promise<void>;
   /**
-   * Recovers the intact batches inside a compacted log's holes without a donor. Only for an accepted loss: it rewrites the segment,
+   * Recovers the intact batches inside the holes without a donor. Only for an accepted loss: it rewrites the segment,
    * which a saved copy of the file then no longer matches.
    */
   salvage(): Promise<void>;

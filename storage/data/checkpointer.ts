@@ -179,7 +179,7 @@ async function settled(
   const capture = await captured;
   if (capture === null || log.health.halted) return capture === null ? null : log.capture();
   try {
-    if (log.set.hasGaps) await log.set.saveChecksums(formatVersion);
+    await log.set.saveChecksums(formatVersion);
     await log.set.sync();
     await log.set.saveIndexes(false);
     const terms = writtenTerms(capture.record.facts);

@@ -269,7 +269,7 @@ export async function swap({ log, end }: Pick<Pass, 'log' | 'end'>, group: Group
     files.forget(segment.path);
     await removeIndex(disk, segment);
   }
-  if (set.hasGaps) await moveCleanedChecksums(disk, cleaned.checksums.path);
+  await moveCleanedChecksums(disk, cleaned.checksums.path);
   await disk.rename(`${cleaned.path}${CLEANED_SUFFIX}`, cleaned.path);
   for (const segment of group.slice(1)) {
     await set.removeChecksums(segment);

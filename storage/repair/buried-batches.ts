@@ -55,7 +55,7 @@ export class BuriedBatches implements PieceSource {
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
     const placed = await this.#search(window);
-    if (target.log.set.hasGaps) await this.#takeListed([...placed, ...this.#contradicted].filter(isMissing));
+    await this.#takeListed([...placed, ...this.#contradicted].filter(isMissing));
     const isNeeded = (batch: FoundBatch): boolean => isMissing(batch) && !this.#listed.has(batch);
     const chains = [...chainsOf(placed, true), ...this.#contradicted.map((batch) => [batch])];
     const traced: FoundBatch[] = [];

@@ -63,7 +63,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   salvage(): Promise<void> {
     const work = async (): Promise<void> => {
-      if (this.#target.log.set.hasGaps) for (const { base } of this.#damagedSegments()) await this.#useBuried(base, []);
+      for (const { base } of this.#damagedSegments()) await this.#useBuried(base, []);
     };
     return this.#changes.run(() => this.#guarded(work));
   }

@@ -105,7 +105,7 @@ export async function rewriteSegment(
   const next = new Segment(set.directory, emptySummary(segment.base));
   try {
     await readBack(target, next, await writeFile(target, files, next, batchesFor(target, segment, contents)));
-    if (set.hasGaps && next.holes.length > 0) await keepChecksumsOfHoles(files, segment, next);
+    if (next.holes.length > 0) await keepChecksumsOfHoles(files, segment, next);
     await environment.ports.disk.syncDirectory(set.directory);
     // The record must name the segment as it is, and the log start below which batches were left out.
     holes.requireUsable();

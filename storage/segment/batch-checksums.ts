@@ -1,11 +1,11 @@
 /**
- * The batches that were written to a segment of a compacted log, recorded apart from their bytes.
+ * The batches that were written to a segment, recorded apart from their bytes.
  *
  * ```
  *  <base>.checksums: entries of 12 bytes: base offset relative to the segment's u32 | offsets skipped before it u32 | batch CRC u32
  * ```
- * Replicas compact independently, so no peer may be able to tell whether an intact batch amid damage belongs to this log. An entry
- * proves that it does. A missing one proves nothing, so the file needs no checksum, and entries may repeat or outlive their batch.
+ * An intact batch amid damage may be a misplaced block of another log, and no peer may be able to tell. An entry proves that it
+ * belongs here. A missing one proves nothing, so the file needs no checksum, and entries may repeat or outlive their batch.
  */
 import type { Offset } from '../../raft/index.ts';
 import type { Disk } from '../disk.ts';

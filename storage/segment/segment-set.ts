@@ -122,7 +122,8 @@ export class SegmentSet {
   note(segment: Segment, batch: NotedBatch): void {
     const previousEnd = segment.end;
     segment.note(batch, this.shape.indexIntervalBytes);
-    if (this.hasGaps) segment.checksums.add({ base: batch.base, crc: batch.crc, previousEnd });
+    // Without gaps, the file's name places its first batch. That saves a file for each of many nearly idle logs.
+    if (this.hasGaps || segment.lastBatch > 0) segment.checksums.add({ base: batch.base, crc: batch.crc, previousEnd });
   }
 
   /** Recovery drops an empty last segment of `recorded`. New batches in the one before would put off its retention. */
@@ -235,8 +236,8 @@ export class SegmentSet {
     }
   }
 
-  removeChecksums(segment: Segment, suffix = ''): Pending {
-    return this.hasGaps ? removeIfThere(this.ports.disk, `${segment.checksums.path}${suffix}`) : undefined;
+  removeChecksums(segment: Segment, suffix = ''): Promise<void> {
+    return removeIfThere(this.ports.disk, `${segment.checksums.path}${suffix}`);
   }
 
   /** Takes a segment that recovery found behind the others. Its name may never have been synced by who made it. */

@@ -121,7 +121,6 @@ export class Segment {
     this.isProven = !this.isFound;
   }
 
-  /** Used only in logs with gaps. */
   get checksums(): BatchChecksums {
     return (this.#checksums ??= new BatchChecksums(this.directory, this.base, !this.isFound));
   }

@@ -1,4 +1,4 @@
-/** The last copy of a batch in a compacted log, amid damage and with no peer that can vouch for it. */
+/** The last copy of a batch, amid damage and with no peer that can vouch for it. */
 import { describe, expect, it } from 'vitest';
 import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
 import { dumpFiles } from '../../src/cli/log-dump/index.ts';
@@ -32,6 +32,18 @@ describe('a buried batch', () => {
     destroy(donor, 3);
     await healAll([copy, donor]);
     expect(copy.holes.filter(([base, end]) => base <= 3 && end > 3)).toEqual([]);
+  });
+
+  it('is served by the only replica of a plain log', async () => {
+    const [copy] = await Copy.many(1, BATCHES, { ...SETTINGS, compact: false });
+    await copy.restart();
+    destroy(copy, 1, 4);
+    await copy.verify();
+    await copy.run(copy.log.integrity.salvage());
+    expect(copy.holes).toEqual([
+      [1, 2],
+      [4, 5],
+    ]);
   });
 
   it("is served from the cleaner's file", async () => {
