@@ -243,6 +243,7 @@ async function changes(pass: Pass, segment: Segment, clean: (batch: Buffer) => S
   return isChanged;
 }
 
+/** Removes the files of a replacement that is not used. */
 export async function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
   await removeIfThere(set.ports.disk, `${cleaned.path}${CLEANED_SUFFIX}`);
   await set.removeChecksums(cleaned, CLEANED_SUFFIX);

@@ -30,143 +30,139 @@ async function retry(copy: Copy, donors: () => readonly Donor[]): Promise<void> 
   for (let attempt = 0; attempt < 6; attempt += 1) await copy.run(copy.log.integrity.repair(donors()));
 }
 
-describe.each(['plain', 'plain, of 0.4.0', 'compacted', 'compacted, of 0.4.0'])(
-  "another log's batches inside a hole (%s)",
-  (kind) => {
-    async function many(count: number, batches = BATCHES) {
-      const copies = await Copy.many(count, batches, { ...NO_INDEX, compact: kind.startsWith('compacted') });
-      for (const copy of kind.endsWith('0.4.0') ? copies : []) {
-        await copy.verify();
-        await copy.run((copy.log as DiskLog).set.saveChecksums(4));
-      }
-      return copies;
-    }
+const KINDS = ['plain', 'plain, of 0.4.0', 'compacted', 'compacted, of 0.4.0'];
 
-    async function misplace(fill = 0, at = 250) {
-      const copies = await many(3);
-      const foreign = [10, 12].map((base) => makeBatch(base, 1, { records: 2, bytes: 150, fill: 255 }).bytes);
-      const block = Buffer.concat([Buffer.alloc(at, fill), ...foreign, Buffer.alloc(500 - at, fill)]);
-      overwriteAtRest(copies[0].disk, pathOf(copies[0]), 800, block);
-      return copies;
-    }
+describe.each(KINDS)("another log's batches inside a hole (%s)", (kind) => {
+  async function many(count: number, batches = BATCHES) {
+    const copies = await Copy.many(count, batches, { ...NO_INDEX, compact: kind.startsWith('compacted') });
+    for (const copy of kind.endsWith('0.4.0') ? copies : []) await dropChecksums(copy);
+    return copies;
+  }
 
-    it('are not used if a peer contradicts one of them', async () => {
-      const [copy, donor] = await misplace();
-      for (const index of [4, 5]) donor.flip(BATCHES[index]);
-      await healAll([copy, donor]);
-      expect(copy.holes).toEqual([[8, 12]]);
-      expect(await copy.contents(12)).toEqual(hex(BATCHES.slice(6)));
-    });
+  async function misplace(fill = 0, at = 250) {
+    const copies = await many(3);
+    const foreign = [10, 12].map((base) => makeBatch(base, 1, { records: 2, bytes: 150, fill: 255 }).bytes);
+    const block = Buffer.concat([Buffer.alloc(at, fill), ...foreign, Buffer.alloc(500 - at, fill)]);
+    overwriteAtRest(copies[0].disk, pathOf(copies[0]), 800, block);
+    return copies;
+  }
 
-    it.each([0, 7])('are not used where no replica has those offsets (amid bytes of %i)', async (fill) => {
-      const [copy, donor] = await misplace(fill);
-      for (const index of [4, 5, 6, 7]) donor.flip(BATCHES[index]);
-      await retry(copy, () => copy.donors([donor]));
-      await copy.run(copy.log.integrity.narrow());
-      expect(copy.holes).toEqual([[8, 16]]);
-    });
+  it('are not used if a peer contradicts one of them', async () => {
+    const [copy, donor] = await misplace();
+    for (const index of [4, 5]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect(copy.holes).toEqual([[8, 12]]);
+    expect(await copy.contents(12)).toEqual(hex(BATCHES.slice(6)));
+  });
 
-    it("differ from the log's own by their place", async () => {
-      const [copy, donor] = await many(2);
-      for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100, 7));
-      for (const index of [4, 5]) donor.flip(BATCHES[index]);
-      await copy.heal([donor]);
-      expect(copy.holes).toEqual([[8, 10]]);
-    });
+  it.each([0, 7])('are not used where no replica has those offsets (amid bytes of %i)', async (fill) => {
+    const [copy, donor] = await misplace(fill);
+    for (const index of [4, 5, 6, 7]) donor.flip(BATCHES[index]);
+    await retry(copy, () => copy.donors([donor]));
+    await copy.run(copy.log.integrity.narrow());
+    expect(copy.holes).toEqual([[8, 16]]);
+  });
 
-    it("differ from the log's own by a peer's damaged copy", async () => {
-      const [copy, donor] = await many(2);
-      for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
-      for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
-      await healAll([copy, donor]);
-      expect(donor.holes.join(' ')).toBe('8,10 12,14');
-    });
+  it("differ from the log's own by their place", async () => {
+    const [copy, donor] = await many(2);
+    for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100, 7));
+    for (const index of [4, 5]) donor.flip(BATCHES[index]);
+    await copy.heal([donor]);
+    expect(copy.holes).toEqual([[8, 10]]);
+  });
 
-    it("differ from the log's own by the damaged batches that follow", async () => {
-      const [copy, donor] = await many(2);
-      for (const index of [4, 8]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
-      for (const index of [6, 7]) copy.flip(BATCHES[index]);
-      overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.alloc(600));
-      await healAll([copy, donor]);
-      expect(donor.holes.join(' ')).toBe('8,10 12,14');
-    });
+  it("differ from the log's own by a peer's damaged copy", async () => {
+    const [copy, donor] = await many(2);
+    for (const index of [4, 6]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
+    for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect(donor.holes.join(' ')).toBe('8,10 12,14');
+  });
 
-    it("do not discredit the log's own batches right after them", async () => {
-      const [copy, donor] = await many(2);
-      const foreign = makeBatch(0, 1, { records: 2, bytes: 200, fill: 255 }).bytes;
-      overwriteAtRest(copy.disk, pathOf(copy), 600, Buffer.concat([Buffer.alloc(200), foreign]));
-      overwriteAtRest(copy.disk, pathOf(copy), 1400, Buffer.alloc(100));
-      for (const index of [3, 5]) donor.flip(BATCHES[index]);
-      await healAll([copy, donor]);
-      expect(donor.holes).toEqual([[6, 8]]);
-    });
+  it("differ from the log's own by the damaged batches that follow", async () => {
+    const [copy, donor] = await many(2);
+    for (const index of [4, 8]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(100));
+    for (const index of [6, 7]) copy.flip(BATCHES[index]);
+    overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.alloc(600));
+    await healAll([copy, donor]);
+    expect(donor.holes.join(' ')).toBe('8,10 12,14');
+  });
 
-    it('are not used because a peer has them too', async () => {
-      const [copy, donor] = await misplace();
-      const block = Buffer.from(copy.disk.cachedBytes(pathOf(copy))).subarray(800, 1300);
-      overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.concat([block, Buffer.alloc(300)]));
-      await healAll([copy, donor]);
-      expect([copy.holes, donor.holes]).toEqual([[[8, 16]], [[8, 16]]]);
-    });
+  it("do not discredit the log's own batches right after them", async () => {
+    const [copy, donor] = await many(2);
+    const foreign = makeBatch(0, 1, { records: 2, bytes: 200, fill: 255 }).bytes;
+    overwriteAtRest(copy.disk, pathOf(copy), 600, Buffer.concat([Buffer.alloc(200), foreign]));
+    overwriteAtRest(copy.disk, pathOf(copy), 1400, Buffer.alloc(100));
+    for (const index of [3, 5]) donor.flip(BATCHES[index]);
+    await healAll([copy, donor]);
+    expect(donor.holes).toEqual([[6, 8]]);
+  });
 
-    it('are not used because a peer has a rotted copy of them', async () => {
-      const [copy, donor, third] = await misplace(0, 240);
-      overwriteAtRest(copy.disk, pathOf(copy), 1300, Buffer.alloc(50));
-      overwriteAtRest(
-        donor.disk,
-        pathOf(donor),
-        800,
-        Buffer.from(copy.disk.cachedBytes(pathOf(copy))).subarray(800, 1600),
-      );
-      donor.disk.flipBit(pathOf(donor), 8 * 1150);
-      third.flip(BATCHES[5]);
-      await healAll([copy, donor, third]);
-      expect(third.holes).toEqual([[10, 12]]);
-    });
+  it('are not used because a peer has them too', async () => {
+    const [copy, donor] = await misplace();
+    const block = Buffer.from(copy.disk.cachedBytes(pathOf(copy))).subarray(800, 1300);
+    overwriteAtRest(donor.disk, pathOf(donor), 800, Buffer.concat([block, Buffer.alloc(300)]));
+    await healAll([copy, donor]);
+    expect([copy.holes, donor.holes]).toEqual([[[8, 16]], [[8, 16]]]);
+  });
 
-    it('are not used because both logs have the same marker', async () => {
-      const marker = Buffer.from(BATCHES[6].bytes);
-      writeBatchHeader(marker, { ...readBatchHeader(marker), control: true });
-      const batches = BATCHES.with(6, { ...BATCHES[6], bytes: marker });
-      const [copy, donor] = await many(2, batches);
-      const foreign = makeBatch(10, 1, { records: 2, bytes: 150, fill: 255 }).bytes;
-      overwriteAtRest(
-        copy.disk,
-        pathOf(copy),
-        800,
-        Buffer.concat([Buffer.alloc(100), foreign, marker, Buffer.alloc(350)]),
-      );
-      donor.flip(BATCHES[5]);
-      await healAll([copy, donor]);
-      expect(donor.holes).toEqual([[10, 12]]);
-    });
+  it('are not used because a peer has a rotted copy of them', async () => {
+    const [copy, donor, third] = await misplace(0, 240);
+    overwriteAtRest(copy.disk, pathOf(copy), 1300, Buffer.alloc(50));
+    overwriteAtRest(
+      donor.disk,
+      pathOf(donor),
+      800,
+      Buffer.from(copy.disk.cachedBytes(pathOf(copy))).subarray(800, 1600),
+    );
+    donor.disk.flipBit(pathOf(donor), 8 * 1150);
+    third.flip(BATCHES[5]);
+    await healAll([copy, donor, third]);
+    expect(third.holes).toEqual([[10, 12]]);
+  });
 
-    it('stay where they are until their place can be checked', async () => {
-      const [copy, donor, late] = await many(3);
-      for (const index of [4, 7]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(300, 7));
-      for (const index of [4, 6, 7]) donor.flip(BATCHES[index]);
-      late.flip(BATCHES[6]);
-      await retry(copy, () => copy.donors([donor]));
-      await copy.heal([late]);
-      expect(copy.holes).toEqual([]);
-    });
+  it('are not used because both logs have the same marker', async () => {
+    const marker = Buffer.from(BATCHES[6].bytes);
+    writeBatchHeader(marker, { ...readBatchHeader(marker), control: true });
+    const batches = BATCHES.with(6, { ...BATCHES[6], bytes: marker });
+    const [copy, donor] = await many(2, batches);
+    const foreign = makeBatch(10, 1, { records: 2, bytes: 150, fill: 255 }).bytes;
+    overwriteAtRest(
+      copy.disk,
+      pathOf(copy),
+      800,
+      Buffer.concat([Buffer.alloc(100), foreign, marker, Buffer.alloc(350)]),
+    );
+    donor.flip(BATCHES[5]);
+    await healAll([copy, donor]);
+    expect(donor.holes).toEqual([[10, 12]]);
+  });
 
-    it('are not used while a peer is down', async () => {
-      const [copy, donor, whole] = await misplace();
-      for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
-      await retry(copy, () => [donorOf(copy, donor), down]);
-      await copy.heal([whole]);
-      expect(await copy.contents()).toEqual(hex(BATCHES));
-    });
+  it('stay where they are until their place can be checked', async () => {
+    const [copy, donor, late] = await many(3);
+    for (const index of [4, 7]) overwriteAtRest(copy.disk, pathOf(copy), index * 200, Buffer.alloc(300, 7));
+    for (const index of [4, 6, 7]) donor.flip(BATCHES[index]);
+    late.flip(BATCHES[6]);
+    await retry(copy, () => copy.donors([donor]));
+    await copy.heal([late]);
+    expect(copy.holes).toEqual([]);
+  });
 
-    it('are not used before a peer has narrowed its own hole', async () => {
-      const [copy, donor] = await misplace();
-      overwriteAtRest(donor.disk, pathOf(donor), 400, Buffer.alloc(100));
-      await healAll([copy, donor]);
-      expect(await copy.contents()).toEqual(hex(BATCHES));
-    });
-  },
-);
+  it('are not used while a peer is down', async () => {
+    const [copy, donor, whole] = await misplace();
+    for (const index of [4, 5, 6]) donor.flip(BATCHES[index]);
+    await retry(copy, () => [donorOf(copy, donor), down]);
+    await copy.heal([whole]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
+  it('are not used before a peer has narrowed its own hole', async () => {
+    const [copy, donor] = await misplace();
+    overwriteAtRest(donor.disk, pathOf(donor), 400, Buffer.alloc(100));
+    await healAll([copy, donor]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+});
 
 describe('a compacted log whose donors are damaged too', () => {
   const pairs = ['gone=1', 'a=1', 'b=1', 'c=1', 'gone=', 'd=1', 'e=1', 'f=1', 'e=2', 'g=1', 'h=1'];

@@ -46,12 +46,10 @@ export function historyHandlers(broker: QueueBroker): readonly ApiHandler[] {
       return respond(result.kind === 'ok' ? { ...NO_ERROR, ...result.value } : statusOf(broker, request.topic, result));
     }),
     apiHandler(API_TABLE.queueEraseHistory, async (request, { caller }) => {
-      const result = await broker.operations
-        .as(caller, 'QueueEraseHistory')
-        .run('eraseHistory', sourceOf(request), {
-          validateOnly: request.validateOnly,
-          beforePurge: request.beforePurge,
-        });
+      const result = await broker.operations.as(caller, 'QueueEraseHistory').run('eraseHistory', sourceOf(request), {
+        validateOnly: request.validateOnly,
+        beforePurge: request.beforePurge,
+      });
       return respond(result.kind === 'ok' ? NO_ERROR : statusOf(broker, request.topic, result));
     }),
   ];
