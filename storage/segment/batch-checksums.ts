@@ -8,6 +8,7 @@
  * belongs here. A missing one proves nothing, so the file needs no checksum, and entries may repeat or outlive their batch.
  */
 import type { Offset } from '../../raft/index.ts';
+import { datasyncFailed } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import type { BatchHeader } from './batch-header.ts';
 import { orDamage } from './damage.ts';
@@ -78,7 +79,7 @@ export class BatchChecksums {
       const size = await file.size();
       const error = await orDamage(Promise.resolve(file.write([bytes], size - (size % ENTRY_BYTES))));
       if (error instanceof Error) return error;
-      await file.datasync();
+      await file.datasync().then(undefined, datasyncFailed);
       this.#unsaved = this.#unsaved.slice(bytes.length / FIELD_BYTES);
       this.#isNew = false;
       return size === 0;
