@@ -75,7 +75,11 @@ export class QueueRig {
       state &&
       state.applied === this.leader?.partition.logEnd &&
       [...state.subscriptions.values()].every(({ cursor }) => cursor === null);
-    await cluster.until(() => cluster.numbers().map(stateOf).every(isCurrent), 20_000, 'all replicas are current');
+    // The leader applies a change shortly before it logs it. Totals that stay apart end in a timeout.
+    const totalsOf = ({ subscriptions }) =>
+      JSON.stringify([...subscriptions.values()].map(({ state }) => state.totals));
+    const areCurrent = (states) => states.every(isCurrent) && new Set(states.map(totalsOf)).size === 1;
+    await cluster.until(() => areCurrent(cluster.numbers().map(stateOf)), 20_000, 'all replicas are current');
     const read = (node) =>
       [...stateOf(node).subscriptions.values()].map(({ group, state, notes }) => ({
         group,
