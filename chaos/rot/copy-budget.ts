@@ -22,7 +22,13 @@ function isSynced(disk: SimDisk, { path, from, to }: ByteRange): boolean {
 }
 
 /** The batches of these copies, and those that compaction has removed between two adjacent ones. That knowledge is a copy too. */
-function provenBy(partition: PartitionLedger, copies: readonly StoredCopy[]): ReadonlySet<LedgerBatch> {
+function provenBy(partition: PartitionLedger, found: readonly StoredCopy[]): ReadonlySet<LedgerBatch> {
+  // An emptied batch with a damaged offset looks like another emptied batch. Only its neighbours give it away.
+  const copies = found.filter(
+    ({ batch, records }, at) =>
+      records.length > 0 ||
+      ((found[at - 1]?.batch.end ?? 0) <= batch.base && batch.end <= (found[at + 1]?.batch.base ?? Infinity)),
+  );
   const proven = new Set(copies.map(({ batch }) => batch));
   for (const [index, { batch, path, from }] of partition.isCompacted ? copies.entries() : []) {
     const previous = copies[index - 1];
