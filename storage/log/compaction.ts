@@ -23,7 +23,8 @@ import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import { unlessRemoved } from '../segment/segment-set.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import { emptySummary, HOLE_MARK_REASON, Segment } from '../segment/segment.ts';
-import { misplaced } from '../segment/batch-place.ts';
+import { misnamed, misplaced } from '../segment/batch-place.ts';
+import type { KnownTerms } from '../segment/batch-place.ts';
 import { walkBatches } from '../segment/segment-walk.ts';
 import type { BatchVisitor } from '../segment/segment-walk.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -51,6 +52,7 @@ export interface Compactable {
   readonly budget: WorkBudget;
   /** Resolves when all that the log has taken on is in the files; to null when it ended before. */
   settled(): Promise<unknown>;
+  terms(): KnownTerms;
   /** As last given to the store. */
   record(): GroupRecord;
   /** Gives it to the store; resolves when it is durable there. `move`: how its segments differ from those before. */
@@ -379,8 +381,9 @@ async function walk(
     await proveEnd(ports, segment);
     let previousEnd: number = segment.base;
     const onBatch: BatchVisitor = ({ header, position }, source, at) => {
-      // Offsets lie outside of a batch's CRC.
-      const reason = misplaced(segment, header, previousEnd, false);
+      // Offsets and terms lie outside of a batch's CRC. After a truncation, the file may still have batches of removed terms.
+      const reason =
+        misplaced(segment, header, previousEnd, false) ?? (log.isCut() ? null : misnamed(header, log.terms()));
       if (reason !== null) throw new DamageError(segment.path, position, reason);
       if (isHoleMark(source, at)) throw new DamageError(segment.path, position, HOLE_MARK_REASON);
       previousEnd = header.end;

@@ -20,6 +20,7 @@ import { haveExpired } from './leftovers.ts';
 import type { HostedLog, LogEnvironment } from './log-environment.ts';
 import { drawOf, isOldSegment, segmentAgeMax } from './log-life.ts';
 import type { LogPipeline } from './log-pipeline.ts';
+import type { LogFacts } from './log-state.ts';
 
 /** As much memory for keys as half of Kafka's default, and no haste. */
 const UNLIMITED: CompactionLimits = { keyBytesMax: 64 * 1024 * 1024, pace: () => undefined };
@@ -29,6 +30,7 @@ export interface CleanedLog extends HostedLog {
   readonly set: SegmentSet;
   readonly pipeline: LogPipeline;
   readonly record: GroupRecord;
+  readonly facts: LogFacts;
   /** Rises with every cut and move of files. */
   readonly cuts: number;
 }
@@ -121,6 +123,7 @@ export class LogCleaner {
       formatVersion: this.#environment.formatVersion,
       budget: WorkBudget.of(this.#environment.clock),
       settled: () => pipeline.barrier(() => undefined),
+      terms: () => this.#log.facts,
       record: () => this.#log.record,
       store: (record, move) => this.#hooks.store(record, move),
       isCut: () => this.#isCut,

@@ -14,6 +14,7 @@ import { asBuffer } from '../int64.ts';
 import { firstRecordFrom } from '../segment/record-times.ts';
 import { seekTime, walkFromOffset } from '../segment/segment-seek.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
+import type { BatchVisitor } from '../segment/segment-walk.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { WorkBudget } from '../work-budget.ts';
 import type { Tail } from './tail.ts';
@@ -85,6 +86,7 @@ export async function findLargest(
         segment.bytes,
         set.shape.indexIntervalBytes,
         ({ header }) => see(header, old),
+        set,
       );
   }
   for (const batch of recent) see(readBatchHeader(asBuffer(batch.bytes), 0), bounds);
@@ -102,12 +104,13 @@ async function findInSegment(
   const entry = await seekTime(set.ports, segment, indexIntervalBytes, (times) => times.lookup(timestamp));
   const from = Math.max(entry === null ? segment.base : segment.base + entry.relative, bounds.start);
   let found: TimestampedOffset | null = null;
-  await walkFromOffset(set.ports, segment, from, segment.bytes, indexIntervalBytes, async ({ header }, source, at) => {
+  const visit: BatchVisitor = async ({ header }, source, at) => {
     if (header.end > bounds.end) return false;
     if (mayHold(header, timestamp, bounds))
       found = await budget.run(firstRecordFrom(source, at, header, timestamp, bounds.start));
     return found === null;
-  });
+  };
+  await walkFromOffset(set.ports, segment, from, segment.bytes, indexIntervalBytes, visit, set);
   return found;
 }
 

@@ -33,8 +33,8 @@ export class BuriedBatches implements PieceSource {
   readonly #contradicted: FoundBatch[] = [];
   /** All batches that the search met, damaged ones too, by the byte after them. */
   readonly #byEnd = new Map<number, FoundBatch>();
-  /** Those that the segment's checksums list, with the end of the batch that was before them. */
-  readonly #listed = new Map<FoundBatch, number>();
+  /** By position, the batches in and right after holes that the segment's checksums list: where their predecessor ended. */
+  readonly #listed = new Map<number, number>();
 
   private constructor({ log }: RepairedLog, segment: Segment) {
     this.#log = log;
@@ -55,8 +55,8 @@ export class BuriedBatches implements PieceSource {
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
     const placed = await this.#search(window);
-    await this.#takeListed([...placed, ...this.#contradicted].filter(isMissing));
-    const isNeeded = (batch: FoundBatch): boolean => isMissing(batch) && !this.#listed.has(batch);
+    await this.#takeListed(window, [...placed, ...this.#contradicted].filter(isMissing));
+    const isNeeded = (batch: FoundBatch): boolean => isMissing(batch) && !this.#listed.has(batch.position);
     const chains = [...chainsOf(placed, true), ...this.#contradicted.map((batch) => [batch])];
     const traced: FoundBatch[] = [];
     for (const chain of chains) {
@@ -80,16 +80,21 @@ export class BuriedBatches implements PieceSource {
     this.#found.sort((left, right) => left.header.base - right.header.base);
   }
 
-  async #takeListed(batches: readonly FoundBatch[]): Promise<void> {
+  async #takeListed(window: FileWindow, batches: readonly FoundBatch[]): Promise<void> {
     if (batches.length === 0) return;
+    const sought = [...batches];
+    for (const { to } of this.#segment.holes) {
+      const header = await headerAt(window, to);
+      if (header !== null) sought.push({ header, position: to });
+    }
     const keyOf = ({ base, crc }: Pick<BatchHeader, 'base' | 'crc'>): string => `${base}/${crc}`;
-    const byKey = new Map(batches.map((batch) => [keyOf(batch.header), batch]));
+    const positions = new Map(sought.map(({ header, position }) => [keyOf(header), position]));
     for await (const entries of this.#segment.checksums.read(this.#log.set.ports))
       for (const entry of entries) {
-        const batch = byKey.get(keyOf(entry));
-        if (batch !== undefined) this.#listed.set(batch, entry.previousEnd);
+        const position = positions.get(keyOf(entry));
+        if (position !== undefined) this.#listed.set(position, entry.previousEnd);
       }
-    for (const batch of this.#listed.keys()) this.#found.push(batch);
+    for (const batch of batches) if (this.#listed.has(batch.position)) this.#found.push(batch);
   }
 
   async #linked(window: FileWindow, chain: readonly FoundBatch[], hole: SegmentHole): Promise<readonly FoundBatch[]> {
@@ -110,20 +115,24 @@ export class BuriedBatches implements PieceSource {
     const { set, facts } = this.#log;
     const window = await FileWindow.open(set.ports, this.#segment.path);
     try {
-      let [at, previousTo] = [range.base, -1];
-      for (const batch of this.#found) {
-        const { header, position } = batch;
+      const hole = this.#segment.holes.find(({ base, end }) => base === range.base && end === range.end);
+      let [at, previousTo] = [range.base, hole?.from];
+      // Being adjacent is the weaker proof: another log may have the same two markers, with nothing between them.
+      const followsGap = (position: number | undefined, ifUnlisted: boolean): boolean => {
+        if (!set.hasGaps || position === undefined || position !== previousTo) return false;
+        const previousEnd = this.#listed.get(position);
+        return previousEnd === undefined ? ifUnlisted : previousEnd <= at;
+      };
+      for (const { header, position } of this.#found) {
         if (header.base < at || header.end > range.end || header.end <= facts.logStart) continue;
         const [base, end] = [offset(header.base), offset(header.end)];
-        // Another log may have the same two markers, with nothing between them.
-        const isGap = set.hasGaps && position === previousTo && (this.#listed.get(batch) ?? at) <= at;
-        if (!isGap) yield* this.#missing(at, base);
+        if (!followsGap(position, at > range.base)) yield* this.#missing(at, base);
         const again = await window.batchAt(position, window.size);
         if (typeof again === 'string') throw new DamageError(this.#segment.path, position, again);
         yield { base, end, bytes: Buffer.from(window.view(position, header.bytes)) };
         [at, previousTo] = [end, position + header.bytes];
       }
-      yield* this.#missing(at, range.end);
+      if (!followsGap(hole?.to, false)) yield* this.#missing(at, range.end);
     } finally {
       await window.close();
     }

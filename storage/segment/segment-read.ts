@@ -10,13 +10,14 @@ import type { BatchPosition, Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { DiskFile } from '../disk.ts';
 import type { BatchRun, ReadLimit } from '../replica-log.ts';
+import type { Boundary } from './batch-boundaries.ts';
 import { BATCH_HEADER_BYTES, invalidBatchHeader, readBatchHeader } from './batch-header.ts';
 import type { BatchHeader } from './batch-header.ts';
 import { misnamed, misplaced } from './batch-place.ts';
 import type { KnownTerms } from './batch-place.ts';
 import { scanBatch } from './batch-scan.ts';
 import { DamageError } from './damage.ts';
-import { seekOffset } from './segment-seek.ts';
+import { seekBoundary } from './segment-seek.ts';
 import type { SegmentSet } from './segment-set.ts';
 import { HOLE_MARK_REASON } from './segment.ts';
 import type { Segment } from './segment.ts';
@@ -72,22 +73,14 @@ export async function readSegments(
   const segment = segmentFor(set.segments, from);
   if (segment === undefined || segment.base >= limit.end) return { run: EMPTY_RUN, next: null };
   const known = hint !== null && hint.segment === segment && hint.offset === from;
-  const start = known ? hint.position : await seekOffset(set.ports, segment, from, set.shape.indexIntervalBytes);
-  const end = known ? hint.offset : segment.base;
-  return collect(set, segment, { position: start, end, isNext: known || start === 0 }, from, limit, terms);
-}
-
-/** Where a walk begins: the batches before it end at or below `end`; at `end` itself when `isNext`. */
-interface Start {
-  readonly position: number;
-  readonly end: number;
-  readonly isNext: boolean;
+  const start = known ? hint : await seekBoundary(set.ports, segment, from, set.shape.indexIntervalBytes);
+  return collect(set, segment, start, from, limit, terms);
 }
 
 async function collect(
   set: SegmentSet,
   segment: Segment,
-  start: Start,
+  start: Boundary,
   from: Offset,
   limit: ReadLimit,
   terms: KnownTerms,
@@ -97,17 +90,16 @@ async function collect(
   const remaining = segment.intactUntil(start.position) - start.position;
   let buffer = buffers.take(Math.min(limit.bytesMax, remaining, buffers.largeBytes), remaining);
   try {
-    let { position, end, isNext } = start;
+    let { position, offset: end } = start;
     while (position < segment.intactUntil(position)) {
       const wanted = Math.min(buffer.length, segment.intactUntil(position) - position);
       const got = await open.file.read(buffer.subarray(0, wanted), position);
       const places = { terms, hasGaps: set.hasGaps };
-      const piece = pick(segment, buffer.subarray(0, got), { position, end, isNext }, from, limit, places);
+      const piece = pick(segment, buffer.subarray(0, got), { position, offset: end }, from, limit, places);
       if (set.hasGaps) await confirmLast(open.file, segment, buffer.subarray(0, got), position, piece);
       if (piece.positions.length > 0 || piece.ended) return finish(set, segment, buffer, piece, position);
       position += piece.skipped;
-      end = piece.passed;
-      isNext ||= piece.skipped > 0;
+      end = offset(piece.passed);
       if (piece.skipped > 0) continue;
       // Not even one batch is whole: it is cut off in the file, too big for the caller, or wants a larger buffer.
       if (got < buffer.length) throw new DamageError(segment.path, position, 'the last batch is incomplete');
@@ -157,7 +149,7 @@ interface Piece {
 function pick(
   segment: Segment,
   source: Buffer,
-  { position, end, isNext }: Start,
+  { position, offset: end }: Boundary,
   from: Offset,
   limit: ReadLimit,
   places: Places,
@@ -165,8 +157,7 @@ function pick(
   const positions: BatchPosition[] = [];
   let skipped = 0;
   let bytes = 0;
-  let previousEnd = end;
-  let isExact = isNext && !places.hasGaps;
+  let previousEnd: number = end;
   for (let at = 0; at < source.length;) {
     const step = scanBatch(source, at, source.length);
     if (step.kind === 'bad') {
@@ -177,13 +168,12 @@ function pick(
     if (step.kind === 'short')
       return { positions, skipped, passed: previousEnd, bytes, ended: false, needed: step.bytes };
     const { header } = step;
-    const reason = misplaced(segment, header, previousEnd, isExact) ?? misnamed(header, places.terms);
+    const reason = misplaced(segment, header, previousEnd, !places.hasGaps) ?? misnamed(header, places.terms);
     if (reason !== null || (header.count === 0 && isHoleMark(source, at))) {
       if (positions.length > 0) break;
       throw new DamageError(segment.path, position + at, reason ?? HOLE_MARK_REASON);
     }
     previousEnd = header.end;
-    isExact = !places.hasGaps;
     at += header.bytes;
     if (header.end <= from) {
       skipped = at;

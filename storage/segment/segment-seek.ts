@@ -9,6 +9,7 @@ import { isHoleMark } from '../batch/index.ts';
 import type { Boundary } from './batch-boundaries.ts';
 import { BATCH_HEADER_BYTES, invalidBatchHeader, readBatchHeader } from './batch-header.ts';
 import type { BatchHeader } from './batch-header.ts';
+import { misplaced } from './batch-place.ts';
 import { DamageError, orDamage } from './damage.ts';
 import { loadIndex, rebuildIndex } from './segment-index.ts';
 import type { IndexPorts } from './segment-index.ts';
@@ -18,17 +19,7 @@ import { HOLE_MARK_REASON } from './segment.ts';
 import type { Segment } from './segment.ts';
 import type { TimeIndex } from './time-index.ts';
 
-/** A byte where a batch begins that ends at or below `target + 1`, as close to `target` as the index knows; 0 at worst. */
-export async function seekOffset(
-  ports: IndexPorts,
-  segment: Segment,
-  target: number,
-  indexIntervalBytes: number,
-): Promise<number> {
-  return (await seekBoundary(ports, segment, target, indexIntervalBytes)).position;
-}
-
-/** {@link seekOffset} with the offset there. It lies after all known holes below `target`. */
+/** Where a batch begins, as close before `target` as the index knows, and after all known holes below it. */
 export async function seekBoundary(
   ports: IndexPorts,
   segment: Segment,
@@ -50,7 +41,10 @@ export async function seekBoundary(
   }
 }
 
-/** Walks from {@link seekOffset} of `target` to byte `to`. Rejects with {@link DamageError} at bytes that are no batch. */
+/**
+ * Walks from {@link seekBoundary} of `target` to byte `to`. Rejects with {@link DamageError} at bytes that are no batch. With `log`,
+ * it checks offsets too.
+ */
 export async function walkFromOffset(
   ports: IndexPorts,
   segment: Segment,
@@ -58,11 +52,17 @@ export async function walkFromOffset(
   to: number,
   indexIntervalBytes: number,
   visit: BatchVisitor,
+  log?: { readonly hasGaps: boolean },
 ): Promise<void> {
-  const from = Math.min(await seekOffset(ports, segment, target, indexIntervalBytes), to);
+  const start = await seekBoundary(ports, segment, target, indexIntervalBytes);
+  const from = Math.min(start.position, to);
+  let previousEnd: number = start.offset;
   const intact = Math.min(to, segment.intactUntil(from));
   const end = await walkBatches(ports, segment.path, from, intact, (batch, source, at) => {
     if (isHoleMark(source, at)) throw new DamageError(segment.path, batch.position, HOLE_MARK_REASON);
+    const reason = log === undefined ? null : misplaced(segment, batch.header, previousEnd, !log.hasGaps);
+    if (reason !== null) throw new DamageError(segment.path, batch.position, reason);
+    previousEnd = batch.header.end;
     return visit(batch, source, at);
   });
   if (end.kind === 'bad') throw new DamageError(segment.path, end.position, end.reason);

@@ -151,7 +151,8 @@ it('a transactional message keeps its priority, and a push consumer chooses its 
     await client.settle('ChangeInvisibleDuration', held[0], { invisibleDuration: timeOf(100), suspend: true });
     expect(shown(await client.receive({ autoRenew: true }))).toEqual(['urgent#2']);
     await client.call('NotifyClientTermination', { group });
-    expect(shown(await client.receive({ autoRenew: true }))).toEqual(['urgent#3', 'plain#2']);
+    // A termination uses no attempt. It only marks a first delivery as repeated.
+    expect(shown(await client.receive({ autoRenew: true }))).toEqual(['urgent#2', 'plain#2']);
   }));
 
 it('consumers get the messages of new partitions', () =>

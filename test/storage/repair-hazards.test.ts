@@ -269,6 +269,43 @@ describe('a batch of a compacted log whose offset is zeroed', () => {
   });
 });
 
+describe('damage outside the CRC', () => {
+  it('is not served from the batch after a known hole', async () => {
+    const [copy] = await Copy.many(1, BATCHES, NO_INDEX);
+    await copy.restart();
+    copy.flip(BATCHES[5]);
+    await copy.verify();
+    copy.flip(BATCHES[6], 7, 1);
+    await expect(copy.run(read(copy.log, 12))).rejects.toThrow('are damaged');
+  });
+
+  it('fails a search by time', async () => {
+    const [copy] = await Copy.many(1, BATCHES, NO_INDEX);
+    await copy.restart();
+    copy.flip(BATCHES[6], 7, 4);
+    await expect(copy.run(copy.log.findTimestamp(1012, copy.log.logEnd))).rejects.toThrow('are damaged');
+  });
+
+  it('leaves the gaps around a batch that it discredits', async () => {
+    const thinned = [4, 20, 28, 32].map((base) => makeBatch(base, 1, { records: 4, bytes: 200 + base }));
+    const [copy] = await Copy.many(1, thinned, { ...NO_INDEX, compact: true });
+    await copy.restart();
+    copy.flip(thinned[0], 7, 4);
+    await copy.verify();
+    await copy.run(copy.log.integrity.salvage());
+    expect(copy.holes).toEqual([[0, 20]]);
+  });
+
+  it('stops the cleaner', async () => {
+    const batches = ['a=1', 'b=1', 'b=2', 'c=1', 'd=1'].map((pair, index) => keyed(index, pair));
+    const [copy] = await Copy.many(1, batches, { compact: true, segmentBytesMax: 300 });
+    await copy.restart();
+    copy.flip(batches[0], 14, 1);
+    await copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
+    expect(copy.holes).toEqual([[0, 1]]);
+  });
+});
+
 describe('the last copy of a batch', () => {
   it('is not overwritten where a misdirected write has put it', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, NO_INDEX);
