@@ -117,7 +117,20 @@ export async function searchHole(window: FileWindow, hole: SegmentHole, hasGaps:
       [position, end] = [position + next.bytes, next.end];
     }
     const isWhole = position === hole.to ? hasGaps || end >= hole.end : position === window.size && position < hole.to;
-    if (!isBroken && isWhole) return { position: start, offset: offset(first.base) };
+    if (!isBroken && isWhole) return firstPlaced(window, hole, start, first);
   }
   return null;
+}
+
+/** Between damage and a gap, nothing shows whether a batch's offset is too low. The next batch has a neighbour on each side. */
+async function firstPlaced(
+  window: FileWindow,
+  hole: SegmentHole,
+  start: number,
+  first: BatchHeader,
+): Promise<Boundary | null> {
+  const position = start + first.bytes;
+  const nextBase = position === hole.to ? hole.end : (await headerAt(window, position))?.base;
+  if (nextBase === first.end) return { position: start, offset: offset(first.base) };
+  return nextBase === undefined || position === hole.to ? null : { position, offset: offset(nextBase) };
 }

@@ -279,6 +279,16 @@ describe('damage outside the CRC', () => {
     await expect(copy.run(read(copy.log, 12))).rejects.toThrow('are damaged');
   });
 
+  it('does not end the hole that hides it', async () => {
+    const [copy] = await Copy.many(1, BATCHES, { ...NO_INDEX, compact: true });
+    await copy.restart();
+    overwriteAtRest(copy.disk, pathOf(copy), 0, Buffer.alloc(100));
+    copy.flip(BATCHES[6], 7, 2);
+    await copy.verify();
+    for (const _round of [1, 2]) await copy.run(copy.log.integrity.narrow());
+    expect(copy.holes).toEqual([[0, 14]]);
+  });
+
   it('fails a search by time', async () => {
     const [copy] = await Copy.many(1, BATCHES, NO_INDEX);
     await copy.restart();
