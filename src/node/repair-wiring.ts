@@ -1,9 +1,9 @@
 /** Connects the repair of damaged logs to a node's store, metadata and partitions. */
-import { METADATA_GROUP } from '../../raft/index.ts';
+import { METADATA_GROUP, statusOf } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
-import { isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
+import { isDeletedElsewhere, isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
 import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -71,12 +71,11 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     const others = countingReplicas(node.image(), record).filter((peer) => peer !== config.node);
     const now = ports.clock.now();
     for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
-    if (recent.has(group) || !isServedElsewhere(others, outcome, (peer) => isOlder(node, peer))) return;
+    const isDeleted = isDeletedElsewhere(others, outcome, statusOf(partition.replica.core).peers);
+    if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome, (peer) => isOlder(node, peer)))) return;
     recent.set(group, now);
-    node.hosting.stepAside(
-      group,
-      `its damage cannot be repaired: ${outcome.error ?? 'its peers run an older release'}`,
-    );
+    const cause = isDeleted ? 'its peers have deleted those records' : 'its peers run an older release';
+    node.hosting.stepAside(group, `its damage cannot be repaired: ${outcome.error ?? cause}`);
   };
 }
 

@@ -45,7 +45,7 @@ export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
 export { windowBatches } from './producer-window.ts';
 export { ProducerExchange } from './producer-exchange.ts';
-export { isServedElsewhere, isUncommitted } from './recovery/unfilled-holes.ts';
+export { isDeletedElsewhere, isServedElsewhere, isUncommitted } from './recovery/unfilled-holes.ts';
 export { GapRecovery } from './recovery/gap-recovery.ts';
 export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';

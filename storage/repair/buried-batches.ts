@@ -55,13 +55,18 @@ export class BuriedBatches implements PieceSource {
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);
     const placed = await this.#search(window);
-    await this.#takeListed(window, [...placed, ...this.#contradicted].filter(isMissing));
+    const intact = [...placed, ...this.#contradicted];
+    if (!intact.some(isMissing)) return;
+    const displaced = await this.#lookUp(window, intact);
+    for (const batch of intact) if (isMissing(batch) && this.#listed.has(batch.position)) this.#found.push(batch);
     const isNeeded = (batch: FoundBatch): boolean => isMissing(batch) && !this.#listed.has(batch.position);
     const chains = [...chainsOf(placed, true), ...this.#contradicted.map((batch) => [batch])];
     const traced: FoundBatch[] = [];
     for (const chain of chains) {
       if (!chain.some(isNeeded)) continue;
-      const comparison = await compareChain(target.log, chain, witnesses);
+      const comparison = chain.some((batch) => displaced.has(batch))
+        ? null
+        : await compareChain(target.log, chain, witnesses);
       // A misplaced block may end exactly where a batch of this log begins.
       const parts = comparison === null ? chainsOf(chain, false) : [];
       if (parts.length > 1) for (const part of parts) chains.push(part);
@@ -80,8 +85,8 @@ export class BuriedBatches implements PieceSource {
     this.#found.sort((left, right) => left.header.base - right.header.base);
   }
 
-  async #takeListed(window: FileWindow, batches: readonly FoundBatch[]): Promise<void> {
-    if (batches.length === 0) return;
+  /** Fills `#listed`. Resolves to the batches at whose offset only others are listed. */
+  async #lookUp(window: FileWindow, batches: readonly FoundBatch[]): Promise<ReadonlySet<FoundBatch>> {
     const sought = [...batches];
     for (const { to } of this.#segment.holes) {
       const header = await headerAt(window, to);
@@ -89,12 +94,16 @@ export class BuriedBatches implements PieceSource {
     }
     const keyOf = ({ base, crc }: Pick<BatchHeader, 'base' | 'crc'>): string => `${base}/${crc}`;
     const positions = new Map(sought.map(({ header, position }) => [keyOf(header), position]));
+    const unknownBases = new Set(batches.map(({ header }) => header.base));
     for await (const entries of this.#segment.checksums.read(this.#log.set.ports))
       for (const entry of entries) {
+        unknownBases.delete(entry.base);
         const position = positions.get(keyOf(entry));
         if (position !== undefined) this.#listed.set(position, entry.previousEnd);
       }
-    for (const batch of batches) if (this.#listed.has(batch.position)) this.#found.push(batch);
+    return new Set(
+      batches.filter(({ header, position }) => !unknownBases.has(header.base) && !this.#listed.has(position)),
+    );
   }
 
   async #linked(window: FileWindow, chain: readonly FoundBatch[], hole: SegmentHole): Promise<readonly FoundBatch[]> {

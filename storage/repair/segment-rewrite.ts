@@ -197,8 +197,11 @@ async function writeFile(
     await file.truncate(0);
     for await (const { bytes, isMark } of batches) {
       const previousEnd = next.end;
-      set.note(next, readBatchHeader(bytes, 0));
-      if (isMark === true) next.noteHoleMark(previousEnd);
+      if (isMark === true) {
+        // A checksum of the mark would contradict the batch that it stands for.
+        next.note(readBatchHeader(bytes, 0), set.shape.indexIntervalBytes);
+        next.noteHoleMark(previousEnd);
+      } else set.note(next, readBatchHeader(bytes, 0));
       unwritten.push(bytes);
       if (next.bytes - written >= WRITE_BYTES) await flush();
     }

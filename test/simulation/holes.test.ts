@@ -51,6 +51,30 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
     });
   });
 
+  it('a leader gives way if its peers have deleted the records of its hole', async () => {
+    await tell(CLUSTER, async (stage) => {
+      const { cluster } = stage;
+      const { write, flip, holes, verify, logOf } = hands(stage);
+      await stage.topic('t', topic);
+      await write(TEXTS);
+      await cluster.run(1000);
+      const leader = cluster.leader('t', 0);
+      const logStart = logOf(leader).logEnd - 1;
+      // As if a former leader had told only them.
+      for (const node of REPLICAS.filter((each) => each !== leader)) {
+        const change = { hardState: null, truncateTo: null, reset: null, openTerms: [], append: [], logStart };
+        logOf(node).persist(change, () => undefined);
+        await cluster.wait(cluster.stop(node));
+        await cluster.startAll();
+        await cluster.run(3000);
+      }
+      flip(leader, '<second>');
+      await verify(leader);
+      expect([cluster.leader('t', 0), holes(leader)]).toEqual([leader, 1]);
+      await cluster.until(() => logOf(leader)?.logStart === logStart && holes(leader) === 0, 20_000, 'the hole ends');
+    });
+  });
+
   it('a follower passes a hole that nobody can fill, and all fill it when the good copy returns', async () => {
     await tell(CLUSTER, async (stage) => {
       const { cluster } = stage;

@@ -59,6 +59,20 @@ describe('a buried batch', () => {
     ]);
   });
 
+  it('is rejected if another is listed at its offset, although a peer has a rotted copy of it', async () => {
+    const copies = await Copy.many(2, BATCHES, { ...SETTINGS, compact: false });
+    const foreign = [keyed(3, 'x=1'), keyed(4, 'y=1')];
+    for (const copy of copies) {
+      await copy.restart();
+      const { path, at } = copy.find(BATCHES[1]);
+      destroy(copy, 1, 2, 3, 4, 5);
+      overwriteAtRest(copy.disk, path, at + 30, Buffer.concat(foreign.map(({ bytes }) => bytes)));
+    }
+    copies[1].flip(foreign[0]);
+    await healAll(copies);
+    expect(copies[0].holes).toEqual([[1, 6]]);
+  });
+
   it('is not moved next to another one by a block that skips what lay between them', async () => {
     const [copy, donor] = await Copy.many(2, BATCHES, SETTINGS);
     await copy.restart();

@@ -6,7 +6,7 @@ import { groupId } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { Clock, OffsetRange } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import { isIntact, STEP_BYTES_MAX, Verification } from '../../replication/repair/index.ts';
+import { hasPartOf, STEP_BYTES_MAX, Verification } from '../../replication/repair/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { MetadataImage, Partition } from '../metadata/index.ts';
 
@@ -190,7 +190,7 @@ export class MoveVerifications implements MoveGate {
     job.retryMs = Math.min(RETRY_MAX_MS, 2 * job.retryMs);
   }
 
-  /** A hole is no obstacle once it is certain that no leaving replica can fill it. */
+  /** A hole is no obstacle once it is certain that no leaving replica can fill any of it. */
   async #obstacle(job: Job): Promise<string | null> {
     const { replicas } = job.verification;
     const before = job.holes;
@@ -213,6 +213,8 @@ export class MoveVerifications implements MoveGate {
   async #mayHaveCopy({ verification: { group }, leaving }: Job, hole: OffsetRange): Promise<boolean> {
     const donors = new Verification(this.#ports.rpc, group, leaving);
     await donors.readRange(hole);
-    return donors.replicas.some((donor) => donor.failure !== null || isIntact(donor, hole));
+    // A repair uncovers the intact batches inside their own holes.
+    await donors.finish(true);
+    return donors.replicas.some((donor) => donor.failure !== null || hasPartOf(donor, hole));
   }
 }

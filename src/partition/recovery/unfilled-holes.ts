@@ -1,5 +1,5 @@
 /** When a leader gives way because of a hole that it cannot fill. See docs/internals/repair.md. */
-import type { NodeId, Offset } from '../../../raft/index.ts';
+import type { NodeId, Offset, Status } from '../../../raft/index.ts';
 import { partitionVoters } from '../../cluster/metadata/index.ts';
 import type { Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { RepairOutcome } from '../../replication/repair/index.ts';
@@ -20,4 +20,13 @@ export function isServedElsewhere(
   isOlder: (node: NodeId) => boolean,
 ): boolean {
   return others.some((node) => error !== null || isOlder(node));
+}
+
+/** Whether a former leader has deleted records of a hole, and only others learned of it. This replica will, as their follower. */
+export function isDeletedElsewhere(
+  others: readonly NodeId[],
+  { holes }: RepairOutcome,
+  peers: Status['peers'],
+): boolean {
+  return peers.some(({ peer, logStart }) => others.includes(peer) && holes.some(({ base }) => base < logStart));
 }

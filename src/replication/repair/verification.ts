@@ -9,7 +9,7 @@ import { offset } from '../../../raft/index.ts';
 import type { GroupId, NodeId, Offset } from '../../../raft/index.ts';
 import type { OffsetRange } from '../../../storage/index.ts';
 import type { Method, RpcClient } from '../rpc/index.ts';
-import { covers, EXTENT, FINISH, MISMATCH, overlaps, RANGES_MAX, STEP, STEP_BYTES_MAX } from './verify-methods.ts';
+import { EXTENT, FINISH, MISMATCH, overlaps, RANGES_MAX, STEP, STEP_BYTES_MAX } from './verify-methods.ts';
 import type { Extent, Found, Offline, Remaining, Step } from './verify-methods.ts';
 
 export interface VerifiedReplica {
@@ -174,8 +174,12 @@ export function isRepaired({ remaining }: VerifiedReplica, range: OffsetRange): 
   return remaining !== null && !remaining.holes.some((hole) => overlaps(hole, range));
 }
 
-export function isIntact({ extent, damaged }: VerifiedReplica, range: OffsetRange): boolean {
-  return extent !== null && covers(extent, range) && !damaged.some((hole) => overlaps(hole, range));
+/** Whether some offset of `range` is in the replica's log, and in none of the holes that `finish` left. */
+export function hasPartOf({ extent, remaining }: VerifiedReplica, range: OffsetRange): boolean {
+  if (extent === null) return false;
+  let at = Math.max(range.base, extent.base);
+  for (const { base, end } of remaining?.holes ?? []) if (base <= at) at = Math.max(at, end);
+  return at < Math.min(range.end, extent.end);
 }
 
 function differ(one: Step | null, other: Step | null): boolean {
