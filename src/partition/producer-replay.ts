@@ -58,6 +58,8 @@ export class ProducerReplay {
   holeEnd: Offset | null = null;
   /** Whether it has replayed the end of a transaction. */
   hasMarkers = false;
+  /** A hole may hide that compaction has removed a transaction which the state has as open. */
+  isUncertain = false;
   readonly #replica: Replica;
   readonly #state: ProducerState;
   readonly #hooks: ReplayHooks;
@@ -86,6 +88,7 @@ export class ProducerReplay {
       // What was deleted before it was read may have ended a transaction, or continued a sequence.
       if (this.end < log.logStart) await this.#beginAtStart();
       else if (this.end < log.logEnd) await this.#step();
+      else if (this.isUncertain && log.integrity.holes.length === 0) await this.#forgetCompacted();
       else return onCovered();
     }
   }
@@ -110,8 +113,12 @@ export class ProducerReplay {
   async #restore({ end, state }: Omit<PrefixState, 'term'>): Promise<void> {
     this.#state.restore(state, this.#hooks.now(), end);
     this.end = end;
-    if (this.#replica.log.compactedEnd === 0) return;
-    const compacted = await this.#compactedTransactions(end);
+    if (this.#replica.log.compactedEnd > 0) await this.#forgetCompacted();
+  }
+
+  async #forgetCompacted(): Promise<void> {
+    this.isUncertain = false;
+    const compacted = await this.#compactedTransactions(this.end);
     if (!this.#isStopped) for (const producerId of compacted) this.#state.forgetTransaction(producerId);
   }
 
@@ -183,6 +190,7 @@ export class ProducerReplay {
 
   async #waitAt(hole: Hole): Promise<void> {
     const { log } = this.#replica;
+    this.isUncertain ||= log.settings.compact && this.#state.transactions.oldestOpen !== null;
     // Compaction may have left a gap before it.
     if (this.end >= log.logStart) this.end = offset(Math.max(this.end, hole.base));
     const isBlocked = (): boolean => !this.#isStopped && this.end >= log.logStart && this.#holeEnd(this.end) > this.end;
@@ -241,6 +249,7 @@ export class ProducerReplay {
       if (run instanceof RangeDamaged) {
         // A transaction that began before the hole's end may have its batches there.
         at = run.hole.end;
+        this.isUncertain = true;
         for (const [producerId, from] of starts) if (from < at) starts.delete(producerId);
         continue;
       }

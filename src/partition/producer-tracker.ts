@@ -42,6 +42,8 @@ export class ProducerTracker {
   #blockedBy: string | null = null;
   /** The log start moved while the state did not reach it. */
   #isStartUnsaved = false;
+  /** See `ProducerReplay.isUncertain`. */
+  #isUncertain = false;
   #phase: 'rebuilding' | 'ready' | 'failed' = 'rebuilding';
   #waiting: { readonly callback: () => void; readonly isRequest: boolean }[] = [];
   #releasing = false;
@@ -150,6 +152,7 @@ export class ProducerTracker {
   onHoles(): void {
     this.#replay?.wake();
     const { log } = this.#options.replica();
+    if (this.covers && this.#isUncertain && log.integrity.holes.length === 0) return this.rebuild();
     // No later replay then has to pass the hole.
     if (this.covers && this.#hasStartStates() && log.integrity.holes.length > 0) this.#save(log.logEnd);
   }
@@ -212,6 +215,7 @@ export class ProducerTracker {
       const expiry = await this.#expiry.load();
       await replay.run(() => {
         isCovered = true;
+        this.#isUncertain = replay.isUncertain;
         this.#unsavedOutcomesEnd = replay.hasMarkers ? replay.end : null;
         this.#onCovered(expiry);
       });
