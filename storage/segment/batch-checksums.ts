@@ -5,7 +5,7 @@
  *  <base>.checksums: entries of 12 bytes: base offset relative to the segment's u32 | offsets skipped before it u32 | batch CRC u32
  * ```
  * An intact batch amid damage may be a misplaced block of another log, and no peer may be able to tell. An entry proves that it
- * belongs here. A missing one proves nothing, so the file needs no checksum, and entries may repeat or outlive their batch.
+ * belongs here, and rules out unlisted batches at its offset. Entries may be missing, repeat or outlive their batch.
  */
 import type { Offset } from '../../raft/index.ts';
 import { datasyncFailed } from '../disk.ts';
