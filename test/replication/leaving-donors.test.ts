@@ -1,3 +1,4 @@
+/** A move waits for a leaving replica that has any part of a hole. */
 import { expect, it } from 'vitest';
 import { hasPartOf } from '../../src/replication/repair/index.ts';
 
