@@ -139,7 +139,7 @@ class Walk {
         const hole = this.#close(at.position, header.base);
         const to = at.position + header.bytes;
         if (header.base > at.offset && this.#afterGaps.push({ ...at, to }) > GAPS_REMEMBERED) this.#afterGaps.shift();
-        needsNext = isWanted && header.base > at.offset;
+        needsNext = (isWanted || hole !== null) && header.base > at.offset;
         isWanted &&= this.#options.visit?.(header, at.position, hole) ?? true;
         at = { position: to, offset: offset(header.end) };
       }

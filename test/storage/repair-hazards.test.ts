@@ -289,6 +289,17 @@ describe('damage outside the CRC', () => {
     expect(copy.holes).toEqual([[0, 14]]);
   });
 
+  it('is not served from the batch at which a survey would stop', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, { ...NO_INDEX, compact: true });
+    await copy.restart();
+    for (const index of [2, 4]) copy.flip(BATCHES[index]);
+    copy.flip(BATCHES[5], 7, 0);
+    await expect(copy.run(read(copy.log, 4))).rejects.toThrow('are damaged');
+    expect(copy.holes).toContainEqual([8, 12]);
+    await copy.heal([donor]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
   it('fails a search by time', async () => {
     const [copy] = await Copy.many(1, BATCHES, NO_INDEX);
     await copy.restart();
