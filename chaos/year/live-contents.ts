@@ -5,6 +5,7 @@
 import { present } from '../../raft/index.ts';
 import { encodeImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
+import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { DEAD_ID_DAYS, LIVE_IDS } from './daily-jobs.ts';
 import { LIFETIMES } from './expiries.ts';
@@ -22,6 +23,7 @@ const COST = {
   /** The one key of a compacted topic that stays, with its marker and the last batch of its segment. */
   compactedKey: 512,
   segmentIndexes: 96,
+  batchChecksum: 12,
   term: 16,
   replicaRecord: 1280,
   queueCheckpoint: 1024,
@@ -110,10 +112,11 @@ export class LiveContents {
     if (topic.internal) [kind, bytes] = ['internal_logs', SIZES.coordinatorRewrite];
     else if (log.settings.compact) [kind, bytes] = ['compacted_logs', recent + COST.compactedKey];
     const [segments, terms] = [live.length + 1, (log.facts.terms.length + 1) * COST.term];
+    const batches = Math.min(bytes / BATCH_HEADER_SIZE, log.logEnd - log.logStart);
     this.#add({
       [kind]: bytes,
-      [logDirectory(topic.name)]: 1.01 * bytes + segments * COST.segmentIndexes + terms,
-      'data directory': 2 + 3 * segments,
+      [logDirectory(topic.name)]: 1.01 * bytes + batches * COST.batchChecksum + segments * COST.segmentIndexes + terms,
+      'data directory': 2 + 4 * segments,
       meta_store: COST.replicaRecord + terms,
       queue_index: settings.queue === undefined ? 0 : COST.queueCheckpoint,
     });
