@@ -25,7 +25,8 @@ const HELD_MAX: Readonly<Record<Holder, number>> = { peers: 16 << 20, clients: 6
 const SWEEP_MS = 1000;
 /**
  * Records of metadata that are committed in a virtual second, over some of them: more is a node that asks for one change after the other,
- * and back. What the start of a node must change is not counted: each of its replicas leaves the ISR and joins it again.
+ * and back. Not counted are the records that create a topic, and those that the start of a node requires: each of its replicas
+ * leaves the ISR and joins it again.
  */
 const DECISIONS_MAX = 200;
 const DECISIONS_MS = 2000;
@@ -54,11 +55,12 @@ export class Bounds {
   #count: number;
   #sweepAt = 0;
   /** Ends of the committed metadata at the last sweeps, the oldest first. */
-  readonly #decided: { readonly at: number; readonly end: number; readonly started: number }[] = [];
+  readonly #decided: { readonly at: number; readonly end: number; readonly required: number }[] = [];
   /** Every process of a node that became ready. */
   readonly #started = new WeakSet<ClusterNode>();
-  /** The replicas that those processes hosted. */
-  #startedReplicas = 0;
+  readonly #topicIds = new Set<string>();
+  /** The records that those starts and topics required. */
+  #required = 0;
   /** The most that was seen. */
   readonly most = { step: 0, files: 0, ends: 0, planned: 0, decisions: 0, peers: 0, clients: 0, disk: 0 };
 
@@ -90,7 +92,7 @@ export class Bounds {
     const node = this.#cluster.node(number)?.node;
     if (node === undefined || this.#started.has(node) || !this.#cluster.isReady(number)) return;
     this.#started.add(node);
-    this.#startedReplicas += node.hosting.all().length;
+    this.#required += 2 * node.hosting.all().length;
   }
 
   #sweep(): void {
@@ -126,11 +128,15 @@ export class Bounds {
   }
 
   #judgeDecisions(at: number, end: number): void {
-    this.#decided.push({ at, end, started: this.#startedReplicas });
+    for (const [id, { partitions, configs }] of this.#cluster.image()?.topicsById ?? []) {
+      if (!this.#topicIds.has(id)) this.#required += 1 + partitions.length + configs.size;
+      this.#topicIds.add(id);
+    }
+    this.#decided.push({ at, end, required: this.#required });
     const [first] = this.#decided;
     if (first === undefined || at - first.at < DECISIONS_MS) return;
     this.#decided.shift();
-    const rate = ((end - first.end - 2 * (this.#startedReplicas - first.started)) * 1000) / (at - first.at);
+    const rate = ((end - first.end - (this.#required - first.required)) * 1000) / (at - first.at);
     this.most.decisions = Math.max(this.most.decisions, rate);
     if (rate > DECISIONS_MAX) violated('L6', `${Math.round(rate)} metadata records were committed per second`);
   }

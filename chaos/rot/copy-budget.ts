@@ -79,7 +79,7 @@ export class CopyBudget extends Budget {
       const { disk } = this.#cluster.machine(other);
       return provenBy(
         partition,
-        copiesInLog(disk, partition).filter((copy) => isSynced(disk, copy) && !copy.batch.pending.has(other)),
+        this.#recoverable(other, partition).filter((copy) => isSynced(disk, copy) && !copy.batch.pending.has(other)),
       );
     });
     kept.push(provenBy(partition, spared));
@@ -95,6 +95,15 @@ export class CopyBudget extends Budget {
     if (!(log instanceof DiskLog)) return false;
     const segment = log.set.segments.find((each) => each.path === path);
     return log.record.segments.some(({ base, bytes }) => base === segment?.base && to <= bytes);
+  }
+
+  /** Without `flush=always`, a power loss can tear a write and keep later ones. Recovery then drops those. */
+  #recoverable(node: number, partition: PartitionLedger): readonly StoredCopy[] {
+    const { topic, index } = partition.id;
+    const copies = copiesInLog(this.#cluster.machine(node).disk, partition);
+    if (this.#options.flush === 'always' || this.#cluster.replica(node, topic, index) != null) return copies;
+    const torn = copies.findIndex(({ batch }, at) => at > 0 && batch.base !== copies[at - 1]?.batch.end);
+    return torn < 0 ? copies : copies.slice(0, torn);
   }
 
   #stayingReplicas({ id }: PartitionLedger): readonly number[] {
