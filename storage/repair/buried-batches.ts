@@ -18,7 +18,7 @@ import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { donate } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { chainsOf, compareChain, endsOf, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
+import { chainsOf, compareChain, endsOf, isDistinctive, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
 
 /** The usable batches, as the segment was when `find` searched it. */
 export class BuriedBatches implements PieceSource {
@@ -100,6 +100,13 @@ export class BuriedBatches implements PieceSource {
         unknownBases.delete(entry.base);
         const position = positions.get(keyOf(entry));
         if (position !== undefined) this.#listed.set(position, entry.previousEnd);
+      }
+    // An entry can rot too. Two listed neighbours stand in for it.
+    for (const chain of chainsOf(batches, false))
+      for (const [at, { header, position }] of chain.entries()) {
+        const vouches = (other: FoundBatch | undefined): boolean =>
+          other !== undefined && isDistinctive(other.header) && this.#listed.has(other.position);
+        if (vouches(chain[at - 1]) && vouches(chain[at + 1])) this.#listed.set(position, header.base);
       }
     return new Set(
       batches.filter(({ header, position }) => !unknownBases.has(header.base) && !this.#listed.has(position)),

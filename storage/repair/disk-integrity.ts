@@ -22,6 +22,8 @@ import { replaceRange } from './replace-range.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
+/** Attempts after which no proof of a doubtful batch is expected any more. Until then, it holds up the rest of its segment. */
+const ATTEMPTS_FOR_PROOF = 12;
 
 /** One per log. Its changes run one at a time. */
 export class DiskIntegrity implements LogIntegrity {
@@ -114,7 +116,8 @@ export class DiskIntegrity implements LogIntegrity {
     await this.#recheck();
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
-    const failures = this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count;
+    if (this.#damagedOffsets() > this.#failures.offsets) this.#failures.count = 0;
+    const failures = this.#failures.count;
     const mayGuess = (): boolean => this.#isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
     if (reached.size > 0) {
       await this.#narrow();
@@ -168,7 +171,7 @@ export class DiskIntegrity implements LogIntegrity {
     const buried = await BuriedBatches.find(this.#target, segment, donors);
     const isDone = await unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run());
     // A rewrite moves the doubtful ones away from the edges of their hole.
-    return isDone && (!buried.hasDoubtful || this.#isLossNear);
+    return isDone && (!buried.hasDoubtful || this.#isLossNear || this.#failures.count >= ATTEMPTS_FOR_PROOF);
   }
 
   async #rewrite(base: number, source: PieceSource, effort: Effort, fallback?: PieceSource): Promise<void> {

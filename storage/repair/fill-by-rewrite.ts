@@ -85,13 +85,13 @@ export class RewritingFill {
       const base = Math.max(hole.base, facts.logStart);
       // Below the log start, a hole only stops the cleaner.
       if (hole.end <= facts.logStart && !set.hasGaps) continue;
-      let isMissing = false;
+      let missingEnd: number | null = null;
       for await (const piece of this.#donations.read(hole)) {
-        if (piece.bytes !== null || (!isMissing && piece.base > base)) return true;
+        if (piece.bytes !== null || piece.base > (missingEnd ?? base)) return true;
         if (this.#effort === 'whole') return false;
-        isMissing = true;
+        missingEnd = piece.end;
       }
-      if (!isMissing) return true;
+      if (missingEnd === null || missingEnd < hole.end) return true;
     }
     return false;
   }

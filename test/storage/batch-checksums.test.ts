@@ -1,6 +1,6 @@
 /** The last copy of a batch, amid damage and with no peer that can vouch for it. */
 import { describe, expect, it } from 'vitest';
-import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { dumpFiles } from '../../src/cli/log-dump/index.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { Copy, healAll } from './repair-rig.ts';
@@ -71,6 +71,32 @@ describe('a buried batch', () => {
     copies[1].flip(foreign[0]);
     await healAll(copies);
     expect(copies[0].holes).toEqual([[1, 6]]);
+  });
+
+  it('is served between two listed ones although its own entry has rotted', async () => {
+    const [copy] = await Copy.many(1, BATCHES, { ...SETTINGS, compact: false });
+    await copy.restart();
+    destroy(copy, 1, 5);
+    copy.disk.flipBit(filesOf(copy)[0], (2 * 12 + 9) * 8);
+    await copy.verify();
+    await copy.run(copy.log.integrity.salvage());
+    expect(copy.holes).toEqual([
+      [1, 2],
+      [5, 6],
+    ]);
+  });
+
+  it('that nothing proves is kept, and does not stop the rest of its hole from being filled', async () => {
+    const [copy, donor] = await Copy.many(2, BATCHES, SETTINGS);
+    await copy.restart(() => removeAtRest(copy.disk, filesOf(copy)[0]));
+    destroy(copy, 1, 2, 4, 5, 6, 7, 8);
+    destroy(donor, 1, 2, 3, 4, 5, 8);
+    for (let round = 0; round < 5; round += 1) await healAll([copy, donor]);
+    expect(copy.holes).toEqual([
+      [1, 6],
+      [8, 9],
+    ]);
+    expect(copy.find(BATCHES[3])).toBeDefined();
   });
 
   it('is not moved next to another one by a block that skips what lay between them', async () => {

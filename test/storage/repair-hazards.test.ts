@@ -491,3 +491,24 @@ describe.each([false, true])('a repair under reads and verification (compact: %s
     }
   });
 });
+
+it('ends a hole where the donor knows that only a compaction gap follows, and rewrites it once', async () => {
+  const batches = ['x=1', 'y=1', 'z=1', 'a=1', 'b=1', 'c=1', 'a=2', 'b=2', 'd=1', 'e=1'].map((pair, at) =>
+    keyed(at, pair),
+  );
+  const [copy, donor] = await Copy.many(2, batches, { compact: true, ...NO_INDEX });
+  for (const at of [2, 3, 4]) copy.flip(batches[at]);
+  // Its hole ends with a segment, and the next one begins with a gap.
+  const compacted: Donor = async (request) => {
+    if (request.base < 2) return donor.log.integrity.copy({ ...request, end: offset(Math.min(2, request.end)) });
+    if (request.base === 2) return { kind: 'missing', end: offset(3) };
+    const response = await donor.log.integrity.copy(request);
+    return request.base < 5 ? { ...response, end: offset(5), bytes: Buffer.alloc(0) } : response;
+  };
+  await retry(copy, () => [compacted]);
+  await copy.restart();
+  const file = copy.disk.find(pathOf(copy));
+  await retry(copy, () => [compacted]);
+  expect(copy.holes).toEqual([[2, 3]]);
+  expect(copy.disk.find(pathOf(copy)) === file).toBe(true);
+});
