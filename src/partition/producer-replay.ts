@@ -11,7 +11,7 @@ import { byteCount, offset, present, termBefore } from '../../raft/index.ts';
 import type { LogPosition, NodeId, Offset } from '../../raft/index.ts';
 import { readBatchHeader } from '../../storage/batch/index.ts';
 import { batchesOf, RangeDamaged } from '../../storage/index.ts';
-import type { BatchRun, Hole, PrefixState } from '../../storage/index.ts';
+import type { BatchRun, Hole, OffsetRange, PrefixState } from '../../storage/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
 import type { ProducerState } from './producer-state.ts';
@@ -51,6 +51,10 @@ export function hasPosition(replica: Replica, { end, term }: LogPosition): boole
   return end >= replica.log.logStart && end <= replica.log.logEnd && positionAt(replica, end).term === term;
 }
 
+export function isAnyRepaired(ranges: readonly OffsetRange[], holes: readonly Hole[]): boolean {
+  return ranges.some((range) => !holes.some(({ base, end }) => base < range.end && range.base < end));
+}
+
 export class ProducerReplay {
   /** The state covers the log below this offset. */
   end: Offset = offset(0);
@@ -58,8 +62,8 @@ export class ProducerReplay {
   holeEnd: Offset | null = null;
   /** Whether it has replayed the end of a transaction. */
   hasMarkers = false;
-  /** A hole may hide that compaction has removed a transaction which the state has as open. */
-  isUncertain = false;
+  /** Holes that may hide that compaction has removed a transaction which the state has as open. */
+  unread: OffsetRange[] = [];
   readonly #replica: Replica;
   readonly #state: ProducerState;
   readonly #hooks: ReplayHooks;
@@ -88,7 +92,7 @@ export class ProducerReplay {
       // What was deleted before it was read may have ended a transaction, or continued a sequence.
       if (this.end < log.logStart) await this.#beginAtStart();
       else if (this.end < log.logEnd) await this.#step();
-      else if (this.isUncertain && log.integrity.holes.length === 0) await this.#forgetCompacted();
+      else if (isAnyRepaired(this.unread, log.integrity.holes)) await this.#forgetCompacted();
       else return onCovered();
     }
   }
@@ -117,7 +121,7 @@ export class ProducerReplay {
   }
 
   async #forgetCompacted(): Promise<void> {
-    this.isUncertain = false;
+    this.unread = [];
     const compacted = await this.#compactedTransactions(this.end);
     if (!this.#isStopped) for (const producerId of compacted) this.#state.forgetTransaction(producerId);
   }
@@ -190,7 +194,7 @@ export class ProducerReplay {
 
   async #waitAt(hole: Hole): Promise<void> {
     const { log } = this.#replica;
-    this.isUncertain ||= log.settings.compact && this.#state.transactions.oldestOpen !== null;
+    if (log.settings.compact && this.#state.transactions.oldestOpen !== null) this.unread.push(hole);
     // Compaction may have left a gap before it.
     if (this.end >= log.logStart) this.end = offset(Math.max(this.end, hole.base));
     const isBlocked = (): boolean => !this.#isStopped && this.end >= log.logStart && this.#holeEnd(this.end) > this.end;
@@ -249,7 +253,7 @@ export class ProducerReplay {
       if (run instanceof RangeDamaged) {
         // A transaction that began before the hole's end may have its batches there.
         at = run.hole.end;
-        this.isUncertain = true;
+        this.unread.push(run.hole);
         for (const [producerId, from] of starts) if (from < at) starts.delete(producerId);
         continue;
       }

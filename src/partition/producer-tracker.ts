@@ -14,13 +14,13 @@
  */
 import type { LogPosition, Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../../storage/batch/index.ts';
-import type { PrefixState, StoredBatch } from '../../storage/index.ts';
+import type { OffsetRange, PrefixState, StoredBatch } from '../../storage/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
 import { ProducerExpiry } from './producer-expiry.ts';
 import type { ExpiryOptions, SavedExpiry } from './producer-expiry.ts';
-import { hasPosition, positionAt, ProducerReplay, STATE_NAME } from './producer-replay.ts';
+import { hasPosition, isAnyRepaired, positionAt, ProducerReplay, STATE_NAME } from './producer-replay.ts';
 import type { ProducerPeers } from './producer-replay.ts';
 import { ProducerState } from './producer-state.ts';
 
@@ -42,8 +42,8 @@ export class ProducerTracker {
   #blockedBy: string | null = null;
   /** The log start moved while the state did not reach it. */
   #isStartUnsaved = false;
-  /** See `ProducerReplay.isUncertain`. */
-  #isUncertain = false;
+  /** See `ProducerReplay.unread`. */
+  #unread: readonly OffsetRange[] = [];
   #phase: 'rebuilding' | 'ready' | 'failed' = 'rebuilding';
   #waiting: { readonly callback: () => void; readonly isRequest: boolean }[] = [];
   #releasing = false;
@@ -152,7 +152,7 @@ export class ProducerTracker {
   onHoles(): void {
     this.#replay?.wake();
     const { log } = this.#options.replica();
-    if (this.covers && this.#isUncertain && log.integrity.holes.length === 0) return this.rebuild();
+    if (this.covers && isAnyRepaired(this.#unread, log.integrity.holes)) return this.rebuild();
     // No later replay then has to pass the hole.
     if (this.covers && this.#hasStartStates() && log.integrity.holes.length > 0) this.#save(log.logEnd);
   }
@@ -215,7 +215,7 @@ export class ProducerTracker {
       const expiry = await this.#expiry.load();
       await replay.run(() => {
         isCovered = true;
-        this.#isUncertain = replay.isUncertain;
+        this.#unread = replay.unread;
         this.#unsavedOutcomesEnd = replay.hasMarkers ? replay.end : null;
         this.#onCovered(expiry);
       });
