@@ -1,9 +1,9 @@
 /** A RocketMQ offset from below feature level 5 has no mark. Its copy in another cluster must not expire either. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { RemotingClient } from '../../chaos/wire/index.ts';
-import { GroupMembership } from '../../src/client/index.ts';
+import { AdminClient, ClientError, GroupMembership } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { MirrorRig, Side } from '../mirror/mirror-rig.ts';
 import { Backup } from './restore-rig.ts';
@@ -100,4 +100,31 @@ it('a mirror does not rewrite a marked offset in every pass once Kafka consumers
   await joinAndLeave(rig.source, 'rocket');
   await rig.run(3000);
   expect(stored()).toEqual({ ...before, metadata: 'rocketmq' });
+});
+
+it('a mirror keeps the RocketMQ group, though the target does not serve RocketMQ yet', async () => {
+  const rig = await start(shape(5, 'stomp'));
+  await COPIES.mirror(rig);
+  await new TestCluster(rig.target.cluster).advanceTime('8d');
+  expect(await groupsOf(rig.target)).toEqual(['rocket']);
+});
+
+it.each([
+  ['serves no RocketMQ', null, 't@1 '],
+  ['hides its settings', 'CLUSTER_AUTHORIZATION_FAILED', 't@1 rocketmq'],
+])('a mirror copies a bare offset from a source that %s', async (_, code, copied) => {
+  const source = await sideOf(new SimCluster({ seed: 1, ...shape(4, 'stomp') }));
+  const rig = new MirrorRig(source, await sideOf(source.cluster.neighbor('target', shape(5, 'stomp'))));
+  await source.topic('t');
+  await source.write('t', ['a', 'b']);
+  await source.commit('noted', 't', 1);
+  await commit(source, 'late');
+  const { describeConfigs } = AdminClient.prototype;
+  const spy = vi.spyOn(AdminClient.prototype, 'describeConfigs').mockImplementation(function (name, options) {
+    if (code === null || name.kind !== 'broker') return describeConfigs.call(this, name, options);
+    return Promise.reject(new ClientError('refused', 'denied', { code }));
+  });
+  onTestFinished(() => spy.mockRestore());
+  await COPIES.mirror(rig);
+  expect(await rig.target.committed('late')).toEqual([copied]);
 });

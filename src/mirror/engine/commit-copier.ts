@@ -9,7 +9,7 @@ import type { MirrorHost } from '../service.ts';
 import { COPY_COMMITS } from './commit-writer.ts';
 import type { CommitResult, CommitsRequest, CopiedOffset } from './commit-writer.ts';
 import type { Progress } from './progress.ts';
-import { readGroups } from './source-groups.ts';
+import { mayServeRocketMq, readGroups } from './source-groups.ts';
 import { chunks } from './source.ts';
 import type { Source } from './source.ts';
 
@@ -23,6 +23,8 @@ export class CommitCopier {
   skipped: MirrorStatus['skippedGroups'] = [];
   readonly #host: MirrorHost;
   #known: readonly string[] = [];
+  /** Kept once true, so that a denied request does not fill the source's audit log. */
+  #mayBeRocketMq = false;
 
   constructor(host: MirrorHost) {
     this.#host = host;
@@ -40,7 +42,9 @@ export class CommitCopier {
     const startedAt = host.options.ports.clock.wallNow();
     const known = this.#known.filter((group) => source.selectsGroup(group));
     const { servesRocketMq = false } = host.coordinators.groups.options;
-    const marksRocketMq = servesRocketMq && host.image().featureLevel >= FeatureLevel.V5;
+    const marksRocketMq = async (node: number): Promise<boolean> =>
+      host.image().featureLevel >= FeatureLevel.V5 &&
+      (servesRocketMq || (this.#mayBeRocketMq ||= await mayServeRocketMq(source, node)));
     const { commits, shareGroups, denied } = await readGroups(source, known, isFinal, marksRocketMq);
     const results = new Map<string, CommitResult>([
       ...shareGroups.map(

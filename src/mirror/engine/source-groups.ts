@@ -1,6 +1,7 @@
 /** Reads the commits of the source's groups, with one request for many groups where the source allows it. */
-import { ClientError, findCoordinator, GroupAdmin, refuseUnlessOk } from '../../client/index.ts';
+import { AdminClient, ClientError, findCoordinator, GroupAdmin, refuseUnlessOk } from '../../client/index.ts';
 import type { CommittedOffset } from '../../client/index.ts';
+import { enabledProtocols } from '../../config/index.ts';
 import { OFFSETS_TOPIC, ROCKETMQ_MARK } from '../../coordinators/groups/index.ts';
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
@@ -25,13 +26,13 @@ type FetchedGroup = Pick<Decoded<typeof API_TABLE.offsetFetch.schema.response>, 
  *
  * @param known groups that had commits before. A listing leaves out, without an error, those whose coordinator is moving.
  * @param isFinal also rejects while a transaction may replace a commit, or while the listing may be incomplete
- * @param marksRocketMq marks the offsets that a RocketMQ group may have committed below feature level 5, so that they never expire
+ * @param marksRocketMq whether to mark that node's offsets that a RocketMQ group may have committed below feature level 5
  */
 export async function readGroups(
   source: Source,
   known: Iterable<string>,
   isFinal: boolean,
-  marksRocketMq: boolean,
+  marksRocketMq: (node: number) => Promise<boolean>,
 ): Promise<SourceGroups> {
   const { client } = source;
   const listed = (await new GroupAdmin(client).list()).filter(({ group }) => source.selectsGroup(group));
@@ -48,6 +49,7 @@ export async function readGroups(
     const groups = [...coordinators].filter(([, coordinator]) => coordinator === node).map(([group]) => group);
     const link = await client.link(node);
     const isFlotilla = link.version(API_TABLE.queueReceive.schema) !== null;
+    const marks = isFlotilla && groups.some((group) => neverJoined.has(group)) && (await marksRocketMq(node));
     const isBatched = (link.version(API_TABLE.offsetFetch.schema) ?? 0) >= BATCHED_VERSION;
     for (const some of chunks(groups, isBatched ? GROUPS_PER_REQUEST : 1)) {
       const request = {
@@ -62,11 +64,23 @@ export async function readGroups(
         if (fetched === undefined) throw new ClientError('protocol', `the OffsetFetch response omits group ${group}`);
         if (fetched.errorCode === errorCode('GROUP_AUTHORIZATION_FAILED')) denied.push(group);
         else if (fetched.errorCode !== errorCode('GROUP_ID_NOT_FOUND'))
-          commits.set(group, commitsOf(source, group, fetched, marksRocketMq && isFlotilla && neverJoined.has(group)));
+          commits.set(group, commitsOf(source, group, fetched, marks && neverJoined.has(group)));
       }
     }
   }
   return { commits, shareGroups, denied };
+}
+
+/** True also if the source user may not read the node's settings: an offset that is kept too long loses nothing. */
+export async function mayServeRocketMq({ client }: Source, node: number): Promise<boolean> {
+  const [read] = await Promise.allSettled([
+    new AdminClient(client).describeConfigs({ kind: 'broker', node }, { keys: ['protocols'] }),
+  ]);
+  if (read.status === 'fulfilled')
+    return enabledProtocols((read.value[0]?.value ?? '').split(/[\s,]+/), []).includes('rocketmq');
+  const error: unknown = read.reason;
+  if (error instanceof ClientError && error.code === 'CLUSTER_AUTHORIZATION_FAILED') return true;
+  throw error;
 }
 
 /** Every partition of the offsets topic must have had the same leader since the metadata was read, before the listing. */
