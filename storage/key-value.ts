@@ -42,7 +42,7 @@ export interface KeyValue {
   readonly sizeBytes?: number;
   /** Files have grown that only closing and opening the store shrinks. */
   readonly needsReopen?: boolean;
-  /** Closes and opens it, and lets no other process have it in between. No other call may be open. After a rejection, close it. */
+  /** Closes and opens it, and lets no other process have it in between. No other call may be open. After a rejection, retry or close. */
   reopen?(): Promise<void>;
   get(key: string): Promise<Uint8Array | null>;
   /** Ascending by key. */

@@ -72,6 +72,10 @@ class LevelKeyValue implements OpenedKeyValue {
   readonly #disk: Disk;
   readonly #clock: Clock | null;
   #compactor: LevelCompactor | null;
+  /** Held until a reopen succeeds. */
+  #guard: Level | null = null;
+  /** A write has failed, so the next one could follow a torn record. */
+  #isBroken = false;
   #closed: Promise<unknown> | null = null;
 
   constructor(path: string, database: Database, directory: Directory, disk: Disk, clock: Clock | null) {
@@ -132,30 +136,45 @@ class LevelKeyValue implements OpenedKeyValue {
       if (change.kind === 'put') batch.put(change.key, change.value);
       else batch.del(change.key);
     }
-    await batch.write({ sync });
+    await batch.write({ sync }).then(undefined, (error: unknown) => {
+      this.#isBroken = true;
+      throw error;
+    });
     this.#compactor?.onApplied(changes);
   }
 
   async reopen(): Promise<void> {
+    const refusal = this.#guard === null ? await this.#takeGuard() : null;
+    // Space or descriptors are short. The store keeps its own lock, and `needsReopen` stays set.
+    if (refusal !== null && this.#isBroken) throw refusal;
+    if (refusal !== null) return;
+    await this.#compactor?.close();
+    await refined(this.#path, this.#database.close());
+    for (let attempt = 1; ; attempt += 1) {
+      const error = await tryOpen(this.#database);
+      if (error === null) break;
+      if (error.kind !== 'locked' || attempt === LOCK_ATTEMPTS || this.#clock === null) throw error;
+      await new Promise<void>((resolve) => this.#clock?.setTimer(millis(LOCK_RETRY_MS), resolve));
+    }
+    this.#isBroken = false;
+    this.#compactor = this.#startCompactor();
+    await this.#releaseGuard();
+  }
+
+  async #takeGuard(): Promise<KeyValueError | null> {
     const path = `${this.#path}/${GUARD}`;
     // A power loss may have damaged the last guard.
     await orDiskError(this.#disk.removeTree(path));
     const guard = new Level(path);
-    // Space or descriptors are short. `needsReopen` stays set.
-    if ((await tryOpen(guard)) !== null) return;
-    try {
-      await this.#compactor?.close();
-      await refined(this.#path, this.#database.close());
-      for (let attempt = 1; ; attempt += 1) {
-        const error = await tryOpen(this.#database);
-        if (error === null) break;
-        if (error.kind !== 'locked' || attempt === LOCK_ATTEMPTS || this.#clock === null) throw error;
-        await new Promise<void>((resolve) => this.#clock?.setTimer(millis(LOCK_RETRY_MS), resolve));
-      }
-      this.#compactor = this.#startCompactor();
-    } finally {
-      await refined(path, guard.close());
-    }
+    const error = await tryOpen(guard);
+    if (error === null) this.#guard = guard;
+    return error;
+  }
+
+  async #releaseGuard(): Promise<void> {
+    const guard = this.#guard;
+    this.#guard = null;
+    if (guard !== null) await refined(guard.location, guard.close());
   }
 
   #startCompactor(): LevelCompactor | null {
@@ -164,7 +183,10 @@ class LevelKeyValue implements OpenedKeyValue {
 
   async close(): Promise<void> {
     await this.#compactor?.close();
-    this.#closed ??= refined(this.#path, Promise.all([this.#database.close(), this.#directory.close()]));
+    this.#closed ??= refined(
+      this.#path,
+      Promise.all([this.#database.close(), this.#directory.close(), this.#releaseGuard()]),
+    );
     await this.#closed;
   }
 }

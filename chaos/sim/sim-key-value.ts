@@ -267,11 +267,17 @@ class SimKeyValue implements OpenedKeyValue {
   }
 
   async reopen(): Promise<void> {
+    const [disk, path] = [this.#disk, this.#path];
+    if (!this.#life.alive) return never();
+    const mustClose = this.#broken !== null && !this.#closed;
     this.#closed = true;
-    await new Promise<void>((resolve) => this.#later('open', this.#disk.latencies.sync, resolve));
-    if (this.#disk.isFull) throw new KeyValueError('full', this.#path, `no space to open ${this.#path}`);
+    if (mustClose) await new Promise<void>((resolve) => this.#later('close', disk.latencies.entry, resolve));
+    await new Promise<void>((resolve) => this.#later('open', disk.latencies.sync, resolve));
+    const refused = this.#broken && (disk.refusal('open', path) ?? disk.refusal('write', path));
+    if (refused !== null) throw keyValueError(refused, path);
+    if (disk.isFull) throw new KeyValueError('full', path, `no space to open ${path}`);
     this.#store.mergeLog();
-    [this.#closed, this.#applied] = [false, 0];
+    [this.#closed, this.#applied, this.#broken] = [false, 0, null];
   }
 
   get(key: string): Promise<Uint8Array | null> {

@@ -76,7 +76,7 @@ export class Fuse {
       get needsReopen() {
         return store.needsReopen ?? false;
       },
-      reopen: () => this.#run(async () => store.reopen?.()),
+      ...(store.reopen && { reopen: () => this.#run(async () => store.reopen?.()) }),
       get: (key) => this.#run(() => store.get(key)),
       getSync: (key) => store.getSync(key),
       range: (range) => this.#run(() => store.range(range)),

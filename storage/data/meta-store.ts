@@ -29,6 +29,8 @@ export class MetaStore implements KeyValue {
   readonly #options: MetaStoreOptions;
   /** Null while it could not be opened again. */
   #keyValue: KeyValue | null;
+  /** A store whose `reopen` has failed. It still holds the lock of the directory. */
+  #locking: KeyValue | null = null;
   #last: Promise<void> = Promise.resolve();
   #deferred: KeyValueChange[] = [];
   #isFull = false;
@@ -96,7 +98,7 @@ export class MetaStore implements KeyValue {
   async close(): Promise<void> {
     this.giveUp();
     await this.#last;
-    await this.#keyValue?.close();
+    await (this.#keyValue ?? this.#locking)?.close();
   }
 
   async #read<T>(what: string, read: (store: KeyValue) => Promise<T>, isIntact: (result: T) => boolean): Promise<T> {
@@ -153,18 +155,20 @@ export class MetaStore implements KeyValue {
   async #shrink(store: KeyValue): Promise<void> {
     await store.reopen?.().then(undefined, (error: unknown) => {
       this.#keyValue = null;
+      this.#locking = store;
       this.#refuse(error, 'cannot be reopened');
-      return store.close();
     });
   }
 
   async #reopen(): Promise<void> {
     const { opener, path } = this.#options;
-    const before = this.#keyValue;
+    const before = this.#keyValue ?? this.#locking;
     this.#keyValue = null;
-    await before?.close();
+    this.#locking = before?.reopen === undefined ? null : before;
     try {
-      this.#keyValue = await opener.openKeyValue(path);
+      await (before?.reopen?.() ?? before?.close());
+      this.#keyValue = this.#locking ?? (await opener.openKeyValue(path));
+      this.#locking = null;
     } catch (error) {
       this.#refuse(error, 'cannot be reopened');
     }

@@ -1,5 +1,5 @@
 /** No space where the node needs it besides its segments: all logs refuse, nothing that was told is lost, and it goes on by itself. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { LogFailure, Store } from '../../storage/index.ts';
 import { change, GROUP, makeBatch, OTHER, StoreRig } from './store-rig.ts';
 
@@ -177,4 +177,19 @@ it('a start without space is refused with the reason, and the next one finds eve
   rig.kill();
   faults();
   expect((await rig.openLog(await rig.open())).logEnd).toBe(1);
+});
+
+it('keeps the directory locked while its key-value store cannot be reopened', async () => {
+  const rig = new StoreRig('locked');
+  const ports = vi.spyOn(rig.machine, 'ports');
+  const store = await rig.open();
+  await rig.persist(await rig.openLog(store), { append: [makeBatch(0, 1)] });
+  const undo = fillDisk(rig);
+  const deleted = store.deleteLog(GROUP);
+  await rig.world.runFor(3500);
+  undo();
+  await expect(rig.run(ports.mock.results[0].value.keyValues.openKeyValue('/data/meta'))).rejects.toMatchObject({
+    kind: 'locked',
+  });
+  expect(await endsWithin(rig, 5000, deleted)).toBe(true);
 });

@@ -120,3 +120,25 @@ test('the store of a data directory is reopened while reads wait and other opene
   await store.close();
   await (await new LevelKeyValueOpener().openKeyValue(directory)).close();
 });
+
+test.each(['', '/guard'])('a broken store stays locked while there is no space to open meta%s', async (suffix) => {
+  const { store, directory } = await reopened(() => Promise.resolve());
+  const full = new Error('IO error: No space left on device');
+  const openOther = () => new LevelKeyValueOpener().openKeyValue(directory);
+  vi.spyOn(Level.prototype, 'batch').mockReturnValueOnce({ write: () => Promise.reject(full) });
+  onTestFinished(() => void vi.restoreAllMocks());
+  await expect(store.apply([], { sync: true })).rejects.toMatchObject({ kind: 'full' });
+  const open = Level.prototype['_open'];
+  for (let round = 0; round < 2; round += 1) {
+    const spy = vi.spyOn(Level.prototype, '_open').mockImplementation(function (options) {
+      return this.location === directory + suffix ? Promise.reject(full) : open.call(this, options);
+    });
+    await expect(store.reopen()).rejects.toMatchObject({ kind: 'full' });
+    spy.mockRestore();
+    await expect(openOther()).rejects.toMatchObject({ kind: 'locked' });
+  }
+  await store.reopen();
+  expect(await store.get('h/kept')).toHaveLength(PAGE.length);
+  await store.close();
+  await (await openOther()).close();
+});
