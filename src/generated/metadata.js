@@ -8686,6 +8686,7 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.importFinished = null;
             MetadataRecord.prototype.overridesSet = null;
             MetadataRecord.prototype.gapsSet = null;
+            MetadataRecord.prototype.idBaseRaised = null;
             MetadataRecord.prototype.clusterEvent = null;
             MetadataRecord.prototype.backupsSet = null;
             MetadataRecord.prototype.schemaChanged = null;
@@ -8693,7 +8694,7 @@ export const flotilla = $root.flotilla = (() => {
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "clusterEvent", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "idBaseRaised", "clusterEvent", "backupsSet", "schemaChanged"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -8753,6 +8754,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.OverridesSet.encode(message.overridesSet, writer.uint32(/* id 52, wireType 2 =*/418).fork(), _depth + 1).ldelim();
                 if (message.gapsSet != null && $Object.hasOwnProperty.call(message, "gapsSet"))
                     $root.flotilla.metadata.GapsSet.encode(message.gapsSet, writer.uint32(/* id 53, wireType 2 =*/426).fork(), _depth + 1).ldelim();
+                if (message.idBaseRaised != null && $Object.hasOwnProperty.call(message, "idBaseRaised"))
+                    $root.flotilla.metadata.IdBase.encode(message.idBaseRaised, writer.uint32(/* id 54, wireType 2 =*/434).fork(), _depth + 1).ldelim();
                 if (message.clusterEvent != null && $Object.hasOwnProperty.call(message, "clusterEvent"))
                     $root.flotilla.metadata.ClusterEvent.encode(message.clusterEvent, writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
                 if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
@@ -8947,6 +8950,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.gapsSet = $root.flotilla.metadata.GapsSet.decode(reader, reader.size(), $undefined, _depth + 1, message.gapsSet);
+                            continue;
+                        }
+                    case 54: {
+                            if (wireType !== 2)
+                                break;
+                            message.idBaseRaised = $root.flotilla.metadata.IdBase.decode(reader, reader.size(), $undefined, _depth + 1, message.idBaseRaised);
                             continue;
                         }
                     case 61: {

@@ -5,6 +5,7 @@ import { TestCluster } from '../../chaos/testing.ts';
 import { BeanstalkClient, putCommand as put } from '../../chaos/wire/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
+import { Backup } from './restore-rig.ts';
 import * as stomp from './stomp-rig.ts';
 
 const CALLER = { principal: ANONYMOUS, host: '127.0.0.1' };
@@ -127,6 +128,18 @@ it("a late delete misses the jobs of later queues that have a deleted tube's num
   }
   expect(node.image().idBases.size).toBe(1);
   expect([...decodeImage(encodeImage(node.image())).image.idBases]).toEqual([...node.image().idBases]);
+});
+
+it.each([4, 5])('a restore at level %i keeps, if it can, where the ids of deleted tubes ended', async (level) => {
+  const { cluster, simulation, node, emptyTube } = await start(1);
+  await emptyTube('t');
+  await cluster.advanceTime('1m');
+  const bases = [...node.image().idBases];
+  expect(bases).toHaveLength(1);
+  const backup = await Backup.of({ cluster: simulation });
+  const target = await backup.replacement({ settings: [`feature.level.initial=${level}`] });
+  await backup.restore(target);
+  expect([...target.cluster.image().idBases]).toEqual(level === 5 ? bases : []);
 });
 
 it('a producer group without half messages stops counting after a week', async () => {

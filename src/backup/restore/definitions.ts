@@ -21,6 +21,11 @@ export function clusterConfigEntries({ image, nodes }: RestorePlan): readonly En
     });
 }
 
+/** They keep new queues from repeating the job ids of deleted tubes. */
+export function idBaseEntries({ idBases }: MetadataImage): readonly Entry[] {
+  return [...idBases].map(([number, base]) => alone({ kind: 'id-base-raised', queueNumber: Number(number), base }));
+}
+
 /** A partial restore takes only those of the groups that read its topics. */
 export function groupConfigEntries({ image, topics, full }: RestorePlan, readers: readonly string[]): readonly Entry[] {
   const subscribers = topics.flatMap(({ source }) => [...subscriptionsOf(source).byGroup.keys()]);

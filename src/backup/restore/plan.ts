@@ -149,9 +149,12 @@ export function planRestore(input: PlanInput): RestorePlan {
 }
 
 /** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */
-function newId({ newTopicId }: PlanInput, numbers: Set<number>, source: Topic, name: string): string {
+function newId({ newTopicId, image }: PlanInput, numbers: Set<number>, source: Topic, name: string): string {
   let id = newTopicId();
-  for (let draws = 1; draws < ID_DRAWS_MAX && numbers.has(queueNumber(id)); draws += 1) id = newTopicId();
+  // Its job ids start at 0, so the first draws also avoid the numbers of deleted tubes.
+  const isTaken = (draws: number): boolean =>
+    numbers.has(queueNumber(id)) || (2 * draws < ID_DRAWS_MAX && image.idBases.has(String(queueNumber(id))));
+  for (let draws = 1; draws < ID_DRAWS_MAX && isTaken(draws); draws += 1) id = newTopicId();
   numbers.add(queueNumber(id));
   return name === source.name ? successorId(source.id, id) : id;
 }

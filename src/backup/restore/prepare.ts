@@ -165,7 +165,7 @@ async function scan(
     );
 }
 
-async function hasLevel5(client: KafkaClient): Promise<boolean> {
+export async function hasLevel5(client: KafkaClient): Promise<boolean> {
   const request = { clientSoftwareName: 'flotilla', clientSoftwareVersion: THIS_SOFTWARE.version };
   const { finalizedFeatures } = await client.retry(() => client.any(API_TABLE.apiVersions.schema, request));
   return finalizedFeatures.some(

@@ -17,7 +17,7 @@ import * as definitions from './definitions.ts';
 import type { StrandedMessages } from './held-messages.ts';
 import type { Loss } from './losses.ts';
 import type { PlannedTopic } from './plan.ts';
-import { checkInterrupt, prepare, PRODUCER_ID_MARGIN } from './prepare.ts';
+import { checkInterrupt, hasLevel5, prepare, PRODUCER_ID_MARGIN } from './prepare.ts';
 import type { Prepared, RestoreOptions } from './prepare.ts';
 import { sendGroup, sendMetadata } from './requests.ts';
 
@@ -97,6 +97,10 @@ async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (te
   if (full) await send([...definitions.clusterConfigEntries(plan), ...definitions.schemaEntries(image)]);
   // Producers of the lost cluster may have cached schema ids that it gave out after the backup.
   if (full && !sameCluster) await send([[skipSchemaIds(image.schemas)]]);
+  if (full && image.idBases.size > 0) {
+    if (await hasLevel5(client)) await send(definitions.idBaseEntries(image));
+    else onSkipped('the job id ranges of deleted tubes: they need feature level 5');
+  }
   // It needs the permission to describe the group. It is no part of the checks, because it may create the offsets topic.
   await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async ({ groupId }) => {
     await findCoordinator(client, 'group', groupId);

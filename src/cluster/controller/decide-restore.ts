@@ -11,9 +11,11 @@ import {
   decodeRecord,
   describeAcl,
   hasUser,
+  ID_BASE_MAX,
   invalidTopicConfig,
   isAllowedAtLevel,
   permissionKey,
+  QUEUE_NUMBERS,
   quotaKey,
   subscriptionsOf,
 } from '../metadata/index.ts';
@@ -135,6 +137,7 @@ function judge(image: MetadataImage, record: MetadataRecord, context: DecisionCo
   if (record.kind === 'user-bootstrapped') return image.security.bootstrapped.includes(record.name) ? [] : [record];
   if (record.kind === 'permission-set') return judgePermission(image, record);
   if (record.kind === 'quota-set') return judgeQuota(image, record);
+  if (record.kind === 'id-base-raised') return judgeIdBase(image, record);
   if (record.kind !== 'acl-added') return null;
   const { acl } = record;
   return verdictOf(`ACL ${describeAcl(acl)}`, decideCreateAcls(image, { kind: 'create-acls', acls: [acl] }));
@@ -169,6 +172,12 @@ function judgeConfig(image: MetadataImage, record: RecordOf<'config-set'>, conte
     subject,
     decideAlterConfigs(image, { kind: 'alter-configs', resources, validateOnly: false }, context),
   );
+}
+
+function judgeIdBase({ idBases, featureLevel }: MetadataImage, record: RecordOf<'id-base-raised'>): Verdict | null {
+  const { queueNumber, base } = record;
+  if (queueNumber >= QUEUE_NUMBERS || base > ID_BASE_MAX || !isAllowedAtLevel(record, featureLevel)) return null;
+  return base > (idBases.get(String(queueNumber)) ?? 0) ? [record] : [];
 }
 
 function judgeOverrides(image: MetadataImage, record: RecordOf<'overrides-set'>): Verdict | null {

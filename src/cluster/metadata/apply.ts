@@ -19,7 +19,7 @@ import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { withGaps } from './gaps.ts';
 import { withOverridden } from './overrides.ts';
-import { raiseIdBase } from './queue-number.ts';
+import { queueNumber, raiseIdBase } from './queue-number.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
@@ -157,6 +157,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return finishImport(draft, record);
     case 'topic-removed':
       return removeTopic(draft, record.topicId, record.nextIdBase);
+    case 'id-base-raised':
+      draft.idBases = raiseIdBase(draft.idBases, record.queueNumber, record.base);
+      return;
     case 'partition-created':
       return createPartition(draft, record);
     case 'quorum-leader-reported':
@@ -228,7 +231,7 @@ function setFeatureLevel(draft: Draft, level: number, upgradedAt = draft.upgrade
 function removeTopic(draft: Draft, topicId: string, nextIdBase = 0): void {
   draft.routing = withoutTopic(draft.routing, topicOf(draft, topicId).topic.name);
   draft.topics.set(topicId, null);
-  if (nextIdBase > 0) draft.idBases = raiseIdBase(draft.idBases, topicId, nextIdBase);
+  if (nextIdBase > 0) draft.idBases = raiseIdBase(draft.idBases, queueNumber(topicId), nextIdBase);
 }
 
 function brokersOf(draft: Draft): Map<NodeId, Broker> {

@@ -28,9 +28,9 @@ export function nextIdBase(bases: IdBases, topicId: string): number {
   return bases.get(String(queueNumber(topicId))) ?? 0;
 }
 
-export function raiseIdBase(bases: IdBases, topicId: string, base: number): IdBases {
-  const raised = Math.min(Math.max(base, nextIdBase(bases, topicId)), ID_BASE_MAX);
-  return PersistentMap.from(bases).with(String(queueNumber(topicId)), raised);
+export function raiseIdBase(bases: IdBases, number: number, base: number): IdBases {
+  const raised = Math.min(Math.max(base, bases.get(String(number)) ?? 0), ID_BASE_MAX);
+  return PersistentMap.from(bases).with(String(number), raised);
 }
 
 export function withIdBase(topicId: string, base: number): string {

@@ -127,14 +127,14 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { clusterEvent: writeEvent(record.event) };
     case 'backups-set':
       return { backupsSet: writeBackups(record.backups) };
+    case 'id-base-raised':
+      return { idBaseRaised: record };
     case 'gaps-set':
       return { gapsSet: { ...record, gaps: writeGaps(record.gaps) } };
     case 'overrides-set':
       return { overridesSet: { topicId: record.topicId, overridden: writeOverridden(record.overridden) } };
-    case 'subscription-set': {
-      const { topicId, group, subscription } = record;
-      return { subscriptionSet: { topicId, group, subscription: subscription && writeSubscription(subscription) } };
-    }
+    case 'subscription-set':
+      return { subscriptionSet: subscriptionMessage(record) };
     case 'mirror-set':
     case 'mirror-topic-set':
       return { mirror: writeMirrorRecord(record) };
@@ -142,6 +142,13 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { noOp: {} };
   }
   return unreachable(record);
+}
+
+function subscriptionMessage(
+  record: Extract<MetadataRecord, { kind: 'subscription-set' }>,
+): NonNullable<RecordMessage['subscriptionSet']> {
+  const { topicId, group, subscription } = record;
+  return { topicId, group, subscription: subscription && writeSubscription(subscription) };
 }
 
 type PartitionRecord = Extract<
@@ -256,7 +263,11 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   if (message.mirror) return readMirrorRecord(message.mirror);
   if (message.schemaChanged) return { kind: 'schema-changed', change: readSchemaChange(message.schemaChanged) };
   if (message.noOp) return { kind: 'no-op' };
-  return readPartitionRecord(message) ?? readVotersRecord(message);
+  return readPartitionRecord(message) ?? readVotersRecord(message) ?? readIdBaseRecord(message);
+}
+
+function readIdBaseRecord({ idBaseRaised: raised }: RecordMessage): MetadataRecord | null {
+  return raised ? { kind: 'id-base-raised', queueNumber: raised.queueNumber ?? 0, base: raised.base ?? 0 } : null;
 }
 
 function readVotersRecord({ votersAssigned, quorumVotersReported }: RecordMessage): MetadataRecord | null {

@@ -33,7 +33,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
     return level >= FeatureLevel.V3;
   if ('startsQuorum' in record || 'nextIdBase' in record) return level >= FeatureLevel.V5;
   if (kind === 'import-finished' || 'importing' in record) return level >= FeatureLevel.V3;
-  if (kind === 'gaps-set' || kind === 'cluster-event') return level >= FeatureLevel.V5;
+  if (kind === 'gaps-set' || kind === 'id-base-raised' || kind === 'cluster-event') return level >= FeatureLevel.V5;
   if (kind === 'backups-set' || 'machine' in record) return level >= FeatureLevel.V3;
   if (kind === 'mirror-set' || kind === 'mirror-topic-set') return level >= FeatureLevel.V3;
   if (kind === 'schema-changed') return level >= (isLevel4Change(record.change) ? FeatureLevel.V4 : FeatureLevel.V3);

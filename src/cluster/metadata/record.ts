@@ -158,6 +158,8 @@ export type MetadataRecord =
   | SecurityRecord
   | SubscriptionSet
   | GapsSet
+  /** From a restore: where the job ids of the backup's deleted tubes ended. */
+  | { readonly kind: 'id-base-raised'; readonly queueNumber: number; readonly base: number }
   | OverridesSet
   | SchemaRecord
   | MirrorRecord
