@@ -24,6 +24,8 @@ export interface QueueHooks {
   repeatState(end: number): Promise<boolean>;
   /** A serving leader appends its schedules again. Not its ids, which would keep a lost job from being sent again. */
   repeatSchedules(): void;
+  /** The names of the index's schedules that may have no intact, committed record in this log. */
+  damagedSchedules(): readonly string[];
   /** The log has a gap here, which may be newer than the index. */
   onGap(range: { readonly base: number; readonly end: number }): void;
   /** Records were replaced by others, none of them below `from`. */

@@ -1,6 +1,6 @@
 /** A hole that nobody can fill: retention and erasure pass it, and what cannot go on says why. */
 import { describe, expect, it, vi } from 'vitest';
-import { Producer } from '../../src/client/index.ts';
+import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { HEADERS } from '../../src/message/index.ts';
 import { IndexStore } from '../../src/queue/engine/index-store/index.ts';
 import type { ReplicaLog } from '../../storage/index.ts';
@@ -335,3 +335,43 @@ it.each(['queue', 'fanout'])('an accepted loss keeps a schedule that the leader 
     expect(await letters(receiver)).toBe('abcd');
   }),
 );
+
+describe.each(['isr', 'quorum'])('a schedule whose last copy is in an index (%s)', (replication) => {
+  const withMove = (isStuck, plot) =>
+    withClient(UNCACHED, async ({ stage, cluster, client, run }) => {
+      const queue = await run(client.queue('q', { replicationFactor: 1, config: { replication } }));
+      await run(queue.schedule('intact', '@yearly', 'tick'));
+      const from = cluster.leader('q', 0);
+      const schedule = cluster.replica(from, 'q', 0).logEnd;
+      await run(queue.schedule('yearly', '@yearly', 'tick'));
+      await cluster.run(3000);
+      const write = isStuck ? vi.spyOn(IndexStore.prototype, 'write').mockResolvedValue(false) : null;
+      const { offset } = await run(queue.send('b'.padEnd(20_000)));
+      await run(queue.send('c'));
+      await spoil(stage, 'q', [schedule, offset], isStuck);
+      write?.mockRestore();
+      const move = { topic: 'q', partition: 0, target: [(from % 3) + 1] };
+      expect(await run(new ReassignmentAdmin(cluster.client('mover')).alter([move]))).toEqual([]);
+      const hasMoved = () => !cluster.record('q', 0).replicas.includes(from);
+      const names = async () => (await run(queue.schedules())).map(({ name }) => name);
+      await plot({ stage, cluster, run, hasMoved, names });
+    });
+
+  it('survives a move', () =>
+    withMove(false, async ({ stage, cluster, hasMoved, names }) => {
+      await cluster.until(hasMoved, 60_000, 'the move has ended');
+      await startAgain(stage, 'q');
+      expect((await accept(stage, 'q')).schedules).toBeUndefined();
+      expect(await names()).toEqual(['intact', 'yearly']);
+    }));
+
+  it('holds a move while that index is stuck, and is named by the recovery', () =>
+    withMove(true, async ({ stage, cluster, run, hasMoved, names }) => {
+      await cluster.run(20_000);
+      expect(hasMoved()).toBe(false);
+      expect((await run(leaderOf(stage, 'q').losses.assess('q', 0))).accepted.schedules).toEqual(['yearly']);
+      expect((await accept(stage, 'q')).schedules).toEqual(['yearly']);
+      await cluster.until(hasMoved, 60_000, 'the move has ended');
+      expect(await names()).toEqual(['intact']);
+    }));
+});

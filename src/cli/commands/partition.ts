@@ -77,6 +77,7 @@ function lossTable(loss: Loss): string {
     ['log end', logEnd],
     ...rows('lost offsets', offsets),
     ...rows('aborted', aborted),
+    ...rows('schedules at risk', loss.schedules ?? []),
     ...rows(
       'not asked',
       unasked.map((each) => `node ${each}`),

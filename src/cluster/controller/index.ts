@@ -56,3 +56,4 @@ export type { FinishImport, TopicImport } from './decide-import.ts';
 export type { BackupChange } from './backup-command.ts';
 export { refuseNewMirror } from './decide-mirror.ts';
 export type { MirrorChange } from './mirror-command.ts';
+export { DAMAGED_SCHEDULES, damagedSchedules } from './damaged-schedules.ts';

@@ -8,7 +8,9 @@ import type { Clock, OffsetRange } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { hasPartOf, STEP_BYTES_MAX, Verification } from '../../replication/repair/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
+import { queueMode } from '../metadata/index.ts';
 import type { MetadataImage, Partition } from '../metadata/index.ts';
+import { damagedSchedules } from './damaged-schedules.ts';
 
 const RUNNING_MAX = 4;
 const RETRY_MIN_MS = 250;
@@ -41,6 +43,7 @@ export interface WaitingMove {
 interface Job extends Removal {
   readonly key: string;
   readonly topic: string;
+  readonly mayHaveSchedules: boolean;
   readonly silent: Set<NodeId>;
   readonly verification: Verification;
   state: 'queued' | 'running' | 'blocked' | 'verified';
@@ -129,11 +132,12 @@ export class MoveVerifications implements MoveGate {
     if (job === undefined) {
       const silent = new Set<NodeId>();
       const verification = new Verification(this.#ports.rpc, groupId(`${topicId}:${index}`), staying, silent);
-      const topic = image.topicsById.get(topicId)?.name ?? topicId;
+      const topic = image.topicsById.get(topicId);
       const times = { expiresAt: now, renewedAt: now, retryAt: now, retryMs: RETRY_MIN_MS };
       job = {
         key,
-        topic,
+        topic: topic?.name ?? topicId,
+        mayHaveSchedules: index === 0 && topic !== undefined && queueMode(topic) !== null,
         partition,
         staying,
         leaving,
@@ -207,7 +211,20 @@ export class MoveVerifications implements MoveGate {
         if (job.holes !== before || (await this.#mayHaveCopy(job, hole))) return repair;
       }
     }
-    return null;
+    const hasHoles = replicas.some(({ remaining }) => (remaining?.holes.length ?? 0) > 0);
+    return hasHoles && job.mayHaveSchedules ? this.#scheduleObstacle(job) : null;
+  }
+
+  /** A leader that serves the queue soon logs such schedules again. One whose index waits at a hole cannot. */
+  async #scheduleObstacle({ topic, partition, staying, leaving }: Job): Promise<string | null> {
+    const indexes = await damagedSchedules(this.#ports.rpc, partition.topicId, [...staying, ...leaving]);
+    const unknown = indexes.find(({ node, end }) => end === null && leaving.includes(node));
+    if (unknown !== undefined)
+      return `the queue index on node ${unknown.node}, which may have the last copy of a schedule`;
+    const [furthest] = indexes;
+    if (furthest === undefined || furthest.names.length === 0 || staying.includes(furthest.node)) return null;
+    const reason = `the queue index on node ${furthest.node} may have the last copy of schedule ${furthest.names[0]}`;
+    return `\`flotilla partition recover ${topic} 0\`: ${reason}`;
   }
 
   async #mayHaveCopy({ verification: { group }, leaving }: Job, hole: OffsetRange): Promise<boolean> {

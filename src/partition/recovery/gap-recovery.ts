@@ -9,6 +9,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { describeFailure, failureOf, isName, isWhole } from '../../../storage/index.ts';
 import type { Hole, Store } from '../../../storage/index.ts';
+import { DAMAGED_SCHEDULES, damagedSchedules } from '../../cluster/controller/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
 import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
@@ -107,6 +108,10 @@ export class GapRecovery {
       const partition = this.#online(request);
       return partition && findInterrupted(partition);
     });
+    rpc.serve(DAMAGED_SCHEDULES, ({ topicId }) => {
+      const hooks = this.#online({ topicId, index: 0 })?.queueHooks;
+      return { end: hooks?.indexedEnd ?? null, names: hooks?.damagedSchedules() ?? [] };
+    });
     rpc.serve(WRITE, (request) => {
       const partition = this.#online(request);
       return partition === null ? 'the replica is offline' : gaps.write(partition, request.gaps);
@@ -163,18 +168,26 @@ export class GapRecovery {
       return refused(503, `the replicas on nodes ${unexpected.join(', ')} could not be asked: nothing was given up`);
     const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
     const foreign = partition.replica.log.compactedEnd === 0 ? [] : await this.#interruptedOn(followers, request);
+    const schedules = release === undefined ? await this.#schedulesAtRisk(partition, followers) : [];
     if (foreign === null || partition.leading?.term !== term) return changed();
     const whole = await planGaps(partition, damage.holes, foreign, damage.unasked.length > 0);
     if (whole === null) return changed();
     const plan = planFrom(whole, release?.base ?? 0);
     if (plan === null) return refused(409, 'a transaction was open at the damage: run `flotilla partition recover`');
-    const loss = describeLoss(self.node, partition, damage, plan);
+    const loss = { ...describeLoss(self.node, partition, damage, plan), ...(schedules.length > 0 && { schedules }) };
     if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
     if ((await release?.confirm(plan)) === false)
       return refused(503, 'an index may hold the last copy of the damaged range, or the range is still needed');
     if (partition.leading?.term !== term) return changed();
     if (release === undefined) partition.queueHooks?.repeatSchedules();
     return this.#giveUp(partition, term, followers, plan, loss, release);
+  }
+
+  /** An index that waits at a hole cannot log its schedules again: later records may have changed or deleted them. */
+  async #schedulesAtRisk({ id, queueHooks }: Partition, followers: readonly NodeId[]): Promise<readonly string[]> {
+    if (queueHooks === null || id.index !== 0) return [];
+    const [furthest] = await damagedSchedules(this.#ports.rpc, id.topicId, [this.#ports.self.node, ...followers]);
+    return furthest?.names ?? [];
   }
 
   /** A follower that has compacted less may have transactions that the leader no longer sees. */
@@ -254,7 +267,13 @@ export class GapRecovery {
     if (release === undefined) this.accepted += 1;
     const offsets = loss.gaps.map(({ firstOffset, endOffset }) => `${firstOffset}-${endOffset - 1}`).join();
     const message = release === undefined ? 'data loss accepted by an operator' : `${release.cause} damage given up`;
-    sink.log('error', message, { topic, partition: index, ...loss.lost, offsets });
+    sink.log('error', message, {
+      topic,
+      partition: index,
+      ...loss.lost,
+      offsets,
+      ...(loss.schedules && { schedules: loss.schedules.join() }),
+    });
     const error = await this.#ports.gaps.write(partition, gaps);
     if (error !== null)
       return refused(500, `offsets ${offsets} are given up, but their gap cannot be written: ${error}`);

@@ -32,6 +32,8 @@ export interface LossAccepted {
   readonly gaps: readonly LostRange[];
   /** Intact records of transactions that count as aborted, because a gap may have held their marker. */
   readonly withheld: readonly (LostRange & { readonly producerId: number; readonly records: number })[];
+  /** Schedules that a queue index has, and whose last record may be lost. Absent if there are none. */
+  readonly schedules?: readonly string[];
   /** Replicas that could not be asked for their copy. */
   readonly unasked: readonly number[];
 }

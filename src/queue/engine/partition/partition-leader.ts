@@ -442,6 +442,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;
     this.state.term = proposed.term;
+    for (const entry of entries) this.state.trackSchedule(entry, proposed.base);
     this.#appendedAt = this.clock.now();
     for (const { stored } of this.#served.values()) stored.writtenEnd = proposed.end;
     unlessDamaged(() => {

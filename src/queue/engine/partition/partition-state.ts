@@ -21,7 +21,7 @@ import { decideConditional, decidePrepared } from './prepared-settlements.ts';
 import { addGap } from './queue-gaps.ts';
 import type { GapRange } from './queue-gaps.ts';
 import { ReportIndex } from './report-index.ts';
-import { noteRun } from './schedule-notes.ts';
+import { noteRun, SCHEDULE_NOTE } from './schedule-notes.ts';
 
 /** Format 1 has no ids, history, reports or notes of the partition. Checkpoints of any other format are discarded. */
 const CHECKPOINT_FORMAT = 2;
@@ -86,6 +86,8 @@ export class PartitionState {
   readonly subscriptions = new Map<number, StoredSubscription>();
   /** Those of the partition itself, such as its schedules. */
   notes = new Map<string, Uint8Array>();
+  /** Where each schedule was last logged, by the key of its note. An older release's checkpoint does not say. */
+  scheduleOffsets = new Map<string, number>();
   /** The gaps that it has replayed, ascending. */
   gaps: GapRange[] = [];
   applied: number;
@@ -136,6 +138,8 @@ export class PartitionState {
     if (!decoder.done) loaded.gaps = decoder.list(() => ({ base: decoder.number(), end: decoder.number() }));
     if (!decoder.done)
       for (const { state } of subscriptions) state.ready.loadYielded([decoder.number(), decoder.number()]);
+    if (!decoder.done)
+      loaded.scheduleOffsets = new Map(decoder.list(() => [decoder.text(), decoder.number()] as const));
     return loaded;
   }
 
@@ -163,11 +167,32 @@ export class PartitionState {
     // Releases that know no gaps stop reading here.
     this.gaps = this.gaps.filter(({ end }) => end > this.#options.logStart());
     const yielded = [...this.subscriptions.values()].map(({ state }) => state.ready.yielded.root);
-    const hasYielded = yielded.some(([id]) => id !== 0);
-    if (this.gaps.length > 0 || hasYielded) encoder.number(this.gaps.length);
+    const hasSchedules = this.scheduleOffsets.size > 0;
+    const hasRoots = hasSchedules || yielded.some(([id]) => id !== 0);
+    if (this.gaps.length > 0 || hasRoots) encoder.number(this.gaps.length);
     for (const { base, end } of this.gaps) for (const value of [base, end]) encoder.number(value);
-    if (hasYielded) for (const value of yielded.flat()) encoder.number(value);
+    if (hasRoots) for (const value of yielded.flat()) encoder.number(value);
+    if (hasSchedules) encoder.number(this.scheduleOffsets.size);
+    for (const [key, offset] of this.scheduleOffsets) {
+      encoder.text(key);
+      encoder.number(offset);
+    }
     return { bytes: encoder.finish(), position, writes };
+  }
+
+  trackSchedule(entry: ControlEntry, position: number): void {
+    if (entry.kind !== 'note' || entry.id !== PARTITION_ID || !entry.key.startsWith(SCHEDULE_NOTE)) return;
+    if (entry.value === null) this.scheduleOffsets.delete(entry.key);
+    else this.scheduleOffsets.set(entry.key, position);
+  }
+
+  /** The names of the schedules that may have no intact record below `logEnd`. */
+  damagedSchedules(holes: readonly GapRange[], logEnd = Infinity): readonly string[] {
+    if (holes.every(({ base }) => base >= this.end)) return [];
+    const isDamaged = (at = Infinity): boolean => at >= logEnd || holes.some(({ base, end }) => base <= at && at < end);
+    return [...this.notes.keys()]
+      .filter((key) => key.startsWith(SCHEDULE_NOTE) && isDamaged(this.scheduleOffsets.get(key)))
+      .map((key) => key.slice(SCHEDULE_NOTE.length));
   }
 
   startDedupe(offset: number): DedupeState {
@@ -255,7 +280,9 @@ export class PartitionState {
         if (managed) this.startDedupe(position).apply(entry.event, position);
         for (const { state } of targets) applyToMessages(state, entry.event);
       } else if (entry.kind === 'note' && entry.id === PARTITION_ID) {
-        if (managed) setNote(this.notes, entry.key, entry.value);
+        if (!managed) continue;
+        setNote(this.notes, entry.key, entry.value);
+        this.trackSchedule(entry, position);
       } else if (entry.kind === 'unsubscribe') {
         if (managed) this.unsubscribe(entry.id);
       } else if (subscription !== undefined && targets.includes(subscription))

@@ -240,12 +240,21 @@ export class QueuePartition implements QueueHooks {
   repeatSchedules(): void {
     this.#guard(() => {
       this.#follow();
-      const leader = this.#leader;
-      if (leader === null || leader.seal !== null || leader.applied < this.#partition.logEnd) return;
-      for (const [key, value] of [...leader.notes])
-        if (key.startsWith(SCHEDULE_NOTE) || key.startsWith(LAST_RUN_NOTE)) leader.putNote(key, value);
-      leader.flush();
+      this.#logSchedules();
     });
+  }
+
+  damagedSchedules(): readonly string[] {
+    const { replica, highWatermark } = this.#partition;
+    return this.state?.damagedSchedules(replica.log.integrity.holes, highWatermark) ?? [];
+  }
+
+  #logSchedules(): void {
+    const leader = this.#leader;
+    if (leader === null || leader.seal !== null || leader.applied < this.#partition.logEnd || !leader.flush()) return;
+    for (const [key, value] of [...leader.notes])
+      if (key.startsWith(SCHEDULE_NOTE) || key.startsWith(LAST_RUN_NOTE)) leader.putNote(key, value);
+    leader.flush();
   }
 
   onGap({ base, end }: GapRange): void {
@@ -501,6 +510,9 @@ export class QueuePartition implements QueueHooks {
     if (loaded === null || loaded !== this.#loaded) return;
     const starting = this.#leader === null;
     if (starting) this.#lead(loaded);
+    // Otherwise a move or a rebuild would delete their last copy with this index.
+    if (this.#leader !== null && loaded.state.damagedSchedules(this.#partition.replica.log.integrity.holes).length > 0)
+      this.#logSchedules();
     const nextMs = this.#leader?.turn(loaded.state.pager.dirtyPages >= DIRTY_PAGES_MAX) ?? Infinity;
     if (loaded !== this.#loaded) return;
     if (starting && (this.#leader !== null || this.#waitsAtHole())) this.#resolveWaiting();
