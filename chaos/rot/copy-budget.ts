@@ -102,7 +102,9 @@ export class CopyBudget extends Budget {
     const { topic, index } = partition.id;
     const copies = copiesInLog(this.#cluster.machine(node).disk, partition);
     if (this.#options.flush === 'always' || this.#cluster.replica(node, topic, index) != null) return copies;
-    const torn = copies.findIndex(({ batch }, at) => at > 0 && batch.base !== copies[at - 1]?.batch.end);
+    const torn = copies.findIndex(
+      ({ batch, from }, at) => at > 0 && from !== copies[at - 1]?.to && batch.base !== copies[at - 1]?.batch.end,
+    );
     return torn < 0 ? copies : copies.slice(0, torn);
   }
 

@@ -51,8 +51,9 @@ export function hasPosition(replica: Replica, { end, term }: LogPosition): boole
   return end >= replica.log.logStart && end <= replica.log.logEnd && positionAt(replica, end).term === term;
 }
 
+/** Also if only a part of it is. */
 export function isAnyRepaired(ranges: readonly OffsetRange[], holes: readonly Hole[]): boolean {
-  return ranges.some((range) => !holes.some(({ base, end }) => base < range.end && range.base < end));
+  return ranges.some((range) => !holes.some(({ base, end }) => base <= range.base && range.end <= end));
 }
 
 export class ProducerReplay {

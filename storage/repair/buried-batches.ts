@@ -8,7 +8,6 @@ import type { Offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { Donor, OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import type { BatchHeader } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -18,7 +17,7 @@ import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { donate } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { chainsOf, compareChain, endsOf, isDistinctive, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
+import { chainsOf, compareChain, endsOf, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
 
 /** The usable batches, as the segment was when `find` searched it. */
 export class BuriedBatches implements PieceSource {
@@ -92,21 +91,14 @@ export class BuriedBatches implements PieceSource {
       const header = await headerAt(window, to);
       if (header !== null) sought.push({ header, position: to });
     }
-    const keyOf = ({ base, crc }: Pick<BatchHeader, 'base' | 'crc'>): string => `${base}/${crc}`;
-    const positions = new Map(sought.map(({ header, position }) => [keyOf(header), position]));
+    const byBase = new Map<number, FoundBatch[]>();
+    for (const batch of sought) byBase.set(batch.header.base, [batch, ...(byBase.get(batch.header.base) ?? [])]);
     const unknownBases = new Set(batches.map(({ header }) => header.base));
     for await (const entries of this.#segment.checksums.read(this.#log.set.ports))
       for (const entry of entries) {
         unknownBases.delete(entry.base);
-        const position = positions.get(keyOf(entry));
-        if (position !== undefined) this.#listed.set(position, entry.previousEnd);
-      }
-    // An entry can rot too. Two listed neighbours stand in for it.
-    for (const chain of chainsOf(batches, false))
-      for (const [at, { header, position }] of chain.entries()) {
-        const vouches = (other: FoundBatch | undefined): boolean =>
-          other !== undefined && isDistinctive(other.header) && this.#listed.has(other.position);
-        if (vouches(chain[at - 1]) && vouches(chain[at + 1])) this.#listed.set(position, header.base);
+        const batch = byBase.get(entry.base)?.find(({ header }) => isWithinOneBit(header.crc, entry.crc));
+        if (batch !== undefined) this.#listed.set(batch.position, entry.previousEnd);
       }
     return new Set(
       batches.filter(({ header, position }) => !unknownBases.has(header.base) && !this.#listed.has(position)),
@@ -196,4 +188,10 @@ export class BuriedBatches implements PieceSource {
       else this.#contradicted.push({ header, position });
     }
   }
+}
+
+/** An entry can rot too. Another batch's CRC comes this close once in a hundred million. */
+function isWithinOneBit(left: number, right: number): boolean {
+  const difference = left ^ right;
+  return (difference & (difference - 1)) === 0;
 }

@@ -85,13 +85,13 @@ export class RewritingFill {
       const base = Math.max(hole.base, facts.logStart);
       // Below the log start, a hole only stops the cleaner.
       if (hole.end <= facts.logStart && !set.hasGaps) continue;
-      let missingEnd: number | null = null;
+      let isMissing = false;
       for await (const piece of this.#donations.read(hole)) {
-        if (piece.bytes !== null || piece.base > (missingEnd ?? base)) return true;
+        if (piece.bytes !== null || (!isMissing && piece.base > base)) return true;
         if (this.#effort === 'whole') return false;
-        missingEnd = piece.end;
+        isMissing = true;
       }
-      if (missingEnd === null || missingEnd < hole.end) return true;
+      if (!isMissing) return true;
     }
     return false;
   }
@@ -136,12 +136,14 @@ export class RewritingFill {
     if (hole.base === hole.end) return;
     const isCompared =
       segment === this.#segment && this.#holes.some(({ from, to }) => from === hole.from && to === hole.to);
-    let hasRemains = false;
+    let missingEnd: Offset | null = null;
     for await (const piece of isCompared ? this.#donations.read(hole) : [{ ...hole, bytes: null }]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
-      yield piece.bytes !== null || hasRemains ? piece : { ...piece, remains: await this.#remainsOf(segment, hole) };
+      yield piece.bytes !== null || piece.base === missingEnd
+        ? piece
+        : { ...piece, remains: await this.#remainsOf(segment, hole) };
       // Each hole that is left keeps them, because any of these may be filled first.
-      hasRemains = piece.bytes === null;
+      missingEnd = piece.bytes === null ? piece.end : null;
     }
   }
 

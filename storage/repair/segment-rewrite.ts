@@ -156,14 +156,7 @@ async function* batchesFor(
     assert(set.hasGaps || end <= facts.logStart, () => `offsets [${at}, ${end}) are missing from ${old.path}`);
     return { bytes: emptyBatch({ base: set.hasGaps ? end - 1 : at, end }, termBefore(facts, end), timestamp) };
   };
-  let isAfterMark = false;
   for await (const { base, end, bytes, remains } of contents) {
-    // A hole reaches to the next batch, so it would take in a gap that follows its mark.
-    if (isAfterMark && base > at && log.set.hasGaps) {
-      yield padding(offset(at + 1));
-      at = offset(at + 1);
-    }
-    isAfterMark = bytes === null;
     if (bytes !== null) {
       if (base > at && !log.set.hasGaps) yield padding(base);
       yield { bytes };
@@ -178,7 +171,6 @@ async function* batchesFor(
     }
     at = end;
   }
-  if (isAfterMark && at + 1 < old.end && log.set.hasGaps) yield padding(offset(at + 1));
   if (at < old.end) yield padding(old.end);
 }
 

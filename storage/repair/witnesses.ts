@@ -161,7 +161,7 @@ export function endsOf(chain: readonly FoundBatch[]): readonly [FoundBatch, Foun
 }
 
 /** A marker or an empty batch can have the same bytes in several partitions, so it says nothing about its neighbours. */
-export function isDistinctive({ attributes, count }: BatchHeader): boolean {
+function isDistinctive({ attributes, count }: BatchHeader): boolean {
   return count > 0 && (attributes & CONTROL_BIT) === 0;
 }
 

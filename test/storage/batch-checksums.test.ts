@@ -73,7 +73,7 @@ describe('a buried batch', () => {
     expect(copies[0].holes).toEqual([[1, 6]]);
   });
 
-  it('is served between two listed ones although its own entry has rotted', async () => {
+  it('is served although a bit of its entry has rotted', async () => {
     const [copy] = await Copy.many(1, BATCHES, { ...SETTINGS, compact: false });
     await copy.restart();
     destroy(copy, 1, 5);

@@ -492,23 +492,20 @@ describe.each([false, true])('a repair under reads and verification (compact: %s
   });
 });
 
-it('ends a hole where the donor knows that only a compaction gap follows, and rewrites it once', async () => {
-  const batches = ['x=1', 'y=1', 'z=1', 'a=1', 'b=1', 'c=1', 'a=2', 'b=2', 'd=1', 'e=1'].map((pair, at) =>
-    keyed(at, pair),
-  );
+it('keeps the damaged bytes on both sides of a gap that splits their hole', async () => {
+  const batches = Array.from({ length: 12 }, (_, at) => keyed(at, `k${at}=1`));
   const [copy, donor] = await Copy.many(2, batches, { compact: true, ...NO_INDEX });
-  for (const at of [2, 3, 4]) copy.flip(batches[at]);
-  // Its hole ends with a segment, and the next one begins with a gap.
-  const compacted: Donor = async (request) => {
-    if (request.base < 2) return donor.log.integrity.copy({ ...request, end: offset(Math.min(2, request.end)) });
-    if (request.base === 2) return { kind: 'missing', end: offset(3) };
-    const response = await donor.log.integrity.copy(request);
-    return request.base < 5 ? { ...response, end: offset(5), bytes: Buffer.alloc(0) } : response;
-  };
-  await retry(copy, () => [compacted]);
-  await copy.restart();
-  const file = copy.disk.find(pathOf(copy));
-  await retry(copy, () => [compacted]);
-  expect(copy.holes).toEqual([[2, 3]]);
-  expect(copy.disk.find(pathOf(copy)) === file).toBe(true);
+  for (const at of [1, 2, 3, 4]) copy.flip(batches[at]);
+  const lacking =
+    (...missing: number[]): Donor =>
+    async (request) => {
+      const end = offset(request.base + 1);
+      if (missing.includes(request.base)) return { kind: 'missing', end };
+      const response = await donor.log.integrity.copy({ ...request, end });
+      return request.base === 3 ? { ...response, bytes: Buffer.alloc(0) } : response;
+    };
+  await retry(copy, () => [lacking(2, 4)]);
+  await retry(copy, () => [lacking(4)]);
+  expect(copy.holes).toEqual([[4, 5]]);
+  expect(copy.find({ bytes: batches[4].bytes.subarray(0, 61) })).toBeDefined();
 });

@@ -4,9 +4,9 @@
  */
 import { groupId } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import type { Clock, OffsetRange } from '../../../storage/index.ts';
+import type { Clock } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import { hasPartOf, STEP_BYTES_MAX, Verification } from '../../replication/repair/index.ts';
+import { mayFill, STEP_BYTES_MAX, Verification } from '../../replication/repair/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 import { queueMode } from '../metadata/index.ts';
 import type { MetadataImage, Partition } from '../metadata/index.ts';
@@ -196,7 +196,7 @@ export class MoveVerifications implements MoveGate {
 
   /** A hole is no obstacle once it is certain that no leaving replica can fill any of it. */
   async #obstacle(job: Job): Promise<string | null> {
-    const { replicas } = job.verification;
+    const { replicas, group } = job.verification;
     const before = job.holes;
     job.holes = JSON.stringify(replicas.map(({ remaining }) => remaining?.holes));
     for (const { node, failure, remaining } of replicas) {
@@ -208,7 +208,7 @@ export class MoveVerifications implements MoveGate {
         if (remaining.error !== null) return `${repair}: ${remaining.error}`;
         if (unasked !== undefined) return `${repair}: node ${unasked} could not be asked for a copy`;
         // The attempt may have been interrupted, or have begun before the hole was found.
-        if (job.holes !== before || (await this.#mayHaveCopy(job, hole))) return repair;
+        if (job.holes !== before || (await mayFill(this.#ports.rpc, group, job.leaving, hole))) return repair;
       }
     }
     const hasHoles = replicas.some(({ remaining }) => (remaining?.holes.length ?? 0) > 0);
@@ -225,13 +225,5 @@ export class MoveVerifications implements MoveGate {
     if (furthest === undefined || furthest.names.length === 0 || staying.includes(furthest.node)) return null;
     const reason = `the queue index on node ${furthest.node} may have the last copy of schedule ${furthest.names[0]}`;
     return `\`flotilla partition recover ${topic} 0\`: ${reason}`;
-  }
-
-  async #mayHaveCopy({ verification: { group }, leaving }: Job, hole: OffsetRange): Promise<boolean> {
-    const donors = new Verification(this.#ports.rpc, group, leaving);
-    await donors.readRange(hole);
-    // A repair uncovers the intact batches inside their own holes.
-    await donors.finish(true);
-    return donors.replicas.some((donor) => donor.failure !== null || hasPartOf(donor, hole));
   }
 }

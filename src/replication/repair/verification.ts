@@ -174,12 +174,25 @@ export function isRepaired({ remaining }: VerifiedReplica, range: OffsetRange): 
   return remaining !== null && !remaining.holes.some((hole) => overlaps(hole, range));
 }
 
-/** Whether some offset of `range` is in the replica's log, and in none of the holes that `finish` left. */
-export function hasPartOf({ extent, remaining }: VerifiedReplica, range: OffsetRange): boolean {
-  if (extent === null) return false;
-  let at = Math.max(range.base, extent.base);
-  for (const { base, end } of remaining?.holes ?? []) if (base <= at) at = Math.max(at, end);
-  return at < Math.min(range.end, extent.end);
+/**
+ * Whether one of `nodes` has a batch of `hole`, can close it, or cannot be asked. A compaction gap beside their own damage does not
+ * count: it holds no record, and a repair may be unable to use it.
+ */
+export async function mayFill(
+  rpc: RpcClient,
+  group: GroupId,
+  nodes: readonly NodeId[],
+  hole: OffsetRange,
+): Promise<boolean> {
+  const [first, second] = [new Verification(rpc, group, nodes), new Verification(rpc, group, nodes)];
+  await first.readRange(hole);
+  // A repair uncovers the intact batches inside their own holes.
+  await first.finish(true);
+  const closes = (donor: VerifiedReplica): boolean =>
+    donor.extent !== null && donor.extent.base <= hole.base && hole.end <= donor.extent.end && isRepaired(donor, hole);
+  if (first.replicas.some((donor) => donor.failure !== null || closes(donor))) return true;
+  await second.readRange(hole);
+  return second.checkedBytes > 0 || second.replicas.some(({ failure }) => failure !== null);
 }
 
 function differ(one: Step | null, other: Step | null): boolean {
