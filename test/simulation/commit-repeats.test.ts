@@ -111,6 +111,26 @@ it('does not commit again for a session that a burst of others has evicted', asy
   expect(sessions.mayHaveForgotten(identity, now + 3_600_000)).toBe(false);
 });
 
+it('refuses a stalled attempt after its repeat has committed and its session is evicted', async () => {
+  const { cluster, run, attempt, commit, queues, expectReady } = await start(1);
+  await run(commit().then(() => Promise.all(queues.map((queue) => queue.purge()))));
+  expect(await run(attempt(1))).toBe('NONE');
+  await cluster.kill(1);
+  await cluster.start(1);
+  await cluster.pass(3000);
+  const asked = vi.spyOn(CommitSessions.prototype, 'mayCommit');
+  expect(await run(attempt(0))).toBe('REQUEST_TIMED_OUT');
+  const [sessions, [identity]] = [asked.mock.contexts[0], asked.mock.calls[0]];
+  const now = cluster.client().ports.clock.wallNow();
+  for (let number = 0; number < SESSIONS_MAX; number += 1)
+    for (const record of sessions.update({ ...identity, session: `s${number}` }, 'id', now)) sessions.apply(record);
+  expect(sessions.committedBy(identity)).toBeNull();
+  expect(await run(attempt(0))).toBe('REQUEST_TIMED_OUT');
+  await expectReady(1);
+  expect(await run(attempt(0, { sequence: 1 }))).toBe('NONE');
+  expect(await run(attempt(0, { session: 'repeat:s' }))).toBe('INVALID_REQUEST');
+});
+
 it.each([
   ['has grown', 6, (admin) => admin.createPartitions('q', 6)],
   ['was recreated smaller', 1, (admin, other) => admin.deleteTopic('q').then(() => other.queue('q'))],

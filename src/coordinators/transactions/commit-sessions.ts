@@ -2,7 +2,13 @@
  * The last commit of each client session, as records of `__transaction_state` (docs/internals/queue-transactions.md).
  * It reflects what is appended, which may not be committed yet. Needs feature level 5.
  */
-import { COMMIT_SESSION_KEY_TYPE, commitSessionKey, commitSessionValue, WireError } from '../../kafka-wire/index.ts';
+import {
+  COMMIT_FENCE_PREFIX,
+  COMMIT_SESSION_KEY_TYPE,
+  commitSessionKey,
+  commitSessionValue,
+  WireError,
+} from '../../kafka-wire/index.ts';
 import type { Decoded, WireCodec } from '../../kafka-wire/index.ts';
 import type { CommitIdentity } from '../../queue/service/index.ts';
 import { encode, int16, recordBytes } from '../log/index.ts';
@@ -25,9 +31,16 @@ interface Entry extends LastCommit {
 export const isSessionRecord = ({ key }: KeyValueRecord): boolean =>
   key.length >= 2 && int16(key) === COMMIT_SESSION_KEY_TYPE;
 
+const fenceOf = (identity: CommitIdentity): CommitIdentity => ({
+  ...identity,
+  session: COMMIT_FENCE_PREFIX + identity.session,
+});
+
 export class CommitSessions {
   readonly #codec: WireCodec;
   readonly #entries = new Map<string, Entry>();
+  /** Each session's last repeat. They have their own limit, so that ordinary commits evict nothing that fences a stalled attempt. */
+  readonly #fences = new Map<string, Entry>();
   #liveBytes = 0;
 
   constructor(codec: WireCodec) {
@@ -35,7 +48,7 @@ export class CommitSessions {
   }
 
   get size(): number {
-    return this.#entries.size;
+    return this.#entries.size + this.#fences.size;
   }
 
   get liveBytes(): number {
@@ -43,7 +56,7 @@ export class CommitSessions {
   }
 
   names(): string[] {
-    return [...this.#entries.keys()];
+    return [...this.#entries.keys(), ...this.#fences.keys()];
   }
 
   /** Returns why the record cannot be read, or null. */
@@ -54,9 +67,10 @@ export class CommitSessions {
       const { session } = this.#codec.decodeData(commitSessionKey, 0, key, 2);
       const last = value && this.#codec.decodeData(commitSessionValue, int16(value), value, 2);
       const bytes = last === null ? 0 : recordBytes(record);
-      this.#liveBytes += bytes - (this.#entries.get(session)?.bytes ?? 0);
-      this.#entries.delete(session);
-      if (last !== null) this.#entries.set(session, { ...last, bytes, isFresh: true });
+      const table = this.#tableOf(session);
+      this.#liveBytes += bytes - (table.get(session)?.bytes ?? 0);
+      table.delete(session);
+      if (last !== null) table.set(session, { ...last, bytes, isFresh: true });
       return null;
     } catch (error) {
       if (error instanceof WireError) return error.message;
@@ -65,7 +79,7 @@ export class CommitSessions {
   }
 
   record(session: string): KeyValueRecord | null {
-    const last = this.#entries.get(session);
+    const last = this.#tableOf(session).get(session);
     return last === undefined ? null : this.#encode(session, last);
   }
 
@@ -75,15 +89,30 @@ export class CommitSessions {
   }
 
   /** False if the commit has happened, or its client has gone on to a later attempt or commit. */
-  mayCommit({ session, sequence, attempt }: CommitIdentity): boolean {
-    const last = this.#entries.get(session);
+  mayCommit(identity: CommitIdentity): boolean {
+    return this.#isCurrent(identity) && this.#isCurrent(fenceOf(identity));
+  }
+
+  /** The records that refuse all attempts before this repeat, even once its session is evicted. */
+  fence(identity: CommitIdentity, wallNow: number): KeyValueRecord[] {
+    const fence = fenceOf(identity);
+    return this.#isCurrent(fence) ? this.update(fence, null, wallNow) : [];
+  }
+
+  #tableOf(session: string): Map<string, Entry> {
+    return session.startsWith(COMMIT_FENCE_PREFIX) ? this.#fences : this.#entries;
+  }
+
+  #isCurrent({ session, sequence, attempt }: CommitIdentity): boolean {
+    const last = this.#tableOf(session).get(session);
     if (last === undefined || sequence > last.sequence) return true;
     return sequence === last.sequence && last.committedBy === null && attempt >= last.attempt;
   }
 
   /** Whether the session may have been evicted so recently that its client still repeats a commit. */
   mayHaveForgotten({ session }: CommitIdentity, wallNow: number): boolean {
-    return this.size >= SESSIONS_MAX && !this.#entries.has(session) && this.#oldest().updatedAt + RECENT_MS > wallNow;
+    const table = this.#entries;
+    return table.size >= SESSIONS_MAX && !table.has(session) && this.#oldest(table).updatedAt + RECENT_MS > wallNow;
   }
 
   /** The records that make this attempt the session's last. */
@@ -93,18 +122,19 @@ export class CommitSessions {
     wallNow: number,
   ): KeyValueRecord[] {
     const record = this.#encode(session, { sequence, attempt, committedBy, updatedAt: Math.floor(wallNow) });
-    if (this.size < SESSIONS_MAX || this.#entries.has(session)) return [record];
-    return [this.#encode(this.#oldest().session, null), record];
+    const table = this.#tableOf(session);
+    if (table.size < SESSIONS_MAX || table.has(session)) return [record];
+    return [this.#encode(this.#oldest(table).session, null), record];
   }
 
   onLoaded(): void {
-    for (const entry of this.#entries.values()) entry.isFresh = false;
+    for (const entry of [...this.#entries.values(), ...this.#fences.values()]) entry.isFresh = false;
   }
 
   /** The tombstones of one expiry scan. A fresh session survives it, in case the clock has just jumped. */
   scan(wallNow: number): KeyValueRecord[] {
     const tombstones: KeyValueRecord[] = [];
-    for (const [session, entry] of this.#entries) {
+    for (const [session, entry] of [...this.#entries, ...this.#fences]) {
       if (!entry.isFresh && entry.updatedAt + KEPT_MS <= wallNow) tombstones.push(this.#encode(session, null));
       entry.isFresh = false;
     }
@@ -112,10 +142,9 @@ export class CommitSessions {
   }
 
   /** By time, because a rewrite of the log puts old sessions behind new ones. */
-  #oldest(): { readonly session: string; readonly updatedAt: number } {
+  #oldest(table: ReadonlyMap<string, Entry>): { readonly session: string; readonly updatedAt: number } {
     let oldest = { session: '', updatedAt: Infinity };
-    for (const [session, { updatedAt }] of this.#entries)
-      if (updatedAt < oldest.updatedAt) oldest = { session, updatedAt };
+    for (const [session, { updatedAt }] of table) if (updatedAt < oldest.updatedAt) oldest = { session, updatedAt };
     return oldest;
   }
 

@@ -95,7 +95,10 @@ export async function resolvePooled(
   if (sessions.mayHaveForgotten(identity, wallNow)) return FORGOTTEN;
   const committedBy = sessions.committedBy(identity);
   if (committedBy === null && !sessions.mayCommit(identity)) return SUPERSEDED;
-  const error = await partition.writeSessions(sessions.update(identity, committedBy, wallNow));
+  const error = await partition.writeSessions([
+    ...sessions.update(identity, committedBy, wallNow),
+    ...sessions.fence(identity, wallNow),
+  ]);
   if (error !== 0) return coordinatorError(error);
   const isCommitted = committedBy !== null;
   return ok({ isCommitted, isMarked: !isCommitted || (await partition.untilMarked(committedBy)), next: null });

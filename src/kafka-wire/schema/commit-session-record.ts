@@ -24,3 +24,6 @@ export const commitSessionValue = {
     updatedAt: 'int64',
   },
 } as const satisfies DataSchema;
+
+/** Before a session's name in the key of its last repeat. No client's session may start with it. */
+export const COMMIT_FENCE_PREFIX = 'repeat:';

@@ -1,9 +1,15 @@
 /** QueueCommit: sends and acknowledgements that take effect together. */
 import { IMPORTED_PRODUCER_MIN } from '../../../../../storage/batch/index.ts';
-import { API_TABLE, errorCode, partitionOfKey, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
+import {
+  API_TABLE,
+  COMMIT_FENCE_PREFIX,
+  errorCode,
+  partitionOfKey,
+  QUEUE_LIMITS,
+} from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
 import { partitionKey, REPORT_LIMITS } from '../../../../message/index.ts';
-import { aborted } from '../../../../queue/service/index.ts';
+import { aborted, queueError } from '../../../../queue/service/index.ts';
 import type { CommitIdentity, Consumer, QueueError, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler, RequestContext } from '../../server/index.ts';
@@ -23,6 +29,8 @@ function identityOf({ session, sequence, attempt, isRepeat, producerId, coordina
 }
 
 function invalidIdentity({ session, sequence, attempt, producerId, coordinator }: Request): QueueError | null {
+  if (session.startsWith(COMMIT_FENCE_PREFIX))
+    return queueError('invalid', `a session must not start with '${COMMIT_FENCE_PREFIX}'`);
   return (
     outOfRange('the length of the session', session.length, 0, SESSION_LENGTH_MAX) ??
     outOfRange('sequence', sequence, 0, 32_766) ??
