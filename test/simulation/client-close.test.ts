@@ -173,3 +173,18 @@ it.each([
     await cluster.startAll();
   }),
 );
+
+it.each([2, 3])('tells a worker of a queue with fewer than its %i required in-sync replicas', (replicationFactor) =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const config = { 'min.insync.replicas': String(replicationFactor) };
+    const queue = await run(client.queue('q', { replicationFactor, config }));
+    const [told, handled]: [string[], string[]] = [[], []];
+    await run(queue.send('job', { delay: '10s' }));
+    cluster.kill(cluster.record('q', 0).replicas.find((node) => node !== cluster.leader('q', 0)));
+    queue.work((job) => void handled.push(job.text()), { onError: ({ message }) => told.push(message) });
+    await cluster.run(70_000);
+    expect([handled, told]).toEqual([[], [expect.stringContaining(`min.insync.replicas=${replicationFactor}`)]]);
+    await cluster.startAll();
+    await cluster.until(() => handled.length > 0, 60_000, 'the job has run');
+  }),
+);

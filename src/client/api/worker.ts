@@ -177,7 +177,7 @@ export class QueueWorker extends BackgroundTask {
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
       isConfigured = true;
       if (this.#session !== null) leaders.runIfDue(this.#session.node);
-      await this.kafka.retry(() => this.#poll()).catch(failIfDeleted);
+      await this.kafka.retry(() => this.#poll(leaders)).catch(failIfDeleted);
     });
     await this.untilStopping(polling);
     if (this.#crash !== null && this.#now() - this.#crash.at > CRASH_MS) this.#crash = null;
@@ -260,7 +260,7 @@ export class QueueWorker extends BackgroundTask {
     return this.kafka.ports.clock.now();
   }
 
-  async #poll(): Promise<void> {
+  async #poll(leaders: LeaderCheck): Promise<void> {
     const adaptive = this.#prefetch.current(this.#now(), this.#settler.roundTripMs);
     const { source, prefetch = adaptive, lockMs } = this.#plan;
     if (this.stopping) return;
@@ -285,10 +285,11 @@ export class QueueWorker extends BackgroundTask {
         // A response brings what the node has locked since it answered the previous poll.
         const lockedSince = Math.min(this.#polledAt, this.#now());
         this.#polledAt = this.#now();
-        const { messages, revoked } = await pollMessages(session.poller, session.node, source, request);
+        const { messages, revoked, errorMessage } = await pollMessages(session.poller, session.node, source, request);
         // The node returns these, since the session was dropped without them.
         if (this.#session !== session) return;
         session.received += messages.length;
+        if (messages.length === 0) leaders.shortage = errorMessage;
         this.#accept(messages, Math.max(0, this.pacer.activeAt - lockedSince));
         if (revoked.length > 0) this.#revoke(revoked);
         // After an empty response the node has nothing on its way here that could overtake what is returned.

@@ -1,4 +1,4 @@
-/** Reports a queue that stays without a leader or a majority. To a worker's polls it looks empty. */
+/** Reports a queue that stays without a leader, a majority or enough in-sync replicas. To a worker's polls it looks empty. */
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import { ClientError } from '../client-error.ts';
 import { DESCRIBE_NODE } from '../first-node.ts';
@@ -8,6 +8,8 @@ import { QueueAdmin } from './queue-admin.ts';
 const INTERVAL_MS = 30_000;
 
 export class LeaderCheck {
+  /** What the node gave as the reason for the last empty poll, since the last check. */
+  shortage: string | null = null;
   readonly #kafka: KafkaClient;
   readonly #topic: string;
   readonly #onOutage: (error: ClientError) => void;
@@ -36,6 +38,7 @@ export class LeaderCheck {
     if (problem !== null && problem === this.#lastProblem)
       this.#onOutage(new ClientError('timeout', `jobs of ${this.#topic} may be waiting: ${problem}`));
     this.#lastProblem = problem;
+    this.shortage = null;
   }
 
   async #problem(node: number): Promise<string | null> {
@@ -45,6 +48,7 @@ export class LeaderCheck {
     const partitions = (await kafka.refresh([topic])).topics.get(topic)?.partitions ?? [];
     const offline = partitions.find(({ leader }) => leader === null);
     if (offline !== undefined) return `partition ${offline.index} has no leader`;
+    if (this.shortage !== null) return this.shortage;
     // The metadata keeps naming the last leader of a quorum partition.
     const weak = partitions.find(({ isr, replicas }) => 2 * isr.length <= replicas.length);
     return weak !== undefined && (await this.#isUnresponsive()) ? `partition ${weak.index} has no majority` : null;

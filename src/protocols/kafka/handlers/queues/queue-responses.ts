@@ -1,4 +1,5 @@
 /** What the queue handlers share: the subscription that a request names, errors as Kafka codes, and response size. */
+import { minInsyncReplicas } from '../../../../cluster/metadata/index.ts';
 import { errorCode, messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../../kafka-wire/index.ts';
 import type { NodeOperations } from '../../../../queue/operations/index.ts';
@@ -72,4 +73,19 @@ export function countThatFits(broker: QueueBroker, messages: readonly StoredMess
   let left = Math.min(maxBytes, QUEUE_LIMITS.bytes, broker.responseBytesLeft());
   const over = messages.findIndex((message) => (left -= messageBytes(message)) < 0);
   return over < 0 ? messages.length : Math.max(1, over);
+}
+
+/** Why a poll may be empty although jobs are ready: no acquisition commits. It is no error, since other partitions may be served. */
+export function replicaShortage(broker: QueueBroker, name: string): string | null {
+  const image = broker.image();
+  const topic = image.topicsByName.get(name);
+  if (topic === undefined) return null;
+  for (const partition of topic.partitions) {
+    const { replication, isr, replicas, index } = partition;
+    if (replication !== 'isr' || isr.length === replicas.length) continue;
+    const required = minInsyncReplicas(image, topic, partition);
+    if (isr.length < required)
+      return `partition ${index} has fewer in-sync replicas than min.insync.replicas=${required}`;
+  }
+  return null;
 }

@@ -13,7 +13,7 @@ import { commitHandler } from './commit.ts';
 import { ConsumerSession } from './consumer-session.ts';
 import type { Polled } from './consumer-session.ts';
 import { checkedReport, reportSupport } from './job-reports.ts';
-import { countThatFits, NO_ERROR, outOfRange, RETURN, sourceOf, statusOf } from './queue-responses.ts';
+import { countThatFits, NO_ERROR, outOfRange, replicaShortage, RETURN, sourceOf, statusOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
 type ReceiveRequest = Decoded<typeof API_TABLE.queueReceive.schema.request>;
@@ -199,7 +199,8 @@ export function receiveAndSettleHandlers(broker: QueueBroker): readonly ApiHandl
     apiHandler(API_TABLE.queueReceive, async (request, context) => {
       const received = broker.serving.queueRefusal ?? (await consumers.receive(request, context));
       if (received.kind === 'error') return respond({ ...statusOf(broker, request.topic, received), messages: [] });
-      return respond({ errorCode: 0, reports: reportSupport(broker, request), ...received.value });
+      const errorMessage = received.value.messages.length === 0 ? replicaShortage(broker, request.topic) : null;
+      return respond({ errorCode: 0, errorMessage, reports: reportSupport(broker, request), ...received.value });
     }),
     apiHandler(API_TABLE.queueSettle, async (request, context) => respond(await consumers.settle(request, context)), {
       pipelined: true,
