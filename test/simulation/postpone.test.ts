@@ -108,3 +108,20 @@ it.each([
     expect(order).toBe('ababab');
   }),
 );
+
+it.each([
+  [Infinity, 'abab'],
+  [5, 'aaaa'],
+])('orders received jobs that are retried at once, with %d attempts', (maxAttempts, expected) =>
+  withClient({}, async ({ client, run }) => {
+    const queue = await run(client.queue('q', { maxAttempts }));
+    await run([...'ab'].map((name) => queue.send(name)));
+    let order = '';
+    while (order.length < 4) {
+      const [job] = await run(queue.receive());
+      order += job.text();
+      await run(job.retry({ delay: 0 }));
+    }
+    expect(order).toBe(expected);
+  }),
+);

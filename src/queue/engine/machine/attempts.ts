@@ -6,7 +6,7 @@
  * leave it one attempt is a *suspect*: it is delivered alone, and dead-lettered if its consumer is lost again.
  */
 import { backoffSteps } from '../../../message/index.ts';
-import { isWorker } from './holders.ts';
+import { isMobile } from './holders.ts';
 import { unpackBackoff } from './packed-backoff.ts';
 import { hashOf } from './run.ts';
 import type { Run } from './run.ts';
@@ -42,9 +42,9 @@ export function countDelivery(
   return (ending === 'failed' ? used - run.interruptions : used) >= deliveryLimit ? 'exhausted' : 'failed';
 }
 
-/** Whether a worker retries a job without a delivery limit. Even without a delay it must yield, or no other job would ever run. */
+/** Whether `work` or `receive` retries a job without a delivery limit. Even without a delay it must yield, or no other job would run. */
 export function retriesForEver(run: Run, policy: SubscriptionPolicy, cause: Cause): boolean {
-  return cause === 'released' && isWorker(run.owner) && (run.attemptsMax || policy.deliveryLimit) === null;
+  return cause === 'released' && isMobile(run.owner) && (run.attemptsMax || policy.deliveryLimit) === null;
 }
 
 /** The jitter of {@link lostDelay}. It separates a message that crashes its consumer from those that were held with it. */

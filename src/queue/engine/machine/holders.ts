@@ -40,6 +40,10 @@ export function ownerOf(holder: string): number {
   return -(Number(key) * KEY_UNIT + ((hash % FIELD ** 2) * FIELD + Number(field)) * FIELD + WORKER);
 }
 
+export function isMobile(owner: number): boolean {
+  return owner < 0;
+}
+
 export function isWorker(owner: number): boolean {
   return owner < 0 && -owner % FIELD === WORKER;
 }
