@@ -215,3 +215,23 @@ it.each([
     expect(counts.value).toMatchObject([{ finished: { acked: 2, forwarded: 1 } }]);
   }),
 );
+
+it('a message that crashes its push consumer ends as a dead letter, despite clean terminations in between', () =>
+  story({}, async ({ stage, cluster, connect, configure }) => {
+    await stage.topic('t', SUBSCRIPTIONS);
+    await configure({ 'queue.delivery.limit': '3' });
+    const operator = await connect();
+    await operator.send('poison');
+    for (const isClean of [true, false, true, false, true, false]) {
+      const client = await connect();
+      expect(await client.receive({ autoRenew: true })).toHaveLength(1);
+      if (isClean) await client.call('NotifyClientTermination', { group });
+      client.connection.destroy();
+      await cluster.run(1000);
+    }
+    const letters = await operator.receive({
+      group: { name: 'operator' },
+      messageQueue: { topic: { name: '%DLQ%g' } },
+    });
+    expect([shown(letters), await operator.receive()]).toEqual([['poison#1'], []]);
+  }));

@@ -5,6 +5,11 @@ import { sleep } from '../../../src/platform/ports/index.ts';
 import { counter, SimMachines } from './sim-machines.ts';
 
 const never = () => new Promise(() => undefined);
+const outcomeOf = (call) =>
+  call.then(
+    () => 'resolved',
+    ({ code }) => code,
+  );
 const second = (hooks) => ({ ...counter, minVersion: 1, version: 2, migrate: (state) => state, ...hooks });
 const failing = second({
   migrate(state) {
@@ -39,10 +44,14 @@ describe('a migration', () => {
 
   it.each(['timeout', 'kill'])('that hangs holds the others up only until a %s', async (end) => {
     const nodes = await new SimMachines('hangs').startAll(second({ migrate: never }));
-    void nodes.logs[1].upgrade(2, { timeoutMs: end === 'kill' ? 100_000 : 2000 }).catch(() => null);
+    const outcomes = [];
+    void outcomeOf(nodes.logs[1].upgrade(2, { timeoutMs: end === 'kill' ? 100_000 : 2000 })).then((each) =>
+      outcomes.push(each),
+    );
     await nodes.world.runFor(1000);
     if (end === 'kill') nodes.machine(1).kill();
     expect(await nodes.submit(2, 1)).toBe(1);
+    expect(outcomes).toEqual(end === 'kill' ? [] : ['timeout']);
   });
 
   it('that leaves a state which dispose refuses stops none of the nodes that try it', async () => {
@@ -61,7 +70,8 @@ describe('a migration', () => {
     );
     const machine = second({ migrate, queries: { total: ({ total }) => total } });
     const { 1: log } = (await nodes.startAll(machine)).logs;
-    const beginTrial = () => (log.upgrade().catch(() => null), nodes.world.runFor(500));
+    const outcomes = [];
+    const beginTrial = () => (outcomeOf(log.upgrade()).then((each) => outcomes.push(each)), nodes.world.runFor(500));
     await nodes.submit(1, 1);
     const { hash } = await nodes.run(log.snapshot());
     await beginTrial();
@@ -70,6 +80,7 @@ describe('a migration', () => {
     await beginTrial();
     nodes.machine(1).kill();
     await nodes.start(1, machine);
+    expect(outcomes).toEqual(['refused']);
     expect(await nodes.totals()).toEqual([1, 1, 1]);
   });
 
@@ -172,9 +183,10 @@ describe('after a rollback, a node', () => {
 
 it.each(['apply', 'capture', 'hash', 'dispose'])('close keeps its time limit when %s hangs', async (hook) => {
   const nodes = await new SimMachines('close', 1).startAll({ ...counter, [hook]: never }, { closeTimeoutMs: 500 });
-  void nodes.logs[1].submit(1).catch(() => null);
+  const submitted = outcomeOf(nodes.logs[1].submit(1));
   await nodes.world.runFor(200);
   const start = nodes.world.now();
   await nodes.deploy(1, counter);
   expect(nodes.world.now() - start).toBeLessThan(2000);
+  expect(await nodes.run(submitted)).toBe(hook === 'apply' ? 'closed' : 'resolved');
 });
