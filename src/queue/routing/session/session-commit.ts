@@ -11,6 +11,7 @@ import type { OwnerParts } from '../parts.ts';
 import { routingError } from '../result.ts';
 import type { RoutingError, RoutingResult } from '../result.ts';
 import { NO_CONTROLLER } from '../table/table-lease.ts';
+import { dropDuplicates } from './commit-duplicates.ts';
 
 type Routed = 'routed' | 'unroutable';
 type Outcome = CommitResult<readonly Routed[]>;
@@ -94,19 +95,26 @@ export class SessionCommit {
   }
 
   async #store(plan: CommitPlan): Promise<Outcome | null> {
-    const { context, publisher, vhost } = this.#parts;
+    const { publisher, vhost } = this.#parts;
     for (const { message, route } of this.#sends) {
       const held = route.holders.length === 0 ? null : refuseHeld(this.#parts, vhost, route, message);
       const refusal = held === null ? publisher.plan(plan, vhost, route, message) : await held;
       if (refusal !== null) return aborted(this.#session.withoutHiddenNames(route, refusal));
     }
     const full = await publisher.refuseTemporary(this.#sends);
-    const result = full === null ? await context.queues.committer.commit(plan) : aborted(full);
+    const result = full === null ? await this.#commit(plan) : aborted(full);
     if (result.kind === 'ok') return null;
     let error: RoutingError = result;
     for (const route of new Set(this.#sends.map((send) => send.route)))
       if (error.code !== 'stale') error = this.#session.withoutHiddenNames(route, error);
     return { ...error, outcome: result.outcome };
+  }
+
+  async #commit(plan: CommitPlan): Promise<CommitResult<null>> {
+    const { context } = this.#parts;
+    const result = await context.queues.committer.commit(plan);
+    const isFull = result.kind === 'error' && result.code === 'full' && result.outcome === 'aborted';
+    return isFull && (await dropDuplicates(context, plan)) ? context.queues.committer.commit(plan) : result;
   }
 
   /** A queue that has ended meanwhile refuses nothing. */

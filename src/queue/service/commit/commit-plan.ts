@@ -17,6 +17,8 @@ const TOO_MANY = queueError('too-large', `a transaction stores at most ${COPIES_
 /** The copies of a message share one. */
 export interface PlannedRecord extends NewRecord {
   readonly bytes: number;
+  /** Rises in the order of the sends. */
+  readonly sendOrder: number;
 }
 
 export interface PlannedBatch {
@@ -55,7 +57,7 @@ export class CommitPlan {
 
   record(message: NewMessage, timestamp = this.time): PlannedRecord {
     const { key = null, value, headers = [] } = message;
-    return { key, value, headers, timestamp, bytes: sizeOf(message) };
+    return { key, value, headers, timestamp, bytes: sizeOf(message), sendOrder: this.#copies };
   }
 
   /** Returns the batch that now ends with the record. */
@@ -93,6 +95,19 @@ export class CommitPlan {
     if (run?.settlement === settlement) run.receipts.push(receipt);
     else runs.push({ settlement, receipts: [receipt] });
     return null;
+  }
+
+  /** Leaves out these of a part's sends, and the part if nothing else is left of it. */
+  drop(part: PlannedPart, dropped: ReadonlySet<PlannedRecord>): void {
+    for (const batch of part.batches.splice(0)) {
+      const records = batch.records.filter((record) => !dropped.has(record));
+      const bytes = records.reduce((sum, record) => sum + record.bytes, 0);
+      this.bytes -= batch.bytes - bytes;
+      if (records.length > 0) part.batches.push({ ...batch, records, bytes, base: -1 });
+    }
+    if (part.batches.length + part.settlements.size > 0) return;
+    this.parts.splice(this.parts.indexOf(part), 1);
+    this.#parts.get(part.participant.topicId)?.delete(part.participant.index);
   }
 
   #part(topicId: string, topic: string, index: number): PlannedPart {
