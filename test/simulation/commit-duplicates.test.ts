@@ -1,4 +1,4 @@
-/** The duplicates in an adapter's commit need no room. STOMP stands for AMQP and OpenWire, which share its session. */
+/** The duplicates in a commit need no room. STOMP stands for AMQP and OpenWire, which share its session. */
 import { expect, it } from 'vitest';
 import { withClient } from './job-rig.ts';
 import { frameOf, responses, send, serve, subscribe } from './stomp-rig.ts';
@@ -39,3 +39,34 @@ it('keeps the next step of a job that the commit acknowledges', () =>
     expect(await commit(stomp, [frameOf('ACK', { ...TX, id: ack }), ...sends])).toBe('RECEIPT c');
     expect((await run(queue.peek())).map((job) => job.text())).toEqual(['x2', 'y']);
   }));
+
+it('drops the duplicate job of `atomically` for a user who may only write', () =>
+  withClient(
+    { settings: ['authorizer=true', 'allow.everyone.if.no.acl.found=true'] },
+    async ({ cluster, client, run, drain }) => {
+      const queue = await run(client.queue('q', { maxLength: 2 }));
+      const sendAll = (ids) =>
+        run(client.atomically((tx) => [...ids].forEach((jobId) => tx.send(queue, jobId, { jobId }))));
+      await sendAll('f');
+      await drain(queue);
+      const acl = {
+        resourceType: 'topic',
+        name: 'q',
+        pattern: 'literal',
+        principal: 'User:*',
+        host: '*',
+        operation: 'write',
+        permission: 'allow',
+      };
+      await run(
+        cluster
+          .node(1)
+          .node.commands()
+          .submit({ kind: 'create-acls', acls: [acl] }, 5000),
+      );
+      await expect(run(queue.peek())).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' });
+      await sendAll('x');
+      await sendAll('xy');
+      await expect(sendAll('f')).rejects.toMatchObject({ code: 'POLICY_VIOLATION' });
+    },
+  ));

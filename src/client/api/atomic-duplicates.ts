@@ -25,9 +25,9 @@ export function withoutRepeatedIds(sends: readonly DraftSend[]): readonly DraftS
 }
 
 /** False also if the cluster does not tell, as below feature level 5. The refusal of the commit then stands. */
-async function isDuplicate(kafka: KafkaClient, topic: string, dedupeId: string): Promise<boolean> {
+async function isDuplicate(kafka: KafkaClient, topic: string, dedupeId: string, isJobId?: true): Promise<boolean> {
   try {
-    return await kafka.within(queueOperation<boolean>(kafka, 'isDuplicate', { topic }, { dedupeId }));
+    return await kafka.within(queueOperation<boolean>(kafka, 'isDuplicate', { topic }, { dedupeId, isJobId }));
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     return false;
@@ -43,12 +43,16 @@ export async function withoutHeldIds(
   const freed = new Set(
     acks.map(({ source: { topic }, receipt: { partition, offset } }) => messageId({ topic, partition, offset })),
   );
+  const sources = new Set(acks.map(({ source }) => source.topic));
   const isHeld = async ({ record: { topic, headers = [] }, isQueue }: DraftSend): Promise<boolean> => {
     if (!isQueue || headers.some(({ key }) => key === HEADERS.debounce)) return false;
     const dedupeId = headerText(headers, HEADERS.dedupeId);
     if (dedupeId !== null) return isDuplicate(kafka, topic, dedupeId);
     const jobId = headerText(headers, HEADERS.jobId);
-    const holder = jobId === null ? null : await jobHolding(kafka, topic, jobId);
+    if (jobId === null) return false;
+    // This needs no permission to read, but does not say which job has the id.
+    if (!sources.has(topic) && (await isDuplicate(kafka, topic, jobId, true))) return true;
+    const holder = await jobHolding(kafka, topic, jobId);
     return holder !== null && !freed.has(messageId(holder));
   };
   const held: boolean[] = [];

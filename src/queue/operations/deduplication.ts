@@ -13,6 +13,7 @@ import type {
   JobStage,
   KnownDuplicates,
 } from '../engine/dedupe/index.ts';
+import { QUEUE_GROUP } from '../engine/index.ts';
 import { LEADERSHIP_LOST, notWithin, ok, queueError } from '../service/index.ts';
 import type { LeaderCall, MessageId, Result } from '../service/index.ts';
 import type { Operation, OperationContext } from './operation.ts';
@@ -27,6 +28,7 @@ export interface SentRange {
 const RANGE_MAX = 10_000;
 const VERDICT_WAIT_MS = 5000;
 const WARN_EVERY_MS = 60_000;
+const HOLDS_ID: readonly string[] = ['delayed', 'ready', 'acquired', 'buried'];
 
 export class Deduplication {
   readonly #context: OperationContext;
@@ -64,6 +66,16 @@ export class Deduplication {
     const found = await this.#findJob({ topicId, partition: 0 }, jobId);
     if (found.kind === 'error') return found;
     return found.value.job === null ? ok(null) : this.#onceDecided(topicId, found.value.job);
+  }
+
+  async isHeld(topicId: string, jobId: string): Promise<Result<boolean>> {
+    const holder = await this.findJob(topicId, jobId);
+    if (holder.kind === 'error') return holder;
+    if (holder.value === null) return ok(false);
+    const { partition, offset } = holder.value;
+    const query = { group: QUEUE_GROUP, offsets: [offset], waitMs: null };
+    const found = await this.#context.queues.calls.jobs({ topicId, partition }, query);
+    return found.kind === 'error' ? found : ok(found.value.jobs.some(({ state }) => HOLDS_ID.includes(state)));
   }
 
   /** A job cannot be cancelled before its verdict. */
@@ -136,8 +148,8 @@ export const duplicates: Operation<SentRange, KnownDuplicates, Deduplication> = 
 };
 
 /** Whether a message with this id would be dropped now. A writer learns the same by sending it. */
-export const isDuplicate: Operation<{ readonly dedupeId: string }, boolean, Deduplication> = {
-  fields: { dedupeId: (value) => typeof value === 'string' },
+export const isDuplicate: Operation<{ readonly dedupeId: string; readonly isJobId?: true }, boolean, Deduplication> = {
+  fields: { dedupeId: (value) => typeof value === 'string', isJobId: (value) => value === undefined || value === true },
   permission: { topic: 'write' },
   check({ topic }, { dedupeId }) {
     if (queueMode(topic) === null) return queueError('conflict', `topic ${topic.name} is not a queue`);
@@ -146,7 +158,8 @@ export const isDuplicate: Operation<{ readonly dedupeId: string }, boolean, Dedu
   },
   level: { min: FeatureLevel.V5, needs: 'looking up a deduplication id needs' },
   service: Deduplication,
-  run: ({ topic }, { dedupeId }, service) => service.isUsed(topic.id, dedupeId),
+  run: ({ topic }, { dedupeId, isJobId }, service) =>
+    isJobId ? service.isHeld(topic.id, dedupeId) : service.isUsed(topic.id, dedupeId),
   audit: null,
 };
 

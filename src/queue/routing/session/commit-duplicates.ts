@@ -10,7 +10,6 @@ import type { RoutingContext } from '../context.ts';
 const LOOKUPS_MAX = 256;
 /** No lookup starts later, so that a large commit or a missing leader does not hold up the refusal. */
 const LOOKUPS_MS = 5000;
-const HOLDS_ID: readonly string[] = ['delayed', 'ready', 'acquired', 'buried'];
 
 type Parts = Readonly<CommitPlan['parts']>;
 
@@ -40,8 +39,8 @@ async function isTaken(operations: Operations, topic: string, parts: Parts, { he
   const { partition, offset } = holder.value;
   const settled = parts.find(({ participant }) => participant.index === partition)?.settlements.get(QUEUE_GROUP) ?? [];
   if (settled.some(({ receipts }) => receipts.some((receipt) => receipt.offset === offset))) return false;
-  const found = await operations.run('jobs', { topic }, { partition, offsets: [offset], waitMs: null });
-  return found.kind === 'ok' && found.value.jobs.some(({ state }) => HOLDS_ID.includes(state));
+  const held = await operations.run('isDuplicate', { topic }, { dedupeId: id, isJobId: true });
+  return held.kind === 'ok' && held.value;
 }
 
 async function duplicatesIn(
