@@ -1,4 +1,5 @@
 /** The faults of the `lasting` profile: those that real hosts get too, and those of racks, of all clocks, and that come and go. */
+import { present } from '../../raft/index.ts';
 import type { Deed } from '../schedule/index.ts';
 import { bothWays, DISK_MS, dropLarge, LASTING_FAULTS, LINK_MS, ofLink, slowSync } from './faults.ts';
 import type { LastingFault } from './faults.ts';
@@ -21,6 +22,7 @@ export interface SimulatedFault extends LastingFault {
 export const SHARED_RACK: readonly number[] = [1, 4, 5];
 export const rackOf = (node: number): number => (node <= 3 ? node : 1);
 
+const ISOLATIONS = ['cut-from-peers', 'cut-inbound', 'cut-outbound', 'refused-by-peers', 'refused-outbound'] as const;
 const HOUR_MS = 3_600_000;
 const STUTTER_MS = 45_000;
 /** Three that reveal the fault, and one after each backoff that ends in the run. */
@@ -80,6 +82,15 @@ export const SIMULATED_FAULTS = {
     deeds: () => SHARED_RACK.flatMap((node) => [2, 3].flatMap((other) => bothWays(node, other).map(dropLarge))),
     servedAfterMs: LINK_MS,
     named: () => /node 1 .* link/,
+    needsRacks: true,
+  },
+  'rack-cut': {
+    deeds(target) {
+      const { deeds } = LASTING_FAULTS[present(ISOLATIONS[target.random.below(ISOLATIONS.length)], 'a fault')];
+      return SHARED_RACK.flatMap((victim) => deeds({ ...target, victim, others: [2, 3] }));
+    },
+    servedAfterMs: LINK_MS,
+    named: () => /fenced nodes: [145], [145], [145]/,
     needsRacks: true,
   },
   sleep: ofSteps([8, 8, 60]),

@@ -15,6 +15,8 @@ export class ClientWork {
   finished = 0;
   /** The partitions of its last fetch or coordinator lookup, or those for which it was given no leader. */
   reads = NONE;
+  /** The ids of the topics whose leaders it last asked for. */
+  lookedUp: readonly string[] | 'all' | null = null;
   /**
    * It got an error that clients retry on the same node, so it waits although each request finishes.
    * Null while the node has a controller: sessions need not look.

@@ -39,6 +39,7 @@ it.each([
   ['refused-outbound', 1, ['beanstalk']],
   ['large-frames-in', 0, ['amqp']],
   ['large-frames-out', 0, ['http']],
+  ['rack-cut', 0, ['kafka', 'beanstalk']],
   ['slow-disk', 0, ['stomp']],
   ['stuttering-disk', 1, ['kafka']],
   ['stuttering-link', 1, ['kafka']],

@@ -31,7 +31,9 @@ interface Watched {
 function isBlocked({ self, silent, metadata }: Reach, { leader, replication, replicas, isr }: Partition): boolean {
   if (metadata === 'outdated') return replicas.length > 1 || leader !== self;
   if (leader === null) return metadata === 'frozen';
-  if (leader !== self) return silent.includes(leader);
+  if (silent.includes(leader)) return true;
+  // Without a controller, a leader that this node reaches is cut off with it, as in one machine or zone.
+  if (leader !== self && metadata === 'current') return false;
   if (replication === 'quorum') return 2 * replicas.filter((node) => silent.includes(node)).length >= replicas.length;
   // A controller that this node cannot reach may have appointed any of them.
   return metadata === 'frozen' && isr.some((node) => silent.includes(node));
@@ -54,6 +56,23 @@ function isStarved(reach: Reach, { topic, unacknowledged }: ConsumerInfo): boole
   return unacknowledged > 0 ? !blocked.includes(false) : blocked.includes(true);
 }
 
+/** The topics for which this node sends clients to a peer that is as stuck as itself. */
+function misleadingTopics(reach: Reach): ReadonlySet<string> {
+  const { self, silent, image } = reach;
+  const misleads = (partition: Partition): boolean =>
+    partition.leader !== null &&
+    partition.leader !== self &&
+    !silent.includes(partition.leader) &&
+    isBlocked(reach, partition);
+  return new Set([...image.topicsById].flatMap(([id, { partitions }]) => (partitions.some(misleads) ? [id] : [])));
+}
+
+/** That peer closes its own connection, but a client then asks on any open one where to go. */
+function isMisled({ work: { lookedUp, reads } }: ConnectionInfo, misleading: ReadonlySet<string>): boolean {
+  if (lookedUp === null || reads.length > 0) return false;
+  return lookedUp === 'all' ? misleading.size > 0 : lookedUp.some((id) => misleading.has(id));
+}
+
 /** One for each period of trouble. */
 export class StuckClients {
   /** Null: it has been closed. */
@@ -61,7 +80,8 @@ export class StuckClients {
 
   /** Returns how many it closed. */
   tick(reach: Reach, connections: readonly ConnectionInfo[]): number {
-    const stuck = connections.filter((connection) => this.#isStuck(reach, connection));
+    const misleading = misleadingTopics(reach);
+    const stuck = connections.filter((connection) => this.#isStuck(reach, misleading, connection));
     for (const connection of stuck) {
       this.#watched.set(connection, null);
       connection.close(STUCK);
@@ -73,7 +93,7 @@ export class StuckClients {
     for (const { work } of connections) work.isRefused = null;
   }
 
-  #isStuck(reach: Reach, connection: ConnectionInfo): boolean {
+  #isStuck(reach: Reach, misleading: ReadonlySet<string>, connection: ConnectionInfo): boolean {
     const { work, delivered } = connection;
     const seen = this.#watched.get(connection);
     if (seen === undefined)
@@ -86,9 +106,11 @@ export class StuckClients {
       });
     work.isRefused = reach.metadata === 'current' ? null : (work.isRefused ?? false);
     if (seen == null) return false;
+    const waits =
+      readsBlocked(reach, connection) || (work.started === seen.started && isMisled(connection, misleading));
     if (work.finished < seen.started) seen.unfinishedTicks += 1;
     else [seen.started, seen.unfinishedTicks] = [work.started, 0];
-    seen.idleTicks = delivered === seen.delivered && readsBlocked(reach, connection) ? seen.idleTicks + 1 : 0;
+    seen.idleTicks = delivered === seen.delivered && waits ? seen.idleTicks + 1 : 0;
     seen.delivered = delivered;
     seen.refusedTicks = work.isRefused === true ? seen.refusedTicks + 1 : 0;
     return Math.max(seen.unfinishedTicks, seen.idleTicks, seen.refusedTicks) >= STUCK_TICKS;

@@ -89,6 +89,8 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     const { version, access } = context;
     const image = broker.image();
     const all = request.topics === null || (version === 0 && request.topics.length === 0);
+    const lookedUp: string[] = [];
+    if (context.work !== undefined) context.work.lookedUp = all ? 'all' : lookedUp;
     if (all)
       return [...image.topicsByName.values()]
         .filter(({ name }) => access?.allows('describe', 'topic', name) !== false)
@@ -104,7 +106,10 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       const known = byId ? topic?.name : name;
       if (known !== undefined && access?.denies('describe', 'topic', known) === true)
         return byId ? missing(null, topicId, denied, version) : missing(name, ZERO_UUID, denied, version);
-      if (topic !== undefined) return topicResponse(image, topic, live, version);
+      if (topic !== undefined) {
+        lookedUp.push(topic.id);
+        return topicResponse(image, topic, live, version);
+      }
       // A node that is cut off does not learn of new topics.
       context.work?.refuse();
       if (byId) return missing(null, topicId, errorCode('UNKNOWN_TOPIC_ID'), version);
