@@ -67,7 +67,8 @@ export class Gaps {
     // Retention may take a first segment that has nothing but a gap.
     const firstKept = records.find((each) => !each.isReleased && !doomed.includes(each));
     this.#stage.history.starts.ask(topic, index, firstKept?.offset ?? Infinity);
-    const outcome = await cluster.wait(node.losses.accept(topic, index), 120_000);
+    // A replica that cannot be asked, such as one that has yet to retry a denied file, may have a copy.
+    const outcome = await cluster.wait(node.losses.accept(topic, index, { unasked: [] }), 120_000);
     this.refusal = outcome.kind === 'refused' ? `${partition.name}: ${outcome.error}` : null;
     if (outcome.kind === 'refused') return;
     this.#reach('loss-accepted');
