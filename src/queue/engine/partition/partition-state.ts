@@ -4,6 +4,7 @@
  * Replaying the log from its start gives the whole state. Entries about messages below the log start are ignored, and
  * the leader repeats whatever is still needed before it moves the log start (reclaimer.ts).
  */
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isGapMark, isTransactionMarker, readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
 import { applyToMessages, DedupeState } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
@@ -86,7 +87,7 @@ export class PartitionState {
   readonly subscriptions = new Map<number, StoredSubscription>();
   /** Those of the partition itself, such as its schedules. */
   notes = new Map<string, Uint8Array>();
-  /** Where each schedule was last logged, by the key of its note. An older release's checkpoint does not say. */
+  /** Where each schedule was last logged, by the key of its note. A checkpoint from below level 5 does not say. */
   scheduleOffsets = new Map<string, number>();
   /** The gaps that it has replayed, ascending. */
   gaps: GapRange[] = [];
@@ -148,7 +149,7 @@ export class PartitionState {
     return Math.max(this.applied, this.writtenEnd);
   }
 
-  checkpoint(): Checkpoint {
+  checkpoint(featureLevel: number): Checkpoint {
     const { position, writes } = this.pager.checkpoint();
     const encoder = new Encoder();
     const head = [CHECKPOINT_FORMAT, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
@@ -167,13 +168,13 @@ export class PartitionState {
     // Releases that know no gaps stop reading here.
     this.gaps = this.gaps.filter(({ end }) => end > this.#options.logStart());
     const yielded = [...this.subscriptions.values()].map(({ state }) => state.ready.yielded.root);
-    const hasSchedules = this.scheduleOffsets.size > 0;
+    const hasSchedules = featureLevel >= FeatureLevel.V5 && this.scheduleOffsets.size > 0;
     const hasRoots = hasSchedules || yielded.some(([id]) => id !== 0);
     if (this.gaps.length > 0 || hasRoots) encoder.number(this.gaps.length);
     for (const { base, end } of this.gaps) for (const value of [base, end]) encoder.number(value);
     if (hasRoots) for (const value of yielded.flat()) encoder.number(value);
     if (hasSchedules) encoder.number(this.scheduleOffsets.size);
-    for (const [key, offset] of this.scheduleOffsets) {
+    for (const [key, offset] of hasSchedules ? this.scheduleOffsets : []) {
       encoder.text(key);
       encoder.number(offset);
     }

@@ -650,7 +650,7 @@ export class QueuePartition implements QueueHooks {
       if (waitMs > 0 && dirtyPages < CHECKPOINT_PAGES && Math.min(newPages, dirtyPages) < CHECKPOINT_NEW_PAGES)
         return waitMs;
       if (this.#leader?.flush() === false) return CHECKPOINT_MS;
-      loaded.checkpoint = { ...state.checkpoint(), end: state.end, writing: false };
+      loaded.checkpoint = { ...state.checkpoint(this.#options.featureLevel()), end: state.end, writing: false };
       loaded.changedAt = null;
     }
     const { checkpoint } = loaded;
