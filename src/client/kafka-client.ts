@@ -64,6 +64,8 @@ export class KafkaClient {
   readonly #codec = new WireCodec();
   /** Of addresses. */
   readonly #silences: Silences;
+  /** By node id, where a queue request has failed lately. Such a node may still serve metadata. */
+  readonly queueFailures: Silences;
   /** By address. */
   readonly #links = new Map<string, Promise<BrokerLink>>();
   /** How to give up each link that is being opened. */
@@ -86,6 +88,7 @@ export class KafkaClient {
   constructor(ports: ClientPorts, options: ClientOptions) {
     this.ports = ports;
     this.#silences = new Silences(ports.clock);
+    this.queueFailures = new Silences(ports.clock);
     this.#options = options;
     this.requestTimeoutMs = options.requestTimeoutMs ?? DEFAULTS.requestTimeoutMs;
     this.callTimeoutMs = options.callTimeoutMs ?? DEFAULTS.callTimeoutMs;

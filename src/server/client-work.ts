@@ -17,6 +17,8 @@ export class ClientWork {
   reads = NONE;
   /** The ids of the topics whose leaders it last asked for. */
   lookedUp: readonly string[] | 'all' | null = null;
+  /** It was sent to a leader that is cut off with this node. If it asks again, it is disconnected. */
+  isMisled = false;
   /**
    * It got an error that clients retry on the same node, so it waits although each request finishes.
    * Null while the node has a controller: sessions need not look.

@@ -9,12 +9,18 @@ const POLL_WAIT_MAX_MS = 5000;
 
 /** `failed` is the node of the last failed attempt. It is chosen only if there is no other. */
 export async function queueNode(kafka: KafkaClient, topic: string, failed: number | null = null): Promise<number> {
-  if (failed !== null) await kafka.refresh([topic], { avoid: failed });
+  if (failed !== null) {
+    kafka.queueFailures.note(String(failed));
+    await kafka.refresh([topic], { avoid: failed });
+  }
   const { partitions } = await kafka.topic(topic);
   const all = [...kafka.metadata.brokers.keys()];
   const others = all.filter((node) => node !== failed);
-  const leaders = others.filter((node) => partitions.some(({ leader }) => leader === node));
-  const pool = [leaders, others, all].find(({ length }) => length > 0) ?? [];
+  // Nodes that are cut off together name each other as leaders.
+  const untried = others.filter((node) => failed === null || !kafka.queueFailures.has(String(node)));
+  const leads = (node: number): boolean => partitions.some(({ leader }) => leader === node);
+  const pool =
+    [untried.filter(leads), untried, others.filter(leads), others, all].find(({ length }) => length > 0) ?? [];
   const node = pool[kafka.ports.random.below(Math.max(1, pool.length))];
   if (node === undefined) throw new ClientError('unreachable', 'the cluster has no node that is ready');
   return node;

@@ -9,6 +9,8 @@ import type { CloseCause, ConnectionInfo, ConsumerInfo } from '../../server/inde
 const STUCK: CloseCause = { kind: 'shutdown', message: 'this node cannot reach its peers: use another node' };
 /** One session timeout. */
 const STUCK_TICKS = 4;
+/** Fewer, so that they have passed when the peer sends the client back. */
+const MISLED_TICKS = 2;
 
 export interface Reach {
   readonly self: NodeId;
@@ -25,6 +27,7 @@ interface Watched {
   delivered: number;
   idleTicks: number;
   refusedTicks: number;
+  misledTicks: number;
 }
 
 /** Nothing new can be committed or delivered through this node. */
@@ -90,7 +93,7 @@ export class StuckClients {
   }
 
   end(connections: readonly ConnectionInfo[]): void {
-    for (const { work } of connections) work.isRefused = null;
+    for (const { work } of connections) [work.isRefused, work.isMisled] = [null, false];
   }
 
   #isStuck(reach: Reach, misleading: ReadonlySet<string>, connection: ConnectionInfo): boolean {
@@ -103,14 +106,15 @@ export class StuckClients {
         delivered,
         idleTicks: 0,
         refusedTicks: 0,
+        misledTicks: 0,
       });
     work.isRefused = reach.metadata === 'current' ? null : (work.isRefused ?? false);
     if (seen == null) return false;
-    const waits =
-      readsBlocked(reach, connection) || (work.started === seen.started && isMisled(connection, misleading));
+    seen.misledTicks = work.started === seen.started && isMisled(connection, misleading) ? seen.misledTicks + 1 : 0;
+    work.isMisled = seen.misledTicks >= MISLED_TICKS;
     if (work.finished < seen.started) seen.unfinishedTicks += 1;
     else [seen.started, seen.unfinishedTicks] = [work.started, 0];
-    seen.idleTicks = delivered === seen.delivered && waits ? seen.idleTicks + 1 : 0;
+    seen.idleTicks = delivered === seen.delivered && readsBlocked(reach, connection) ? seen.idleTicks + 1 : 0;
     seen.delivered = delivered;
     seen.refusedTicks = work.isRefused === true ? seen.refusedTicks + 1 : 0;
     return Math.max(seen.unfinishedTicks, seen.idleTicks, seen.refusedTicks) >= STUCK_TICKS;

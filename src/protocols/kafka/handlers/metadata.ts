@@ -125,6 +125,9 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     return responses;
   };
   return apiHandler(API_TABLE.metadata, (request, context) => {
+    // kafkajs would reconnect to this node, unless the connection closes during a request.
+    if (context.work?.isMisled === true)
+      return { kind: 'close', reason: 'this node and the leader have no controller' };
     const image = broker.image();
     const [controller, hidesSelf] = [options.controller(), !broker.serving.admission.advertisesSelf];
     const brokers = brokersOn(image, context.listener?.name)
