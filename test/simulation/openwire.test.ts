@@ -140,17 +140,66 @@ it('widens the prefetch for delivered messages, and counts only those that the a
 
 const sequenceOf = ({ message }) => message.messageId.brokerSequence;
 
-it.each(['SessionId', 'ConnectionId'])('counts no prefetched message of another consumer for a %s', async (kind) => {
-  const [client, next] = [await connect(), await connect(2)];
-  await client.send(`orders${kind},prices${kind}`, 'a b');
-  const id = await client.consume(`orders${kind}`);
+it.each(['SessionId', 'ConnectionId'])('flags, but never counts, what the close of a %s may hide', async (kind) => {
+  const [orders, prices] = [`orders${kind}`, `prices${kind}`];
+  await (await connect()).send(`${orders},${prices}`, 'a b');
+  for (const expected of ['a b, a b', 'a! b! late, a! b', 'a! b! late! late, a!! b']) {
+    const client = await connect();
+    const id = await client.consume(orders);
+    const hidden = await client.bodies();
+    await client.consume(prices);
+    const named = await client.take();
+    expect(`${hidden}, ${shown(named)}`).toBe(expected);
+    await client.send(orders, 'late');
+    await client.take();
+    await client.remove({ ...id, kind }, sequenceOf(named[0]));
+  }
+});
+
+it.each([
+  ['ack', 1, 'commit', 'a b'],
+  ['send', 1, 'rollback', 'a b'],
+  ['ack', 2, 'commit', 'a! b!'],
+  ['send', 1, 'nothing', 'a! b!'],
+] as const)('after a transacted %s in session 1, session %i and %s return "%s"', async (use, session, end, bodies) => {
+  const [client, next, queue] = [await connect(), await connect(2), `${use}${session}${end}`];
+  await client.send(`${queue},${queue}-other`, 'a b');
+  await client.consume(queue, { consumerId: { ...client.wire.consumer(queue).consumerId, session } });
   await client.take();
-  await client.consume(`prices${kind}`);
-  await client.remove({ ...id, kind }, sequenceOf((await client.take())[0]));
-  await next.consume(`orders${kind}`);
-  expect(await next.bodies()).toBe('a b');
-  await next.consume(`prices${kind}`);
-  expect(await next.bodies()).toBe('a! b');
+  const id = await client.consume(`${queue}-other`);
+  const [named] = await client.take();
+  const fields = { transactionId: client.wire.begin() };
+  await client.succeed(use === 'ack' ? client.wire.ack(named, fields) : client.wire.message(queue, 'c', fields));
+  if (end !== 'nothing') await client.complete(fields.transactionId, end);
+  await client.remove({ ...id, kind: 'ConnectionId' }, sequenceOf(named));
+  await next.consume(queue);
+  expect(await next.bodies()).toBe(bodies);
+});
+
+it('flags the range of a transacted ack that does not match', async () => {
+  const client = await connect();
+  await client.send('unmatched', 'a b c');
+  const id = await client.consume('unmatched');
+  const [a, , c] = await client.take();
+  const transactionId = client.wire.begin();
+  client.wire.send(client.wire.ack(c, { transactionId, ackType: ACK.standard, first: a.message.messageId, count: 2 }));
+  await client.complete(transactionId, 'rollback');
+  await client.remove({ ...id, kind: 'SessionId' }, sequenceOf(c) + 1);
+  await client.consume('unmatched');
+  expect(await client.bodies()).toBe('a! b! c!');
+});
+
+it('flags the messages before an expired one that the close names', async () => {
+  const client = await connect();
+  await client.send('passed', 'a b c');
+  const id = await client.consume('passed');
+  const [, b] = await client.take();
+  await client.succeed(client.wire.ack(b, { ackType: ACK.expired }));
+  await client.remove(id, sequenceOf(b));
+  await client.consume('passed');
+  expect(await client.bodies()).toBe('a! c');
+  await client.consume('ActiveMQ.DLQ');
+  await client.succeed(client.wire.ack((await client.take(2000))[0]));
 });
 
 it('counts crashes only for the message in progress, and exempts the others from the limit of the client', async () => {

@@ -1,6 +1,6 @@
 /**
  * JMS consumers that prefetch two queues, take a few messages, and then close in every way or crash. The client dead-letters by the
- * redelivery count, so that count must not exceed a message's own failures, whatever the faults.
+ * redelivery count, so that count must not exceed a message's own failures, whatever the faults. A taken message must return flagged.
  */
 import { ACK, FRAME_BYTES_MAX } from '../../../src/protocols/openwire/codec/index.ts';
 import { OpenWireClient } from '../../wire/index.ts';
@@ -27,6 +27,7 @@ function connector({ name }: User): Connector<OpenWireClient> {
 class Failures {
   readonly #context: ScenarioContext;
   readonly #counts = new Map<TrackedMessage, number>();
+  readonly taken = new Set<TrackedMessage>();
   /** Connections that were lost while an unknown message may have been the oldest. The node can notice that much later. */
   unknown = 0;
 
@@ -39,6 +40,8 @@ class Failures {
   }
 
   check({ tracked: { message }, redeliveries }: Held): void {
+    if (redeliveries === 0 && this.taken.has(message))
+      this.#context.ledger.report('A5', `${message.id} reached the application, but returns without JMSRedelivered`);
     const most = (this.#counts.get(message) ?? 0) + this.unknown;
     if (redeliveries > Math.max(most, 1))
       this.#context.ledger.report(
@@ -81,6 +84,7 @@ async function consume(context: ScenarioContext, user: User, queues: readonly Tr
         const held = client.closed ? undefined : feed.prefetched.shift();
         if (held === undefined) continue;
         failures.add((feed.last = held));
+        failures.taken.add(held.tracked.message);
         hasFailed ||= context.isBusy() && user.oneIn(4);
         if (!hasFailed && !(await settle(client, held, context.isBusy() && user.oneIn(6)))) return;
       }

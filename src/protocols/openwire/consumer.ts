@@ -75,9 +75,9 @@ export class Consumer implements Subscriber, FeedListener {
     return DONE;
   }
 
-  close(lastDelivered: number): Promise<unknown> {
+  close(lastDelivered: number, hasReportedAll: boolean): Promise<unknown> {
     this.#setPull(null);
-    return Promise.all([this.#feeds.close(), this.#unacknowledged.close(lastDelivered)]);
+    return Promise.all([this.#feeds.close(), this.#unacknowledged.close(lastDelivered, hasReportedAll)]);
   }
 
   onLost(): void {
@@ -150,6 +150,7 @@ export class Consumer implements Subscriber, FeedListener {
     const { ackType, responseRequired } = ack;
     const held = this.#unacknowledged;
     const { messages, isExact } = held.named(ack);
+    held.hasInexactAck ||= !isExact;
     if (ackType === ACK.delivered || ackType === ACK.redelivered) {
       for (const pending of messages) held.markSeen(pending);
       return DONE;

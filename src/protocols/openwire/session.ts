@@ -4,7 +4,7 @@ import type { Owner, Routing } from '../../queue/routing/index.ts';
 import { MemoryCharge } from '../../server/index.ts';
 import { isGenerated } from './client-ids.ts';
 import { ACK, DESTINATION, TRANSACTION } from './codec/index.ts';
-import type { Command, CommandOf, Message, TransactionId } from './codec/index.ts';
+import type { Command, CommandOf, ConsumerId, Message, TransactionId } from './codec/index.ts';
 import { UNMATCHED } from './consumer.ts';
 import type { ClientContext, SessionContext } from './context.ts';
 import { describe, isTemporary, keyOf, partsOf } from './destination.ts';
@@ -15,7 +15,7 @@ import { Sender } from './sender.ts';
 import { Subscribers } from './subscribers.ts';
 import { rolledBack, Transaction } from './transactions.ts';
 
-const LIMITS = { transactions: 1000, temporaries: 1000 };
+const LIMITS = { transactions: 1000, temporaries: 1000, transactedSessions: 1000 };
 const NO_XA = unsupported('XA');
 const NOT_BEGUN = rolledBack('it is not open on this connection');
 const INTERRUPTED = refusal('stale', 'its acknowledgements may have been lost in a failover');
@@ -39,6 +39,8 @@ export class OpenWireSession {
   isRestoring: boolean;
   readonly #owner: Owner;
   readonly #transactions = new Map<number, Transaction>();
+  /** The JMS sessions that have used a transaction. The protocol has no other sign of a session's mode. */
+  readonly #transactedSessions = new Set<number>();
   readonly #temporaries = new Set<string>();
   /** The latest command ids that arrived without a gap. The client numbers its commands, and a repeat keeps its number. */
   readonly #received = { first: 1, last: 0 };
@@ -113,19 +115,23 @@ export class OpenWireSession {
     if (ending === 'lost') for (const subscriber of this.subscribers.list()) subscriber.onLost?.();
     if (typeof ending !== 'number') void this.#owner.close();
     for (const transaction of this.#transactions.values()) transaction.end();
+    // This client has not rolled back, so it may not have reported what it received.
+    if (this.#transactions.size > 0) this.#transactedSessions.clear();
     this.#transactions.clear();
     await this.#removeConsumers(typeof ending === 'number' ? ending : -1);
     await this.#owner.close();
     this.context.memory.clear();
   }
 
-  #find(id: TransactionId): Transaction | Refusal {
-    return id.kind === 'xa' ? NO_XA : (this.#transactions.get(id.value) ?? NOT_BEGUN);
+  #join(id: TransactionId, session: number): Transaction | Refusal {
+    if (id.kind === 'xa') return NO_XA;
+    if (this.#transactedSessions.size < LIMITS.transactedSessions) this.#transactedSessions.add(session);
+    return this.#transactions.get(id.value) ?? NOT_BEGUN;
   }
 
   #send(message: Message, tooLarge: Refusal | null): Step {
     if (message.transactionId === null) return tooLarge ?? this.sender.send(message);
-    const transaction = this.#find(message.transactionId);
+    const transaction = this.#join(message.transactionId, message.messageId.producerId.session);
     if ('kind' in transaction) return transaction;
     const copies = tooLarge ?? this.sender.prepare(message);
     const outcome = 'kind' in copies ? transaction.fail(copies) : transaction.addSend(message, copies);
@@ -134,7 +140,7 @@ export class OpenWireSession {
 
   #acknowledge(ack: CommandOf<'MessageAck'>): Step {
     const isTransacted = ack.transactionId !== null && ack.ackType !== ACK.delivered;
-    const transaction = isTransacted ? this.#find(ack.transactionId) : null;
+    const transaction = isTransacted ? this.#join(ack.transactionId, ack.consumerId.session) : null;
     if (transaction !== null && 'kind' in transaction) return transaction;
     const subscriber = this.subscribers.get(ack.consumerId);
     if (subscriber === undefined) return transaction?.fail(UNMATCHED) ?? UNMATCHED;
@@ -165,15 +171,22 @@ export class OpenWireSession {
   }
 
   #remove({ id, lastDelivered }: CommandOf<'RemoveInfo'>): Step {
-    if (id.kind === 'ConsumerId') return this.subscribers.remove(id, lastDelivered);
+    if (id.kind === 'ConsumerId') return this.#removeConsumer(id, lastDelivered);
     if (id.kind === 'ProducerId') this.sender.removeProducers(id.session, id.value);
     if (id.kind !== 'SessionId') return DONE;
     this.sender.removeProducers(id.session);
-    return this.#removeConsumers(lastDelivered, id.session);
+    const removed = this.#removeConsumers(lastDelivered, id.session);
+    this.#transactedSessions.delete(id.session);
+    return removed;
+  }
+
+  /** A client acknowledges all that a transaction has received before it commits or rolls back, and it rolls back before it closes. */
+  #removeConsumer(id: ConsumerId, lastDelivered: number): Promise<Outcome> {
+    return this.subscribers.remove(id, lastDelivered, this.#transactedSessions.has(id.session));
   }
 
   #removeConsumers(lastDelivered: number, session?: number): Promise<Outcome> {
-    return firstRefusal(this.subscribers.list(session).map(({ id }) => this.subscribers.remove(id, lastDelivered)));
+    return firstRefusal(this.subscribers.list(session).map(({ id }) => this.#removeConsumer(id, lastDelivered)));
   }
 
   async #changeDestination({ destination, operation }: CommandOf<'DestinationInfo'>): Promise<Outcome> {

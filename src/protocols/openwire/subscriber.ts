@@ -23,8 +23,8 @@ export interface Subscriber {
   readonly id: ConsumerId;
   readonly subscriptionName?: string | null;
   open(): Outcome | Promise<Outcome>;
-  /** Also after a failed `open`. `lastDelivered`: see `nextSequence`. */
-  close(lastDelivered: number): Promise<unknown> | undefined;
+  /** Also after a failed `open`. See `Unacknowledged.close`. */
+  close(lastDelivered: number, hasReportedAll: boolean): Promise<unknown> | undefined;
   /** Before `close`, if the client may have crashed. */
   onLost?(): void;
   acknowledge?(ack: CommandOf<'MessageAck'>, transaction: Transaction | null): Step;

@@ -100,13 +100,13 @@ export class Subscribers {
     return outcome;
   }
 
-  async remove(id: ConsumerId, lastDelivered: number): Promise<Outcome> {
+  async remove(id: ConsumerId, lastDelivered: number, hasReportedAll = false): Promise<Outcome> {
     const entry = this.#byId.get(keyOf(id));
     if (entry === undefined) return DONE;
     this.#byId.delete(keyOf(id));
     if (entry.subscriber instanceof Advisories) this.#advisories.delete(entry.subscriber);
     this.#context.memory.remove(entry.bytes);
-    await entry.subscriber.close(lastDelivered);
+    await entry.subscriber.close(lastDelivered, hasReportedAll);
     this.onFlow();
     return DONE;
   }

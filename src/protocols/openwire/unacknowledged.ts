@@ -46,6 +46,8 @@ const releaseOf = ({ isExcused }: Pending): Settlement => (isExcused ? REQUEUE :
 export const isInTransaction = ({ state }: Pending): boolean => state === 'enlisted' || state === 'committing';
 
 export class Unacknowledged {
+  /** An ack may have meant more messages than `named` returned. */
+  hasInexactAck = false;
   readonly #byKey = new Map<string, Pending>();
   readonly #memory: MemoryCharge;
   readonly #onChange: (feed: Feed) => void;
@@ -141,15 +143,20 @@ export class Unacknowledged {
 
   /**
    * Returns all that no transaction holds. What cannot be released now is released when the queue's consumer closes.
-   * @param lastDelivered a session or connection names the highest of all its consumers, which says nothing about the others
+   * @param lastDelivered a session or connection names the highest of all its consumers. The others may have received any message
+   *   below it, so those return as redelivered, but without a failure.
+   * @param hasReportedAll the client has acknowledged every message that its application received
    */
-  close(lastDelivered: number): Promise<unknown> {
+  close(lastDelivered: number, hasReportedAll: boolean): Promise<unknown> {
     this.#isClosed = true;
     const isUnknown = lastDelivered === UNKNOWN_SEQUENCE;
     const last = isUnknown ? this.#started().at(-1) : this.values().find(({ sequence }) => sequence === lastDelivered);
     const seenUpTo = Math.max(last?.sequence ?? -1, this.#lastConsumed);
-    const settlementOf = (each: Pending): Settlement =>
-      each.state === 'seen' || each.sequence <= seenUpTo ? releaseOf(each) : isUnknown ? REQUEUE : UNSEEN;
+    const mayBeSeenUpTo = isUnknown ? Infinity : hasReportedAll && !this.hasInexactAck ? -1 : lastDelivered;
+    const settlementOf = (each: Pending): Settlement => {
+      if (each.state === 'seen' || each.sequence <= seenUpTo) return releaseOf(each);
+      return each.sequence <= mayBeSeenUpTo ? REQUEUE : UNSEEN;
+    };
     const free = this.values().filter((each) => !isInTransaction(each));
     return Promise.all(free.map((each) => this.settle(each, settlementOf(each))));
   }
