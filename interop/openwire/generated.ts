@@ -1,4 +1,4 @@
-/** `npm run task -- generated:openwire [--seed FIRST] [--sequences N]`: generated JMS sequences on three nodes and on a real ActiveMQ. */
+/** `npm run task -- generated:openwire [--seed FIRST] [--sequences N] [--cache FILE]`: JMS sequences on three nodes and on ActiveMQ. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
@@ -6,8 +6,12 @@ import { startCluster } from '../../chaos/testing.ts';
 import { startActiveMq } from './activemq.ts';
 import { javaProgram } from './java.ts';
 
-const { seed, sequences } = parseArgs({
-  options: { seed: { type: 'string', default: String(Date.now()) }, sequences: { type: 'string', default: '1000' } },
+const { seed, sequences, cache } = parseArgs({
+  options: {
+    seed: { type: 'string', default: String(Date.now()) },
+    sequences: { type: 'string', default: '1000' },
+    cache: { type: 'string', default: '' },
+  },
 }).values;
 const [java = '', ...args] = javaProgram('jms/SequenceDriver.java');
 // The model knows no failovers or timeouts, so a busy machine must not cause any.
@@ -21,7 +25,7 @@ const cluster = await startCluster({ faults: false, protocols: 'openwire', setti
 const activemq = await startActiveMq();
 try {
   const addresses = [...activemq.addresses, ...cluster.nodes.map(({ openwire = '' }) => openwire)];
-  const driver = spawn(java, [...args, seed, sequences, ...addresses], { stdio: 'inherit' });
+  const driver = spawn(java, [...args, seed, sequences, cache, ...addresses], { stdio: 'inherit' });
   await once(driver, 'exit');
   process.exitCode = driver.exitCode ?? 1;
 } finally {

@@ -1,6 +1,6 @@
 import jakarta.jms.Session;
 import java.util.*;
-import java.util.function.IntPredicate;
+import java.util.function.*;
 
 /**
  * Predicts what consumers hold and receive, and the dead letters. The servers differ only where `isActiveMq` is read, and
@@ -12,14 +12,19 @@ class BrokerModel {
   enum Source { ORDERS, PRICES, DURABLE, TOPIC }
 
   static class Entry {
-    int n, position, returns, rollbacks;
+    int n, position, counted, rollbacks;
     /** As the client has received it. */
     long brokerSequence;
-    /** `isReported`: the client has told the broker that the application has it. */
-    boolean isReturned, isReported;
+    /** `isReported`: the client has told the broker that the application has it. `isFlagged`: it shows as redelivered even if uncounted. */
+    boolean isReceived, isReported, isFlagged;
+    final List<Outcome.Return> returns = new ArrayList<>();
+
+    int brokerCount() {
+      return Math.max(counted, isFlagged ? 1 : 0);
+    }
 
     int redeliveries() {
-      return returns + rollbacks;
+      return brokerCount() + rollbacks;
     }
 
     public String toString() {
@@ -31,6 +36,8 @@ class BrokerModel {
     Source source;
     IntPredicate selector;
     int mode;
+    /** Whether its session has sent or acknowledged in a transaction. Nothing else tells a broker the mode. */
+    BooleanSupplier hasTransacted;
     /** In the order of dispatch. The application has the first `delivered` of `held`, and the rest waits in the client. */
     final List<Entry> held = new ArrayList<>(), dispatched = new ArrayList<>(), consumed = new ArrayList<>();
     int delivered;
@@ -63,6 +70,7 @@ class BrokerModel {
           continue;
         }
         delivered++;
+        entry.isReceived = true;
         entry.isReported |= pulls && source != Source.DURABLE;
         return last = entry;
       }
@@ -83,12 +91,6 @@ class BrokerModel {
       if (delivered == 0 || isLazy()) return;
       for (Entry each : held.subList(0, delivered)) {
         each.rollbacks++;
-        // The client acknowledges before it rolls back, and ActiveMQ forgets the count at once.
-        if (isActiveMq && source == Source.DURABLE && mode == Session.SESSION_TRANSACTED && each.returns > 0) {
-          miscounts.add("ActiveMQ resets a durable subscriber's count in a rollback");
-          each.rollbacks += each.returns;
-          each.returns = 0;
-        }
         each.isReported = true;
       }
       if (held.get(delivered - 1).redeliveries() > REDELIVERIES_MAX) poison(held.subList(0, delivered));
@@ -105,43 +107,55 @@ class BrokerModel {
       if (isLazy()) held.removeAll(consumed);
       for (Entry each : source == Source.TOPIC ? List.<Entry>of() : held) {
         boolean isUpToNamed = held.indexOf(each) <= held.indexOf(named);
+        boolean isBelowNamed = named != null && each.brokerSequence <= named.brokerSequence;
         boolean isPassed = consumed.stream().anyMatch(later -> dispatched.indexOf(later) > dispatched.indexOf(each));
-        boolean counts = !isActiveMq ? isUpToNamed || isPassed || each.isReported
-            : source == Source.DURABLE ? named != null && each.n <= named.n : isUpToNamed;
-        boolean wasReceived = each.brokerSequence != 0;
-        if (counts) each.returns++;
-        if (counts != wasReceived)
-          miscounts.add((isActiveMq ? "ActiveMQ" : "Flotilla") + (counts ? " counts a durable subscriber's prefetched message"
-              : named == last ? " misses a received message unless the last one is unacknowledged and behind it"
-              : " misses a received message if the close names another consumer's"));
+        boolean counts = !isActiveMq ? isUpToNamed || isPassed || each.isReported : source == Source.DURABLE ? isBelowNamed : isUpToNamed;
+        giveBack(each, endingOf(each, named), counts, !isActiveMq && isBelowNamed && !hasTransacted.getAsBoolean());
       }
       remove();
+    }
+
+    private Outcome.Ending endingOf(Entry entry, Entry named) {
+      if (named == null) return Outcome.Ending.NAMES_NONE;
+      if (named != last) return named.brokerSequence < entry.brokerSequence ? Outcome.Ending.NAMES_OTHERS_EARLIER : Outcome.Ending.NAMES_OTHERS_LATER;
+      if (source == Source.DURABLE && (named.n > entry.n) != (named.position > entry.position))
+        return named.n > entry.n ? Outcome.Ending.NAMES_OVERTAKING : Outcome.Ending.NAMES_OVERTAKEN;
+      if (!held.contains(named)) return Outcome.Ending.NAMES_FINISHED;
+      return held.indexOf(named) < held.indexOf(entry) ? Outcome.Ending.NAMES_EARLIER : Outcome.Ending.NAMES_THIS_OR_LATER;
     }
 
     void crash() {
       boolean hasReported = held.stream().anyMatch(each -> each.isReported);
       for (Entry each : held) {
         boolean isInProgress = hasReported ? each.isReported : each == held.get(0);
-        if (!isInProgress && each.returns > 0) miscounts.add("ActiveMQ counts every held message in a crash");
-        if (isActiveMq || isInProgress || each.returns == 0) each.returns++;
+        giveBack(each, Outcome.Ending.CRASH, isActiveMq || isInProgress, !isActiveMq);
       }
       remove();
+    }
+
+    private void giveBack(Entry entry, Outcome.Ending ending, boolean counts, boolean flags) {
+      int before = entry.brokerCount();
+      boolean isDurable = source == Source.DURABLE, wasOnlyFlagged = before > entry.counted;
+      // The client acknowledges before it rolls back, and ActiveMQ forgets the count at once.
+      if (isActiveMq && isDurable && mode == Session.SESSION_TRANSACTED && entry.rollbacks > 0) entry.counted = 0;
+      if (counts) entry.counted++;
+      entry.isFlagged |= flags;
+      if (!isActiveMq && entry.isReceived && entry.brokerCount() == 0)
+        throw new IllegalStateException("the received message " + entry.n + " returns without JMSRedelivered");
+      var use = entry.rollbacks > 0 ? Outcome.Use.ROLLED_BACK : entry.isReceived ? Outcome.Use.RECEIVED : Outcome.Use.PREFETCHED;
+      entry.returns.add(new Outcome.Return(ending, use, isDurable, hasTransacted.getAsBoolean(), wasOnlyFlagged, before, entry.brokerCount()));
+      entry.rollbacks = 0;
+      entry.isReceived = entry.isReported = false;
     }
 
     private void remove() {
       consumers.remove(this);
       if (source == Source.TOPIC) return;
-      for (Entry each : held) {
-        each.brokerSequence = each.rollbacks = 0;
-        each.isReported = false;
-        each.isReturned = true;
-      }
       var queue = ready.get(source);
       queue.addAll(held);
       // ActiveMQ delivers a queue's returned messages first, in the order of their return.
       boolean goFirst = isActiveMq && source != Source.DURABLE;
-      queue.sort(Comparator.comparingInt(each -> goFirst ? (each.isReturned ? 0 : 1) : each.position));
-      for (int at = 1; at < queue.size(); at++) hasReordered |= queue.get(at).position < queue.get(at - 1).position;
+      queue.sort(Comparator.comparingInt(each -> goFirst ? (each.returns.isEmpty() ? 1 : 0) : each.position));
     }
   }
 
@@ -150,9 +164,6 @@ class BrokerModel {
   /** By descending priority. */
   final List<Consumer> consumers = new ArrayList<>();
   final List<Integer> dead = new ArrayList<>();
-  /** Why a delivery count is not the number of consumers whose application had the message. */
-  final Set<String> miscounts = new TreeSet<>();
-  boolean hasReordered;
   private int end;
 
   /** @param pulls the consumers of queues have a prefetch of 0 */
@@ -162,11 +173,12 @@ class BrokerModel {
     for (Source source : Source.values()) ready.put(source, new ArrayList<>());
   }
 
-  Consumer open(Source source, IntPredicate selector, int mode) {
+  Consumer open(Source source, IntPredicate selector, int mode, BooleanSupplier hasTransacted) {
     Consumer consumer = new Consumer();
     consumer.source = source;
     consumer.selector = selector;
     consumer.mode = mode;
+    consumer.hasTransacted = hasTransacted;
     consumers.add(consumer);
     return consumer;
   }

@@ -4,6 +4,7 @@ import java.util.concurrent.*;
 import java.util.function.*;
 import org.apache.activemq.*;
 import org.apache.activemq.command.*;
+import org.apache.activemq.transport.DefaultTransportListener;
 import jakarta.jms.Message;
 
 /**
@@ -12,6 +13,7 @@ import jakarta.jms.Message;
  */
 class Sequence {
   static final int STEPS = 40, WAIT_MS = 60_000, EMPTY_WAIT_MS = 50;
+  static final String LEFT = "left in ";
   static final BrokerModel.Source[] SOURCES = BrokerModel.Source.values();
 
   record Selector(String text, IntPredicate test) {}
@@ -21,7 +23,10 @@ class Sequence {
       new Selector("n BETWEEN 2 AND 12 OR missing = 1", n -> n >= 2 && n <= 12)};
 
   final List<String> trace = new ArrayList<>();
-  final BrokerModel model;
+  private final List<Outcome.Delivery> deliveries = new ArrayList<>();
+  /** The broker's sequence of each dispatch, also of those that the application never receives. */
+  private final Map<ConsumerId, List<Long>> dispatches = new ConcurrentHashMap<>();
+  private final BrokerModel model;
   private final SequenceDriver.Server server;
   private final String prefix, options;
   private final long seed;
@@ -29,7 +34,7 @@ class Sequence {
   private final ActiveMQConnection[] connections = new ActiveMQConnection[2];
   private final Actor[] actors = new Actor[3];
   private volatile JMSException failure;
-  private int priority = Byte.MAX_VALUE;
+  private int priority = Byte.MAX_VALUE, step;
   private boolean hasExpiring;
 
   Sequence(SequenceDriver.Server server, String prefix, long seed) {
@@ -66,12 +71,20 @@ class Sequence {
     final BlockingQueue<Receipt> heard = new LinkedBlockingQueue<>();
     /** The client closes a consumer that has received in a transaction only when that ends. */
     boolean isClosing;
-    long lastSequence = -1;
+    int sequencesRead;
 
     void check(String name, BrokerModel.Entry entry, Receipt actual) throws JMSException {
       trace.add(name + expected.source + " " + actual);
       if (!String.valueOf(entry).equals(String.valueOf(actual))) throw new JMSException("expected " + entry);
-      if (entry != null) lastSequence = entry.brokerSequence = actual.brokerSequence;
+      if (entry == null) return;
+      entry.brokerSequence = actual.brokerSequence;
+      addDelivery(step + " " + name + expected.source, entry);
+    }
+
+    void readSequences() throws Exception {
+      List<Long> sequences = dispatchesTo(consumer.getConsumerId());
+      await(expected.source + " dispatches", expected.dispatched.size(), sequences::size);
+      for (; sequencesRead < sequences.size(); sequencesRead++) expected.dispatched.get(sequencesRead).brokerSequence = sequences.get(sequencesRead);
     }
   }
 
@@ -84,6 +97,7 @@ class Sequence {
     final List<Runnable> sends = new ArrayList<>();
     Message last;
     Reader lastReader;
+    boolean hasTransacted;
 
     Actor(int index, int mode, boolean listens) throws JMSException {
       this.index = index;
@@ -101,6 +115,7 @@ class Sequence {
       // Only its own thread may use a session that has listeners.
       Session own = listens ? connection(index / 2).createSession(false, Session.AUTO_ACKNOWLEDGE) : session;
       own.createProducer(destination(target, "")).send(message(own, n));
+      hasTransacted |= own.getTransacted();
       if (own.getTransacted()) sends.add(() -> model.store(target, n));
       else model.store(target, n);
     }
@@ -115,7 +130,7 @@ class Sequence {
       Reader reader = new Reader();
       reader.consumer = (ActiveMQMessageConsumer) (isDurable ? subscribe(session)
           : session.createConsumer(destination(source, model.pulls ? "" : "?consumer.priority=" + priority--), selector.text));
-      reader.expected = model.open(source, isDurable ? ALL.test : selector.test, mode);
+      reader.expected = model.open(source, isDurable ? ALL.test : selector.test, mode, () -> hasTransacted);
       if (listens) reader.consumer.setMessageListener(message -> onMessage(reader, message));
       readers.put(source, reader);
       model.dispatch();
@@ -187,6 +202,7 @@ class Sequence {
     }
 
     void endTransaction() {
+      hasTransacted |= isTransacted && readers.values().stream().anyMatch(each -> each.expected.last != null);
       last = null;
       sends.clear();
       model.dispatch();
@@ -196,11 +212,11 @@ class Sequence {
   }
 
   /** @param isFirst of the sequences with this prefix */
-  void play(boolean isFirst) throws Exception {
+  Outcome play(boolean isFirst) throws Exception {
     try {
       if (isFirst) subscribe(connection(0).createSession(false, Session.AUTO_ACKNOWLEDGE)).close();
-      for (int n = 0; n < STEPS; n++) {
-        step(n);
+      for (; step < STEPS; step++) {
+        step(step);
         settle();
       }
       closeConnection(0);
@@ -208,6 +224,7 @@ class Sequence {
       if (random.nextInt(4) == 0) crash();
       else closeConnection(1);
       drain();
+      return new Outcome(trace, deliveries, model.dead);
     } finally {
       for (var each : connections) if (each != null) each.getTransport().stop();
     }
@@ -255,9 +272,20 @@ class Sequence {
         }
         // This also waits for a running listener.
         await(actor.name + expected.source + " prefetches", expected.waiting(), reader.consumer::getMessageSize);
+        if (expected.source != BrokerModel.Source.TOPIC) reader.readSequences();
         if (!reader.heard.isEmpty()) throw new JMSException("unexpected " + reader.heard);
       }
     if (failure != null) throw failure;
+  }
+
+  /** Call it once the server has delivered what `entry` predicts. */
+  private void addDelivery(String where, BrokerModel.Entry entry) {
+    if (deliveries.stream().noneMatch(each -> each.where().equals(where) && each.n() == entry.n))
+      deliveries.add(new Outcome.Delivery(where, entry.n, 1 + entry.redeliveries(), entry.position, List.copyOf(entry.returns)));
+  }
+
+  private List<Long> dispatchesTo(ConsumerId consumer) {
+    return dispatches.computeIfAbsent(consumer, id -> new CopyOnWriteArrayList<>());
   }
 
   private void sendExpiring(int at, int n) throws JMSException {
@@ -289,7 +317,7 @@ class Sequence {
 
   private void onClosed(List<Actor> closed) {
     var named = closed.stream().flatMap(actor -> actor.readers.values().stream())
-        .max(Comparator.comparingLong(reader -> reader.lastSequence)).map(reader -> reader.expected.last).orElse(null);
+        .map(reader -> reader.expected.last).filter(Objects::nonNull).max(Comparator.comparingLong(last -> last.brokerSequence)).orElse(null);
     for (Actor actor : closed) {
       if (actor.isTransacted) for (Reader each : actor.readers.values()) each.expected.rollback();
       actor.endTransaction();
@@ -316,8 +344,9 @@ class Sequence {
       for (Message each; (each = consumer.receive(actual.size() < expected.size() ? WAIT_MS : EMPTY_WAIT_MS)) != null; )
         actual.add(new Receipt(each).toString());
       Collections.sort(actual);
-      trace.add("left in " + source + " " + actual);
+      trace.add(LEFT + source + " " + actual);
       if (!actual.equals(expected)) throw new JMSException("expected " + expected);
+      model.ready.get(source).stream().sorted(Comparator.comparingInt(each -> each.n)).forEach(each -> addDelivery(LEFT + source, each));
     }
     if (hasExpiring) session.createConsumer(session.createQueue(prefix + "expiring?consumer.prefetchSize=100"));
     Collections.sort(model.dead);
@@ -339,6 +368,12 @@ class Sequence {
     if (connections[at] != null) return connections[at];
     connections[at] = server.connect(seed + at, options + (at == 0 ? "&jms.clientID=" + prefix : ""));
     connections[at].setExceptionListener(error -> failure = error);
+    connections[at].addTransportListener(new DefaultTransportListener() {
+      public void onCommand(Object command) {
+        if (command instanceof MessageDispatch dispatch && dispatch.getMessage() != null)
+          dispatchesTo(dispatch.getConsumerId()).add(dispatch.getMessage().getMessageId().getBrokerSequenceId());
+      }
+    });
     return connections[at];
   }
 

@@ -1,4 +1,5 @@
 import jakarta.jms.*;
+import java.io.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicLong;
@@ -8,7 +9,7 @@ import org.apache.activemq.ActiveMQConnectionFactory;
 /**
  * Plays each Sequence on both servers, and compares the messages, delivery counts and dead letters.
  *
- * Arguments: first seed, number of sequences, ActiveMQ's address, Flotilla's addresses.
+ * Arguments: first seed, number of sequences, a file that caches ActiveMQ's outcomes or "", ActiveMQ's address, Flotilla's addresses.
  */
 public class SequenceDriver {
   static final int LANES = 40, LATE_DEAD_LETTERS_MS = 2000;
@@ -43,66 +44,84 @@ public class SequenceDriver {
     }
 
     /** The sequences that have given what the model predicts. */
-    final Map<Long, Sequence> passed = new ConcurrentHashMap<>();
+    final Map<Long, Outcome> passed = new ConcurrentHashMap<>();
 
     /** Returns the prefix of destinations that the lane can use again. A failed sequence leaves messages in them. */
     String play(long seed, String reused) {
       String prefix = reused == null ? UUID.randomUUID() + "-" : reused;
       Sequence sequence = new Sequence(this, prefix, seed);
       try {
-        sequence.play(reused == null);
-        passed.put(seed, sequence);
+        passed.put(seed, sequence.play(reused == null));
         return prefix;
       } catch (Exception error) {
         System.out.println("seed " + seed + " on " + (isActiveMq ? "ActiveMQ" : "Flotilla") + ": " + sequence.trace + ": " + error);
         return null;
       }
     }
+
+    void failLateDeadLetters() {
+      for (long seed : dead.keySet())
+        if (passed.containsKey(seed) && !passed.get(seed).dead().equals(deadLetters(seed)))
+          System.out.println("seed " + seed + ": " + passed.remove(seed).trace() + ": late dead letters in " + deadLetters(seed));
+    }
+
+    void load(String file) throws Exception {
+      try (var in = new ObjectInputStream(new BufferedInputStream(new FileInputStream(file)))) {
+        ((Map<?, ?>) in.readObject()).forEach((seed, outcome) -> passed.put((Long) seed, (Outcome) outcome));
+      }
+    }
+
+    void save(String file) throws IOException {
+      try (var out = new ObjectOutputStream(new BufferedOutputStream(new FileOutputStream(file)))) {
+        out.writeObject(passed);
+      }
+    }
   }
 
-  static String verdict(Server activeMq, Server flotilla, long seed) {
-    Sequence theirs = activeMq.passed.get(seed), ours = flotilla.passed.get(seed);
-    if (theirs == null || ours == null) return "failed";
-    if (!activeMq.deadLetters(seed).equals(theirs.model.dead) || !flotilla.deadLetters(seed).equals(ours.model.dead))
-      return "failed: a late dead letter";
-    if (theirs.trace.equals(ours.trace)) return "identical";
-    int at = 0;
-    while (theirs.trace.get(at).equals(ours.trace.get(at))) at++;
-    boolean isCount = withoutCounts(theirs.trace.get(at)).equals(withoutCounts(ours.trace.get(at)));
-    // From here on the application fails on other messages, so only each server's model knows its dead letters.
-    if (!isCount) return theirs.model.hasReordered ? "order of returned messages" : "failed: other messages";
-    if (!theirs.model.dead.equals(ours.model.dead) && !theirs.model.hasReordered) return "failed: other dead letters";
-    var causes = ours.model.miscounts.isEmpty() ? theirs.model.miscounts : ours.model.miscounts;
-    return causes.isEmpty() ? "failed: another count" : "excused: " + causes.iterator().next();
-  }
-
-  static String withoutCounts(String line) {
-    return line.replaceAll("/\\d+", "");
+  /** Returns whether no sequence has failed. */
+  static boolean report(Map<Long, Outcome> activeMq, Map<Long, Outcome> flotilla, long first, long end) {
+    Map<Long, String> verdicts = new HashMap<>();
+    Map<String, List<Long>> causes = new TreeMap<>();
+    for (long seed = first; seed < end; seed++) {
+      Outcome theirs = activeMq.get(seed), ours = flotilla.get(seed);
+      Set<String> found = theirs == null || ours == null ? Set.of("failed") : Comparison.differences(theirs, ours);
+      for (String cause : found.isEmpty() ? Set.of("identical") : found) {
+        verdicts.putIfAbsent(seed, cause);
+        causes.computeIfAbsent(cause, key -> new ArrayList<>()).add(seed);
+      }
+    }
+    System.out.println("sequences by their first difference; those of them that close each consumer first; all that have this difference");
+    causes.forEach((cause, seeds) -> {
+      List<Long> own = seeds.stream().filter(seed -> verdicts.get(seed).equals(cause)).toList();
+      System.out.printf("%6d %6d %6d  %s (seed %d)%n",
+          own.size(), own.stream().filter(Sequence::closesConsumersFirst).count(), seeds.size(), cause, seeds.get(0));
+    });
+    return !causes.isEmpty() && causes.keySet().stream().noneMatch(each -> each.startsWith("failed"));
   }
 
   public static void main(String[] args) throws Exception {
     long first = Long.parseLong(args[0]), end = first + Long.parseLong(args[1]);
-    Server activeMq = new Server(true, List.of(args[2])), flotilla = new Server(false, List.of(args).subList(3, args.length));
+    String cache = args[2];
+    Server activeMq = new Server(true, List.of(args[3])), flotilla = new Server(false, List.of(args).subList(4, args.length));
+    if (new File(cache).isFile()) activeMq.load(cache);
     AtomicLong next = new AtomicLong(first);
     Runnable lane = () -> {
       String theirs = null, ours = null;
       for (long seed; (seed = next.getAndIncrement()) < end; ) {
-        theirs = activeMq.play(seed, theirs);
+        if (!activeMq.passed.containsKey(seed)) theirs = activeMq.play(seed, theirs);
         ours = flotilla.play(seed, ours);
         if ((seed - first) % 100 == 99) System.out.println(seed - first + 1 + " played");
       }
     };
     Executors.newCachedThreadPool().invokeAll(Collections.nCopies(LANES, Executors.callable(lane)));
     Thread.sleep(LATE_DEAD_LETTERS_MS);
-    Map<String, List<Long>> verdicts = new TreeMap<>();
-    for (long seed = first; seed < end; seed++) verdicts.computeIfAbsent(verdict(activeMq, flotilla, seed), key -> new ArrayList<>()).add(seed);
-    if (end == first + 1)
-      for (Server server : List.of(activeMq, flotilla)) server.passed.values().forEach(each -> System.out.println(each.trace));
+    for (Server server : List.of(activeMq, flotilla)) {
+      server.failLateDeadLetters();
+      if (end == first + 1 && server.passed.containsKey(first)) System.out.println(server.passed.get(first).trace());
+    }
+    if (!cache.isEmpty()) activeMq.save(cache);
     int dead = flotilla.dead.values().stream().mapToInt(List::size).sum();
     System.out.println("seeds " + first + " to " + (end - 1) + ", with " + dead + " dead letters:");
-    System.out.println("   all  those that close each consumer first");
-    verdicts.forEach((verdict, seeds) -> System.out.printf("%6d %6d  %s (first: seed %d)%n",
-        seeds.size(), seeds.stream().filter(Sequence::closesConsumersFirst).count(), verdict, seeds.get(0)));
-    System.exit(verdicts.isEmpty() || verdicts.keySet().stream().anyMatch(each -> each.startsWith("failed")) ? 1 : 0);
+    System.exit(report(activeMq.passed, flotilla.passed, first, end) ? 0 : 1);
   }
 }
