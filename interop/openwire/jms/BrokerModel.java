@@ -107,7 +107,8 @@ class BrokerModel {
       if (isLazy()) held.removeAll(consumed);
       for (Entry each : source == Source.TOPIC ? List.<Entry>of() : held) {
         boolean isUpToNamed = held.indexOf(each) <= held.indexOf(named);
-        boolean isBelowNamed = named != null && each.brokerSequence <= named.brokerSequence;
+        // ActiveMQ numbers a message when it is sent, and Flotilla at each dispatch.
+        boolean isBelowNamed = named != null && (isActiveMq ? each.n <= named.n : each.brokerSequence <= named.brokerSequence);
         boolean isPassed = consumed.stream().anyMatch(later -> dispatched.indexOf(later) > dispatched.indexOf(each));
         boolean counts = !isActiveMq ? isUpToNamed || isPassed || each.isReported : source == Source.DURABLE ? isBelowNamed : isUpToNamed;
         giveBack(each, endingOf(each, named), counts, !isActiveMq && isBelowNamed && !hasTransacted.getAsBoolean());
