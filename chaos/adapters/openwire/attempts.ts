@@ -39,8 +39,8 @@ class Failures {
     this.#counts.set(message, (this.#counts.get(message) ?? 0) + 1);
   }
 
-  check({ tracked: { message }, redeliveries }: Held): void {
-    if (redeliveries === 0 && this.taken.has(message))
+  check({ tracked: { message, at }, redeliveries }: Held): void {
+    if (redeliveries === 0 && this.taken.has(message) && !this.#context.health.mayBeUnsynced(message.sentAt, at))
       this.#context.ledger.report('A5', `${message.id} reached the application, but returns without JMSRedelivered`);
     const most = (this.#counts.get(message) ?? 0) + this.unknown;
     if (redeliveries > Math.max(most, 1))
