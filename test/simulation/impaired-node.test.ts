@@ -114,6 +114,23 @@ it('a node with a slow disk stands in when another node dies', () =>
     await stage.end();
   }));
 
+it('nodes that are left together disconnect the consumers of each other, with or without a job', () =>
+  tell({ ...OPTIONS, nodes: 4, voters: 3 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('q', { assignments: [[1, 2, 3]], configs: { 'queue.mode': 'queue' } });
+    const { network } = cluster.clientPorts();
+    const connect = () => cluster.wait(new BeanstalkClient().connect(network, 'node4', BEANSTALK_PORT));
+    const [busy, idle] = [await connect(), await connect()];
+    for (const command of ['use q', putCommand('job'), 'watch q', 'ignore default', 'reserve'])
+      await cluster.wait(busy.request(command));
+    for (const command of ['watch q', 'ignore default']) await cluster.wait(idle.request(command));
+    void Promise.allSettled([idle.request('reserve')]);
+    cluster.kill(2);
+    cluster.kill(3);
+    await cluster.run(12_000);
+    expect([busy.closed, idle.closed]).toEqual([true, true]);
+  }));
+
 it('a node that restarts behind a cut link to the controller sends clients away', () =>
   tell(OPTIONS, async (stage) => {
     const { cluster } = stage;

@@ -211,19 +211,21 @@ export class MoveVerifications implements MoveGate {
         if (job.holes !== before || (await mayFill(this.#ports.rpc, group, job.leaving, hole))) return repair;
       }
     }
-    const hasHoles = replicas.some(({ remaining }) => (remaining?.holes.length ?? 0) > 0);
-    return hasHoles && job.mayHaveSchedules ? this.#scheduleObstacle(job) : null;
+    const holesEnd = Math.max(0, ...replicas.map(({ remaining }) => remaining?.holes.at(-1)?.end ?? 0));
+    return holesEnd > 0 && job.mayHaveSchedules ? this.#scheduleObstacle(job, holesEnd) : null;
   }
 
   /** A leader that serves the queue soon logs such schedules again. One whose index waits at a hole cannot. */
-  async #scheduleObstacle({ topic, partition, staying, leaving }: Job): Promise<string | null> {
+  async #scheduleObstacle({ topic, partition, staying, leaving }: Job, holesEnd: number): Promise<string | null> {
     const indexes = await damagedSchedules(this.#ports.rpc, partition.topicId, [...staying, ...leaving]);
+    if (indexes.some(({ node, end }) => staying.includes(node) && (end ?? 0) >= holesEnd)) return null;
+    const recover = `\`flotilla partition recover ${topic} 0\``;
     const unknown = indexes.find(({ node, end }) => end === null && leaving.includes(node));
     if (unknown !== undefined)
-      return `the queue index on node ${unknown.node}, which may have the last copy of a schedule`;
+      return `the queue index on node ${unknown.node}, which may have the last copy of a schedule, or ${recover}`;
     const [furthest] = indexes;
     if (furthest === undefined || furthest.names.length === 0 || staying.includes(furthest.node)) return null;
     const reason = `the queue index on node ${furthest.node} may have the last copy of schedule ${furthest.names[0]}`;
-    return `\`flotilla partition recover ${topic} 0\`: ${reason}`;
+    return `an operator: ${reason}. Cancel the move, so that it can lead, or give the schedule up with ${recover}`;
   }
 }
