@@ -106,7 +106,11 @@ export class LiveContents {
     const retentionDays = Number(topic.configs.get('retention.ms') ?? kept * DAY_MS) / DAY_MS;
     const liveDays = retentionDays + gone - kept + (DEAD_ID_DAYS[topic.name] ?? 0);
     const liveFrom = this.#ends.at(-1 - liveDays)?.get(log.group) ?? 0;
-    const live = topic.internal ? [] : log.set.segments.filter(({ base }) => base >= liveFrom);
+    // Replicas roll on different days, so the leader's log start can lie inside a follower's segment.
+    const needed = log.set.segments.filter(
+      ({ base, end }) => (end > log.logStart ? Math.max(base, log.logStart) : base) >= liveFrom,
+    );
+    const live = topic.internal ? [] : needed;
     const recent = live.reduce((sum, segment) => sum + segment.bytes, 0);
     let [kind, bytes] = [settings.queue === undefined ? 'topic_logs' : 'queue_logs', recent];
     if (topic.internal) [kind, bytes] = ['internal_logs', SIZES.coordinatorRewrite];
