@@ -64,7 +64,10 @@ export interface AppendHeader {
 }
 export interface Append extends AppendHeader {
   readonly kind: 'append';
-  /** Where terms begin, from `prevOffset` to the end of the batches: of a compacted log the batches alone do not tell. */
+  /**
+   * Where terms begin, from `prevOffset` to the end of the batches: of a compacted log the batches alone do not tell.
+   * Without batches, it may have the term at `prevOffset`.
+   */
   readonly terms: readonly TermStart[];
   readonly batches: readonly BatchPosition[];
 }

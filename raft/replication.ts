@@ -12,7 +12,7 @@
 import { assert } from './assert.ts';
 import { type ByteCount, byteCount, type Millis, millis, type NodeId, type Offset } from './ids.ts';
 import { addInflight, freeInflights, isFull } from './inflights.ts';
-import { floorOfTerm, NO_TERMS, startOfTerm, termBefore, termsFrom } from './log-view.ts';
+import { floorOfTerm, NO_TERMS, startOfTerm, termAt, termBefore, termsFrom } from './log-view.ts';
 import type { AppendHeader, AppendReply } from './message.ts';
 import { emit, send } from './output.ts';
 import { becomeProbe, becomeReplicate, pauseReplication, type Progress } from './progress.ts';
@@ -105,6 +105,14 @@ function noteSent(state: CoreState, progress: Progress): void {
   progress.unansweredSince ??= state.now;
 }
 
+/**
+ * The driver cannot read the next batch. Its term still lets the follower truncate a conflicting tail. Otherwise two voters with
+ * damaged tails would win the elections in turn, and neither could commit.
+ */
+function isStalled({ config, log }: CoreState, { kind, next, inflights }: Progress): boolean {
+  return config.policy === 'quorum' && kind === 'replicate' && next < log.end && inflights.appends.length === 0;
+}
+
 /** An append without batches, at once: a heartbeat, a probe, the bearer of a round or a high watermark. */
 export function sendEmpty(state: CoreState, leader: LeaderRole, progress: Progress): void {
   if (leader.openSequence !== null || !isConnected(state, progress.peer)) return;
@@ -115,7 +123,7 @@ export function sendEmpty(state: CoreState, leader: LeaderRole, progress: Progre
   send(state, progress.peer, {
     kind: 'append',
     ...headerAt(state, leader, progress, prev),
-    terms: NO_TERMS,
+    terms: isStalled(state, progress) ? [{ term: termAt(state.log, prev), start: prev }] : NO_TERMS,
     batches: [],
   });
 }

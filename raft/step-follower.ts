@@ -174,8 +174,12 @@ function walk(state: CoreState, append: Append): Walk {
 function hasForeignTail({ log }: CoreState, append: Append, { verified, missing }: Walk): boolean {
   if (verified >= log.end) return false;
   const [first] = missing;
-  if (first === undefined)
-    return verified >= append.termStart && verified >= log.start && termAt(log, verified) < append.term;
+  if (first === undefined) {
+    if (verified < log.start) return false;
+    const [next] = append.batches.length === 0 ? append.terms : [];
+    if (next?.start === verified) return termAt(log, verified) !== next.term;
+    return verified >= append.termStart && termAt(log, verified) < append.term;
+  }
   const end = Math.min(log.end, first.end) as Offset;
   // Of a gap that compaction left in the leader's log only the starts of terms tell.
   const inGap = append.terms.findLast(({ start }) => start < end)?.term ?? append.prevTerm;

@@ -127,6 +127,16 @@ describe('3.5 log replication', () => {
     expect(persistOf(effects)).toMatchObject({ truncateTo: 2, append: [{ base: 2, term: 3 }] });
   });
 
+  it.each([
+    [1, 2],
+    [2, 4],
+    [3, 2],
+  ])('a heartbeat that names term %i for the next batch leaves %i records', (term, logEnd) => {
+    const bench = new Bench({ log: [1, 1, 2, 2], term: 4 });
+    bench.receive(2, { ...append(4, 2, 1, [], { termStart: offset(9) }), terms: [{ term, start: offset(2) }] });
+    expect(statusOf(bench.core).logEnd).toBe(logEnd);
+  });
+
   it('a delayed append that is contained in the log cuts nothing', () => {
     const bench = new Bench();
     bench.receive(2, append(1, 0, 0, batches(0, 1, 1, 1), { termStart: offset(0) }));
