@@ -135,7 +135,8 @@ export class HostsRound {
     const addresses = addressesOf(target);
     const bootstrap = addresses.map((host) => ({ host, port: KAFKA_PORT }));
     const home = new LiveHome(bootstrap, (port) => port, this.#random.fork('admin'));
-    const admin = new AdminClient(home.client('admin', { requestTimeoutMs: GIVE_UP_MS, callTimeoutMs: GIVE_UP_MS }));
+    const patient = { connectTimeoutMs: GIVE_UP_MS, requestTimeoutMs: GIVE_UP_MS, callTimeoutMs: GIVE_UP_MS };
+    const admin = new AdminClient(home.client('admin', patient));
     const { workers, replication } = this.#plan;
     for (const [turn, client] of HOST_CLIENTS.filter(isInstalled).entries()) {
       const creating = [victim, peer].map(async (leader) => {
