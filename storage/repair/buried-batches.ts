@@ -84,7 +84,7 @@ export class BuriedBatches implements PieceSource {
     this.#found.sort((left, right) => left.header.base - right.header.base);
   }
 
-  /** Fills `#listed`. Resolves to the batches at whose offset only others are listed. */
+  /** Fills `#listed`. Resolves to the batches that are listed elsewhere, or at whose offset only others are. */
   async #lookUp(window: FileWindow, batches: readonly FoundBatch[]): Promise<ReadonlySet<FoundBatch>> {
     const sought = [...batches];
     for (const { to } of this.#segment.holes) {
@@ -100,9 +100,12 @@ export class BuriedBatches implements PieceSource {
         const batch = byBase.get(entry.base)?.find(({ header }) => isWithinOneBit(header.crc, entry.crc));
         if (batch !== undefined) this.#listed.set(batch.position, entry.previousEnd);
       }
-    return new Set(
-      batches.filter(({ header, position }) => !unknownBases.has(header.base) && !this.#listed.has(position)),
+    const unlisted = batches.filter(({ position }) => !this.#listed.has(position));
+    const shifted = await this.#segment.checksums.shifted(
+      this.#log.set.ports,
+      unlisted.map(({ header }) => header),
     );
+    return new Set(unlisted.filter(({ header }) => !unknownBases.has(header.base) || shifted.has(header)));
   }
 
   async #linked(window: FileWindow, chain: readonly FoundBatch[], hole: SegmentHole): Promise<readonly FoundBatch[]> {

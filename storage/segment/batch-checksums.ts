@@ -22,6 +22,8 @@ const FIELD_BYTES = 4;
 const ENTRY_BYTES = 3 * FIELD_BYTES;
 const READ_BYTES = 16_384 * ENTRY_BYTES;
 
+type ReadPorts = Parameters<typeof FileWindow.open>[0];
+
 export interface WrittenBatch extends Pick<BatchHeader, 'base' | 'crc'> {
   /** The end of the batch before it in the file. */
   readonly previousEnd: number;
@@ -89,7 +91,7 @@ export class BatchChecksums {
   }
 
   /** The entries that can be read, in chunks and in no order. */
-  async *read(ports: Parameters<typeof FileWindow.open>[0]): AsyncGenerator<readonly WrittenBatch[]> {
+  async *read(ports: ReadPorts): AsyncGenerator<readonly WrittenBatch[]> {
     // First, because a save may move them to the file meanwhile.
     yield this.#decode(this.#encodeUnsaved());
     const window = await FileWindow.open(ports, this.path);
@@ -99,6 +101,23 @@ export class BatchChecksums {
     } finally {
       await window.close();
     }
+  }
+
+  /**
+   * Those of `headers` that were written at another offset, which their CRC does not cover. In a log with gaps, their neighbours
+   * may not show that. Empty batches are too alike to tell.
+   */
+  async shifted(ports: ReadPorts, headers: readonly BatchHeader[]): Promise<ReadonlySet<BatchHeader>> {
+    const sought = headers.filter(({ base, count }) => count > 0 && base > this.#base);
+    const keys = new Set(sought.map(({ base, crc }) => `${base}/${crc}`));
+    const isListed = new Map(sought.map(({ crc }) => [crc, false]));
+    for await (const entries of sought.length === 0 ? [] : this.read(ports))
+      for (const { base, crc } of entries) {
+        if (!isListed.has(crc)) continue;
+        isListed.set(crc, true);
+        keys.delete(`${base}/${crc}`);
+      }
+    return new Set(sought.filter(({ base, crc }) => isListed.get(crc) === true && keys.has(`${base}/${crc}`)));
   }
 
   #encodeUnsaved(): Buffer {

@@ -22,6 +22,7 @@ import type { Segment, SegmentHole, SegmentSummary } from './segment.ts';
 
 /** How many gaps back a batch with a wrong offset is looked for. */
 const GAPS_REMEMBERED = 1024;
+const SHIFTED = 'the batch was written at another offset';
 
 /** What a survey needs of a `SegmentSet`. */
 export interface SurveyedLog {
@@ -113,6 +114,8 @@ class Walk {
   readonly #options: SurveyOptions;
   #holes: SegmentHole[] = [];
   #open: OpenHole | null = null;
+  /** The last good batch. */
+  #previous: { readonly at: Boundary; readonly header: BatchHeader } | null = null;
   /** The batches that began after a gap, with the offset before that gap. Nothing confirms their own offsets. */
   readonly #afterGaps: (Boundary & { readonly to: number })[] = [];
 
@@ -133,9 +136,12 @@ class Walk {
     while (at.position < bytes && (isWanted || needsNext || this.#open !== null || this.#isInKnownHole(at.position))) {
       const read = this.#window.batchAt(at.position, bytes);
       const header = read instanceof Promise ? await read : read;
-      const fault = typeof header === 'string' ? header : this.#faultOf(header, at);
-      if (fault !== null) at = await this.#skip(at, fault, this.#credible(header));
-      else if (typeof header !== 'string') {
+      const fault = typeof header === 'string' ? null : this.#faultOf(header, at);
+      if (typeof header === 'string') at = await this.#skip(at, header, null);
+      else if (fault !== null) at = await this.#skip(at, fault, this.#credible(header));
+      else if (this.#open !== null && (await this.#isShifted(header))) at = this.#passShifted(at, header);
+      else {
+        this.#previous = { at, header };
         const hole = this.#close(at.position, header.base);
         const to = at.position + header.bytes;
         if (header.base > at.offset && this.#afterGaps.push({ ...at, to }) > GAPS_REMEMBERED) this.#afterGaps.shift();
@@ -146,6 +152,16 @@ class Walk {
     }
     this.#close(bytes, end);
     return { from: start.position, to: at.position, holes: this.#holes };
+  }
+
+  /** Only the batches beside damage are looked up: they decide which offsets a hole has. */
+  async #isShifted(header: BatchHeader): Promise<boolean> {
+    return this.#log.hasGaps && (await this.#segment.checksums.shifted(this.#log.ports, [header])).size > 0;
+  }
+
+  /** Adds the batch to the open hole. Its length is intact, but nothing is known of the offset after it. */
+  #passShifted(at: Boundary, header: BatchHeader): Boundary {
+    return { position: at.position + header.bytes, offset: offset((this.#open?.base ?? at.offset) + 1) };
   }
 
   #isInKnownHole(position: number): boolean {
@@ -181,6 +197,11 @@ class Walk {
   /** `intact` is the batch's header if its CRC and term match. */
   async #skip(at: Boundary, reason: string, intact: BatchHeader | null): Promise<Boundary> {
     const { ports, shape, hasGaps } = this.#log;
+    const previous = this.#open === null ? this.#previous : null;
+    if (previous !== null && (await this.#isShifted(previous.header))) {
+      this.#reopenAt(previous.at, SHIFTED);
+      return this.#passShifted(previous.at, previous.header);
+    }
     const header = await headerAt(this.#window, at.position);
     const isMark = header !== null && isHoleMark(this.#window.view(at.position, BATCH_HEADER_BYTES));
     this.#open ??= { kind: 'bytes', from: at.position, base: at.offset, reason: isMark ? HOLE_MARK_REASON : reason };

@@ -111,6 +111,26 @@ describe('a buried batch', () => {
   });
 });
 
+it('keeps a batch with a rotted offset out of the log, whatever is damaged around it', async () => {
+  const bases = [0, 3, 5, 6, 8, 9, 11, 12];
+  const batches = bases.map((base) => keyed(base, `k${base}=1`, ...(base === 6 ? ['second=1'] : [])));
+  for (const bit of [0, 1])
+    for (const damaged of [[1], [0, 1], [3], [1, 3], [1, 4], [3, 4]]) {
+      const [copy] = await Copy.many(1, batches, SETTINGS);
+      await copy.restart();
+      const { path, at } = copy.find(batches[2]);
+      copy.disk.flipBit(path, (at + 7) * 8 + bit);
+      for (const index of damaged) copy.flip(batches[index]);
+      await copy.verify();
+      await copy.run(copy.log.integrity.narrow());
+      await copy.run(copy.log.integrity.salvage());
+      const missing = bases.filter((each) => copy.holes.some(([base, end]) => base <= each && each < end));
+      expect(missing, `bit ${bit}, ${damaged.join()}`).toEqual(
+        bases.filter((_, index) => index === 2 || damaged.includes(index)),
+      );
+    }
+});
+
 it('has one file per segment, which shrinks and goes with it', async () => {
   const [copy] = await Copy.many(1, BATCHES, SETTINGS);
   await compact(copy);
