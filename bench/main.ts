@@ -3,7 +3,7 @@
  *
  * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
  * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
- * `--against CHECKOUT` compares this build with another.
+ * `--against CHECKOUT` compares this build with another. A name also selects the workloads below it, as `everyday/amqp` does.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
  * client shares the machine with the servers: look at "other work", run it on a quiet machine, and compare ratios.
@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { VERSION } from '../src/version.ts';
 import { workloadsAgainst } from './against/index.ts';
 import type { RunningCluster } from './bench-target.ts';
+import { EVERYDAY_AMQP, EVERYDAY_KAFKA } from './everyday/index.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
 import { amqp, amqpRate } from './workloads/amqp.ts';
@@ -42,7 +43,14 @@ import { IS_SECURE } from './secure.ts';
 
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
-const LONG_WORKLOADS: readonly Workload[] = [...ENDURANCE, scale, mostlyIdle, logSize];
+const LONG_WORKLOADS: readonly Workload[] = [
+  ...ENDURANCE,
+  scale,
+  mostlyIdle,
+  logSize,
+  ...EVERYDAY_AMQP,
+  ...EVERYDAY_KAFKA,
+];
 const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, ...COMPARISON_WORKLOADS, ...TEMPORARY_WORKLOADS, amqpRate];
 const ALL_WORKLOADS: readonly Workload[] = [
   start,
@@ -72,6 +80,7 @@ interface Arguments {
   readonly flushes: readonly string[];
   readonly running: RunningCluster | null;
   readonly amqpUrl: string | null;
+  readonly pids: readonly number[];
   readonly quick: boolean;
   readonly partitions: number | null;
   readonly json: boolean;
@@ -90,6 +99,8 @@ const OPTIONS = {
   json: { type: 'boolean', default: false },
 } as const;
 
+const selects = (name: string, workload: Workload): boolean => `${workload.name}/`.startsWith(`${name}/`);
+
 /** The arguments, or what is wrong with them. */
 function readArguments(args: readonly string[]): Arguments | string {
   const { values, positionals: names } = parseArgs({ args: [...args], options: OPTIONS, allowPositionals: true });
@@ -101,8 +112,8 @@ function readArguments(args: readonly string[]): Arguments | string {
   if (flush !== undefined && !['always', 'os', 'interval'].includes(flush))
     return '--flush must be always, os or interval';
   if (bootstrap !== undefined && (flush !== undefined || IS_SECURE)) return '--bootstrap excludes --flush and --secure';
-  if (values.pids !== undefined && (bootstrap === undefined || !/^\d+(,\d+)*$/.test(values.pids)))
-    return '--pids takes the process ids of the servers at --bootstrap, separated by commas';
+  if (values.pids !== undefined && ((bootstrap ?? amqpUrl) === null || !/^\d+(,\d+)*$/.test(values.pids)))
+    return '--pids takes the process ids of the servers at --bootstrap or --amqp, separated by commas';
   if (
     values.partitions !== undefined &&
     (!names.includes(mostlyIdle.name) || !/^[1-9]\d{0,2}00$/.test(values.partitions))
@@ -113,22 +124,33 @@ function readArguments(args: readonly string[]): Arguments | string {
   if (configs.some(([, value]) => value === undefined || bootstrap === undefined))
     return '--topic-config takes KEY=VALUE, for the topics at --bootstrap';
   const topicConfig = Object.fromEntries(configs) as Record<string, string>;
-  const running =
-    bootstrap === undefined
-      ? null
-      : { bootstrap: bootstrap.split(','), pids: values.pids?.split(',').map(Number) ?? [], topicConfig };
+  const pids = values.pids?.split(',').map(Number) ?? [];
+  const running = bootstrap === undefined ? null : { bootstrap: bootstrap.split(','), pids, topicConfig };
   const alone =
-    amqpUrl !== null ? [amqp, amqpRate] : running === null ? WORKLOADS : [...COMPARISON_WORKLOADS, ...KAFKA_WORKLOADS];
+    amqpUrl !== null
+      ? [amqp, amqpRate, ...EVERYDAY_AMQP]
+      : running === null
+        ? WORKLOADS
+        : [...COMPARISON_WORKLOADS, ...KAFKA_WORKLOADS, ...EVERYDAY_KAFKA];
   const offered = against === undefined ? alone : workloadsAgainst(against);
   if (typeof offered === 'string') return offered;
-  const unknown = names.find((name) => offered.every((workload) => workload.name !== name));
+  const unknown = names.find((name) => offered.every((workload) => !selects(name, workload)));
   if (unknown !== undefined)
-    return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(16)}${about}`).join('\n')}`;
+    return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(33)}${about}`).join('\n')}`;
   const workloads = offered.filter((workload) =>
-    names.length === 0 ? !ON_REQUEST.includes(workload) : names.includes(workload.name),
+    names.length === 0 ? !ON_REQUEST.includes(workload) : names.some((name) => selects(name, workload)),
   );
   const flushes = against !== undefined ? ['always'] : running === null && amqpUrl === null ? FLUSHES : ['unknown'];
-  return { workloads, flushes: flush === undefined ? flushes : [flush], running, amqpUrl, quick, partitions, json };
+  return {
+    workloads,
+    flushes: flush === undefined ? flushes : [flush],
+    running,
+    amqpUrl,
+    pids,
+    quick,
+    partitions,
+    json,
+  };
 }
 
 function commit(): string {

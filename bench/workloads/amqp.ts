@@ -117,7 +117,7 @@ function amqpWorkload(name: string, about: string, phases: Phases): Workload {
     about,
     run: async (flush, figures, { quick, amqpUrl }) => {
       const scale = quick ? 1 : 8;
-      if (amqpUrl !== null) return measure(amqpUrl, phases, figures, scale);
+      if (amqpUrl !== null) return measure(amqpUrl.split(',')[0] ?? '', phases, figures, scale);
       const cluster = await startCluster({ faults: false, protocols: 'amqp', settings: { flush } });
       try {
         await measure(`amqp://${cluster.node(1).amqp}`, phases, figures, scale);

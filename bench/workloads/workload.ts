@@ -15,6 +15,8 @@ export interface WorkloadOptions {
   readonly partitions: number | null;
   /** Null: the workload starts a cluster. */
   readonly running: RunningCluster | null;
-  /** Of a running AMQP broker; null: the workload starts a cluster. */
+  /** Of a running AMQP broker, or of its nodes with commas between them; null: the workload starts a cluster. */
   readonly amqpUrl: string | null;
+  /** Of the running servers. */
+  readonly pids: readonly number[];
 }

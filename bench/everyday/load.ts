@@ -1,0 +1,112 @@
+/** The clients of one shape, and their measurement. A message counts when a consumer has received it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Figures } from '../figure.ts';
+import { Stretch } from '../node-processes.ts';
+
+const BODY_BYTES = 300;
+const WINDOW_MS = 10_000;
+const QUICK_WINDOW_MS = 1000;
+/** The warm-up ends after so many windows in a row without a gain. A JVM needs minutes. */
+const LEVEL_WINDOWS = { own: 2, foreign: 18 };
+const GAIN = 1.1;
+
+export interface Shape<Clients> {
+  readonly about: string;
+  /** It drains a backlog, so its delays mean nothing, and it cannot warm up for long. */
+  readonly hasBacklog?: true;
+  /** Resolves once its clients run. */
+  readonly start: (clients: Clients, load: Load) => Promise<void>;
+}
+
+export function stampedBody(): Buffer {
+  const body = Buffer.alloc(BODY_BYTES);
+  body.writeDoubleBE(performance.now());
+  return body;
+}
+
+export async function times(count: number, start: (index: number) => unknown): Promise<void> {
+  for (let index = 0; index < count; index += 1) await start(index);
+}
+
+export class Load {
+  readonly #isQuick: boolean;
+  readonly #loops: Promise<void>[] = [];
+  readonly #errors: unknown[] = [];
+  #delays: number[] = [];
+  #left = Infinity;
+  #isRunning = true;
+
+  constructor(isQuick: boolean) {
+    this.#isQuick = isQuick;
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  readonly fail = (error: unknown): void => void this.#errors.push(error);
+
+  received(body: Uint8Array | null): void {
+    if (body === null) return this.fail(new Error('a message has lost its body'));
+    this.#delays.push(performance.now() - new DataView(body.buffer, body.byteOffset).getFloat64(0));
+    if ((this.#left -= 1) === 0) this.fail(new Error('the backlog ran out, so the figures would be wrong'));
+  }
+
+  /** Sends a backlog that `readers` will each receive. */
+  async fill(readers: number, send: () => Promise<unknown>): Promise<void> {
+    const thousands = this.#isQuick ? 20 : 300;
+    this.#left = thousands * 1000 * readers;
+    await times(thousands, () => Promise.all(Array.from({ length: 1000 }, send)));
+  }
+
+  /** Repeats `step` back to back, or at a random moment of each period. */
+  repeat(step: () => Promise<unknown>, periodMs = 0): void {
+    const loop = async (): Promise<void> => {
+      for (let due = performance.now(); this.#isRunning; due += periodMs) {
+        if (periodMs > 0) await sleep(Math.max(0, due + Math.random() * periodMs - performance.now()));
+        await step();
+      }
+    };
+    this.#loops.push(loop().catch(this.fail));
+  }
+
+  async run<Clients>(
+    { start, hasBacklog }: Shape<Clients>,
+    clients: Clients,
+    servers: { readonly pids: readonly number[]; readonly kind: keyof typeof LEVEL_WINDOWS },
+    figures: Figures,
+  ): Promise<void> {
+    try {
+      await start(clients, this);
+      await this.#warmUp(this.#isQuick || hasBacklog ? 0 : LEVEL_WINDOWS[servers.kind]);
+      const stretch = new Stretch(servers.pids);
+      const delays = await this.#window();
+      const { seconds, nodesCpu, ownCpu, otherCores } = stretch.end();
+      if (delays.length === 0) throw new Error('no message was received');
+      figures.add('received', delays.length / seconds, '/s');
+      if (!hasBacklog) figures.latencies('sent to received', delays);
+      figures.add('server CPU per message', (nodesCpu * 1e6) / delays.length, 'µs');
+      figures.add('client CPU', (ownCpu / seconds) * 100, '% of a core');
+      figures.add('other work on the machine', otherCores * 100, '% of a core');
+    } finally {
+      this.#isRunning = false;
+      await Promise.all(this.#loops);
+    }
+  }
+
+  async #warmUp(levelWindows: number): Promise<void> {
+    let best = (await this.#window()).length;
+    for (let level = 0; level < levelWindows;) {
+      const { length } = await this.#window();
+      if (length > best * GAIN) [best, level] = [length, 0];
+      else level += 1;
+    }
+  }
+
+  async #window(): Promise<readonly number[]> {
+    this.#delays = [];
+    await sleep(this.#isQuick ? QUICK_WINDOW_MS : WINDOW_MS);
+    if (this.#errors.length > 0) throw this.#errors[0];
+    return this.#delays;
+  }
+}
