@@ -140,6 +140,7 @@ const CLUSTER_WIDE: readonly string[] = [
   'flush',
   'num.partitions',
   'default.replication.factor',
+  'default.queue.replication',
   'auto.leader.rebalance.enable',
   'producer.id.expiration.ms',
 ];

@@ -92,7 +92,7 @@ function createTopic(
   progress: Progress,
   context: DecisionContext,
 ): CreatedTopic | Refusal {
-  const configs = topic.configs.map(tidied);
+  const configs = withDefaultReplication(image, topic, topic.configs.map(tidied));
   const existing = image.topicsByName.get(topic.name);
   if (existing !== undefined && isRepeatedImport(existing, topic))
     return {
@@ -159,6 +159,20 @@ type TopicConfig = NewTopic['configs'][number];
 function tidied({ key, value }: TopicConfig): TopicConfig {
   const definition = topicConfigDefinition(key);
   return { key, value: definition === null ? value : tidyConfigValue(definition, value) };
+}
+
+/** The mode is stored with the queue, because it is fixed. A restored or mirrored queue has its own. */
+function withDefaultReplication(
+  image: MetadataImage,
+  { internal, importing }: NewTopic,
+  list: readonly TopicConfig[],
+): readonly TopicConfig[] {
+  if (internal || importing !== undefined || brokerConfig(image, null, 'default.queue.replication') !== 'quorum')
+    return list;
+  const configs = new Map(list.map(({ key, value }) => [key, value]));
+  return queueMode({ configs }) === null || configs.has('replication')
+    ? list
+    : [...list, { key: 'replication', value: 'quorum' }];
 }
 
 function refuseName(name: string, taken: string | undefined): Refusal | null {

@@ -27,6 +27,14 @@ const OWN: readonly ConfigDefinition[] = [
     doc: 'Default replication factor for new topics. If unset: 3, or the number of nodes if lower.',
   },
   {
+    key: 'default.queue.replication',
+    type: { kind: 'choice', values: ['isr', 'quorum'] },
+    default: 'isr',
+    clusterKey: null,
+    dynamic: true,
+    doc: 'Replication mode of new queues and topics with subscriptions that name none, on every port. Needs feature level 5.',
+  },
+  {
     key: 'auto.create.topics.enable',
     type: { kind: 'boolean' },
     default: 'true',

@@ -243,8 +243,9 @@ export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
 
 /** Returns the reason if a topic's or a group's configs need a higher feature level. */
 export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, level: number): string | null {
-  if (level < FeatureLevel.V5 && configs.has(TRANSIENT))
-    return `${TRANSIENT} needs feature level ${FeatureLevel.V5}: run \`flotilla cluster upgrade\``;
+  const ofLevel5 = [TRANSIENT, 'default.queue.replication'].find((key) => configs.has(key));
+  if (level < FeatureLevel.V5 && ofLevel5 !== undefined)
+    return `${ofLevel5} needs feature level ${FeatureLevel.V5}: run \`flotilla cluster upgrade\``;
   if (level < FeatureLevel.V4 && configs.has(RESTRICTED_TARGETS))
     return `${RESTRICTED_TARGETS} needs feature level ${FeatureLevel.V4}: run \`flotilla cluster upgrade\``;
   if (level >= FeatureLevel.V3) return null;
