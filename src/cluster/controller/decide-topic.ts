@@ -170,7 +170,8 @@ function withDefaultReplication(
   if (internal || importing !== undefined || brokerConfig(image, null, 'default.queue.replication') !== 'quorum')
     return list;
   const configs = new Map(list.map(({ key, value }) => [key, value]));
-  return queueMode({ configs }) === null || configs.has('replication')
+  return queueMode({ configs }) === null ||
+    ['replication', 'flush', 'min.insync.replicas'].some((key) => configs.has(key))
     ? list
     : [...list, { key: 'replication', value: 'quorum' }];
 }

@@ -19,11 +19,12 @@ test('new queues take the default mode, and then confirm without a follower that
   await cluster.wait(client.queue('jobs'));
   await cluster.wait(client.fanout('news'));
   await cluster.wait(client.queue('explicit', { config: { replication: 'isr' } }));
+  await cluster.wait(client.queue('lenient', { config: { 'min.insync.replicas': '1' } }));
   await cluster.wait(client.createTopic('plain'));
   await cluster.run(2000);
   const modesOf = (names) => names.map((name) => cluster.record(name, 0)?.replication);
   expect(modesOf(['q1', 'jobs', 'news'])).toEqual(['quorum', 'quorum', 'quorum']);
-  expect(modesOf(['q0', 'explicit', 'plain'])).toEqual(['isr', 'isr', 'isr']);
+  expect(modesOf(['q0', 'explicit', 'lenient', 'plain'])).toEqual(['isr', 'isr', 'isr', 'isr']);
 
   const confirmMs = async (queue: string): Promise<number> => {
     const leader = Number(cluster.leader(queue, 0));
