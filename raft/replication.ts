@@ -106,7 +106,7 @@ function noteSent(state: CoreState, progress: Progress): void {
 }
 
 /**
- * The driver cannot read the next batch. Its term still lets the follower truncate a conflicting tail. Otherwise two voters with
+ * The next batch has not left, perhaps because it is damaged. Its term still lets the follower truncate a conflicting tail. Otherwise two voters with
  * damaged tails would win the elections in turn, and neither could commit.
  */
 function isStalled({ config, log }: CoreState, { kind, next, inflights }: Progress): boolean {

@@ -38,6 +38,7 @@ export async function extendOverHoles(
   const { holes } = await surveySegment(set, file, {
     from: { position: segment.bytes, offset: segment.end },
     terms,
+    isRecovery: true,
     visit: (header, _position, hole) => {
       if (!accept(header, hole)) return false;
       if (hole !== null) segment.noteHole(hole);

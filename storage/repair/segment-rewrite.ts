@@ -14,6 +14,7 @@ import { removeRest, saveCleanedChecksums, swap } from '../log/compaction.ts';
 import type { Compactable } from '../log/compaction.ts';
 import { termBefore } from '../log/log-state.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -27,6 +28,8 @@ import type { RepairedLog } from './repaired-log.ts';
 /** Synced one at a time, because a large sync would delay the journal's. */
 const WRITE_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
+/** Batches for one pass over a segment's checksums. */
+const LOOKUPS_MAX = 32_768;
 
 /** A hole, or the good batches between two. */
 export interface Stretch extends OffsetRange {
@@ -79,10 +82,32 @@ export async function* ownBatches({ log }: RepairedLog, segment: Segment, stretc
   }
 }
 
-/** Finds all holes of the segment. */
-export async function surveyWhole({ holes }: RepairedLog, segment: Segment): Promise<void> {
-  const survey = await holes.survey(segment, { from: segment.base, isUncached: true, checksCacheToo: true });
+/** Finds all holes of the segment. A batch whose offset has moved within a gap is one too, or it would look compacted on a donor. */
+export async function surveyWhole(target: RepairedLog, segment: Segment): Promise<void> {
+  const suspects = target.log.set.hasGaps ? await shiftedPositions(target, segment) : new Set<number>();
+  const survey = await target.holes.survey(segment, {
+    from: segment.base,
+    isUncached: true,
+    checksCacheToo: true,
+    suspects,
+  });
   if (survey === null) throw new RepairAbandoned('the log was truncated or trimmed');
+}
+
+async function shiftedPositions({ log, holes }: RepairedLog, segment: Segment): Promise<ReadonlySet<number>> {
+  const positions = new Set<number>();
+  for (let from: number = segment.base; ;) {
+    const batches = new Map<BatchHeader, number>();
+    const visit = (header: BatchHeader, position: number): boolean =>
+      header.end <= from || batches.set(header, position).size < LOOKUPS_MAX;
+    await holes.survey(segment, { from, isUncached: true, visit });
+    const shifted = await segment.checksums.shifted(log.set.ports, [...batches.keys()]);
+    for (const [header, position] of batches) {
+      if (shifted.has(header)) positions.add(position);
+      from = header.end;
+    }
+    if (batches.size < LOOKUPS_MAX || from >= segment.end) return positions;
+  }
 }
 
 /** `contents` is read once the segment is closed, and `effects` after it. Needs space for one segment. */

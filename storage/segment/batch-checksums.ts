@@ -109,15 +109,24 @@ export class BatchChecksums {
    */
   async shifted(ports: ReadPorts, headers: readonly BatchHeader[]): Promise<ReadonlySet<BatchHeader>> {
     const sought = headers.filter(({ base, count }) => count > 0 && base > this.#base);
-    const keys = new Set(sought.map(({ base, crc }) => `${base}/${crc}`));
+    const keys = new Set(sought.flatMap(({ base, end, crc }) => [`${crc} from ${base}`, `${crc} to ${end}`]));
+    let previousCrc = -1;
     const isListed = new Map(sought.map(({ crc }) => [crc, false]));
     for await (const entries of sought.length === 0 ? [] : this.read(ports))
-      for (const { base, crc } of entries) {
+      for (const { base, previousEnd, crc } of entries) {
+        // An entry can rot too. The next one then still has the right end.
+        if (isListed.has(previousCrc)) keys.delete(`${previousCrc} to ${previousEnd}`);
+        previousCrc = crc;
         if (!isListed.has(crc)) continue;
         isListed.set(crc, true);
-        keys.delete(`${base}/${crc}`);
+        keys.delete(`${crc} from ${base}`);
       }
-    return new Set(sought.filter(({ base, crc }) => isListed.get(crc) === true && keys.has(`${base}/${crc}`)));
+    return new Set(
+      sought.filter(
+        ({ base, end, crc }) =>
+          isListed.get(crc) === true && keys.has(`${crc} from ${base}`) && keys.has(`${crc} to ${end}`),
+      ),
+    );
   }
 
   #encodeUnsaved(): Buffer {

@@ -37,8 +37,12 @@ export interface SurveyOptions {
   /** Null: the file may still have batches that the log has truncated, so neither terms nor the file's identity are checked. */
   readonly terms: KnownTerms | null;
   readonly isUncached?: boolean;
+  /** The bytes lie beyond the last checkpoint, and `visit` adds them to the log. */
+  readonly isRecovery?: boolean;
   /** Boundaries that the caller has proof of. */
   readonly anchors?: readonly Boundary[];
+  /** The positions of batches whose offsets are to be looked up in the checksums. */
+  readonly suspects?: ReadonlySet<number>;
   /** Sees each good batch, with the hole that ends at it. False ends the survey, once it has left all known holes. */
   readonly visit?: (header: BatchHeader, position: number, hole: SegmentHole | null) => boolean;
 }
@@ -139,7 +143,7 @@ class Walk {
       const fault = typeof header === 'string' ? null : this.#faultOf(header, at);
       if (typeof header === 'string') at = await this.#skip(at, header, null);
       else if (fault !== null) at = await this.#skip(at, fault, this.#credible(header));
-      else if (this.#open !== null && (await this.#isShifted(header))) at = this.#passShifted(at, header);
+      else if (this.#isSuspect(at) && (await this.#isShifted(header))) at = this.#passShifted(at, header);
       else {
         this.#previous = { at, header };
         const hole = this.#close(at.position, header.base);
@@ -154,14 +158,25 @@ class Walk {
     return { from: start.position, to: at.position, holes: this.#holes };
   }
 
-  /** Only the batches beside damage are looked up: they decide which offsets a hole has. */
-  async #isShifted(header: BatchHeader): Promise<boolean> {
-    return this.#log.hasGaps && (await this.#segment.checksums.shifted(this.#log.ports, [header])).size > 0;
+  /** A lookup reads the whole file of checksums. The batches beside damage are worth it: they decide which offsets a hole has. */
+  #isSuspect({ position }: Boundary): boolean {
+    return (
+      this.#open !== null ||
+      this.#options.suspects?.has(position) === true ||
+      this.#segment.holes.some(({ from }) => from === position)
+    );
   }
 
-  /** Adds the batch to the open hole. Its length is intact, but nothing is known of the offset after it. */
+  async #isShifted(header: BatchHeader): Promise<boolean> {
+    // During recovery, the only entry of a retried batch may be that of its truncated first attempt.
+    if (!this.#log.hasGaps || this.#options.isRecovery === true) return false;
+    return (await this.#segment.checksums.shifted(this.#log.ports, [header])).size > 0;
+  }
+
+  /** Adds the batch to a hole. Its length is intact, but nothing is known of the offset after it. */
   #passShifted(at: Boundary, header: BatchHeader): Boundary {
-    return { position: at.position + header.bytes, offset: offset((this.#open?.base ?? at.offset) + 1) };
+    this.#open ??= { kind: 'bytes', from: at.position, base: at.offset, reason: SHIFTED };
+    return { position: at.position + header.bytes, offset: offset(this.#open.base + 1) };
   }
 
   #isInKnownHole(position: number): boolean {
@@ -210,10 +225,12 @@ class Walk {
     const anchor = await nextAnchor(this.#window, this.#segment, this.#known, at.position, this.#options.anchors ?? []);
     const followsGap = !isMark && this.#afterGaps.at(-1)?.to === at.position;
     const later = followsGap ? await this.#nextCredible(at.position, anchor.position) : null;
+    // Unless that header is the damaged batch's own, the batch took at least one offset.
+    const expected = at.offset + Number(later?.crc !== header?.crc);
     // Offsets go back here, so the damage may be an earlier batch whose offset is too high.
     const suspect = this.#afterGaps.findLast((earlier) => {
       if (anchor.offset < at.offset) return earlier.offset < anchor.offset;
-      return later !== null && earlier.to === at.position && earlier.offset < later.base && later.base < at.offset;
+      return later !== null && earlier.to === at.position && earlier.offset < later.base && later.base < expected;
     });
     if (suspect !== undefined) this.#reopenAt(suspect, reason);
     if (suspect !== undefined && intact !== null && intact.base > suspect.offset) {
@@ -236,6 +253,10 @@ class Walk {
 
   #close(to: number, end: number): SegmentHole | null {
     if (this.#open === null) return null;
+    // The damaged bytes held some offsets, so the batch before them has taken those.
+    const before = this.#afterGaps.at(-1);
+    if (end === this.#open.base && before?.to === this.#open.from && this.#options.isRecovery !== true)
+      this.#reopenAt(before, this.#open.reason);
     const hole = { ...this.#open, to, end: offset(end) };
     this.#holes.push(hole);
     this.#open = null;

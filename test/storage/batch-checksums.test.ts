@@ -131,6 +131,48 @@ it('keeps a batch with a rotted offset out of the log, whatever is damaged aroun
     }
 });
 
+describe('in a log with gaps', () => {
+  const batches = [
+    keyed(0, 'a=1'),
+    keyed(5, 'b=1'),
+    keyed(6, 'c=1'),
+    keyed(7, 'd=1'),
+    keyed(8, 'e=1'),
+    keyed(9, 'd=2'),
+    keyed(10, 'f=1'),
+  ];
+
+  it('a repair restores a batch whose offset has rotted far from the hole', async () => {
+    const [copy, donor] = await Copy.many(2, batches.slice(0, 3), SETTINGS);
+    await copy.persist(copy.log, { append: batches.slice(3) });
+    await donor.persist(donor.log, { append: batches.slice(4) });
+    copy.flip(batches[1], 7);
+    copy.flip(batches[3]);
+    await copy.heal([donor]);
+    expect(await records(copy, copy.log)).toEqual(await records(donor, donor.log));
+  });
+
+  it('a batch beside a hole is served although the offset in its entry has rotted', async () => {
+    const [copy] = await Copy.many(1, batches, SETTINGS);
+    await copy.restart();
+    const [path] = filesOf(copy);
+    const crcAt = Buffer.from(copy.disk.cachedBytes(path)).indexOf(batches[2].bytes.subarray(17, 21));
+    copy.disk.flipBit(path, (crcAt - 5) * 8 + 1);
+    copy.flip(batches[3]);
+    await copy.verify();
+    expect(copy.holes).toEqual([[7, 8]]);
+  });
+
+  it('damaged bytes whose offsets an unlisted batch has taken are a hole', async () => {
+    const [copy] = await Copy.many(1, batches.toSpliced(2, 1), SETTINGS);
+    await copy.restart(() => removeAtRest(copy.disk, filesOf(copy)[0]));
+    copy.flip(batches[1], 7, 1);
+    copy.flip(batches[3], 0, 6);
+    await copy.verify();
+    expect(copy.holes).toEqual([[1, 8]]);
+  });
+});
+
 it('has one file per segment, which shrinks and goes with it', async () => {
   const [copy] = await Copy.many(1, BATCHES, SETTINGS);
   await compact(copy);
