@@ -106,8 +106,8 @@ function noteSent(state: CoreState, progress: Progress): void {
 }
 
 /**
- * The next batch has not left, perhaps because it is damaged. Its term still lets the follower truncate a conflicting tail. Otherwise two voters with
- * damaged tails would win the elections in turn, and neither could commit.
+ * The next batch has not left, perhaps because it is damaged. Its term still lets the follower truncate a conflicting tail.
+ * Otherwise two voters with damaged tails would win the elections in turn, and neither could commit.
  */
 function isStalled({ config, log }: CoreState, { kind, next, inflights }: Progress): boolean {
   return config.policy === 'quorum' && kind === 'replicate' && next < log.end && inflights.appends.length === 0;
