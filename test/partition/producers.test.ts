@@ -192,6 +192,7 @@ describe('rebuild', () => {
         highWatermark: 0,
         logStart: 0,
         round: 0,
+        terms: [],
         batches: [],
       } as never,
       Buffer.alloc(0),
