@@ -161,3 +161,31 @@ it('moves a replica past a change of voters that nobody has', () =>
     await cluster.run(5000);
     expect([changesOn(1), holes(1), has(1, '<fourth>')]).toEqual([changesOn(2), 1, true]);
   }));
+
+it('elects the shortest log if two voters have different tails that are damaged and uncommitted', () =>
+  tell({ ...UNCACHED, ...CLUSTER }, async (stage) => {
+    const { cluster } = stage;
+    const { write, flip, has, logOf } = hands(stage);
+    await stage.topic('t', { assignments: [REPLICAS], configs: { replication: 'quorum' } });
+    await write(TEXTS);
+    const first = cluster.leader('t', 0);
+    const others = REPLICAS.filter((node) => node !== first);
+    for (const { replica } of others.map((node) => cluster.replica(node, 't', 0))) {
+      const receive = replica.receive.bind(replica);
+      replica.receive = (from, message, bytes) => message.batches?.length > 0 || receive(from, message, bytes);
+    }
+    await write(['<first tail>'], 1);
+    cluster.kill(first);
+    await cluster.until(() => others.includes(cluster.leader('t', 0)), 10_000, 'another leader');
+    const second = cluster.leader('t', 0);
+    await cluster.wait(cluster.node(second).node.options.store.checkpoint());
+    const { path, bytes } = logOf(second).set.segments.at(-1);
+    for (const node of others) cluster.kill(node);
+    flip(first, '<first tail>');
+    cluster.machine(second).disk.flipBit(path, (bytes - 1) * 8);
+    cluster.startDead();
+    const isWhole = (node) =>
+      logOf(node)?.integrity.holes.length === 0 && cluster.replica(node, 't', 0).highWatermark > 5;
+    await cluster.until(() => REPLICAS.every(isWhole), 60_000, 'a leader commits');
+    expect(REPLICAS.filter((node) => TEXTS.every((text) => has(node, text)))).toEqual(REPLICAS);
+  }));
