@@ -50,6 +50,8 @@ export class RewritingFill {
   #remainsBytes = 0;
   #hasAdjusted = false;
   #hasGapBatches = false;
+  /** The batch that was merged last, if the donor has none at its offset. */
+  #dropped: OwnBatch | null = null;
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -168,6 +170,7 @@ export class RewritingFill {
       this.#theirs({ base, end: stretch.end }, base === stretch.base ? floor : base),
     );
     let previousEnd = stretch.base;
+    this.#dropped = null;
     for await (const own of ownBatches(this.#target, segment, stretch)) {
       const range = { base: previousEnd, end: own.end };
       const lacksRecords = weightOf(own.bytes) < own.end - previousEnd;
@@ -190,6 +193,8 @@ export class RewritingFill {
   /** `theirs` covers `own` and the gap before it. */
   async *#merged(own: OwnBatch, theirs: AsyncIterable<Piece>, drops: boolean, adds: boolean): AsyncGenerator<Piece> {
     let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
+    // Without checksums, only the donor's copy shows that a batch was not compacted there, but has a rotted offset here.
+    let twin: Piece | null = null;
     for await (const piece of theirs) {
       if (piece.bytes === null) {
         if (((drops && piece.end > own.base) || adds) && this.#effort !== 'last-resort')
@@ -201,19 +206,29 @@ export class RewritingFill {
       } else if (piece.end === own.end) {
         const gain = weightOf(piece.bytes) - weightOf(own.bytes);
         kept = (gain < 0 && drops) || (gain > 0 && adds) ? piece : own;
-      } else if (adds && piece.end <= own.base && !isEmptyBatch(piece.bytes)) {
+      } else if (
+        (adds || isCopyOf(piece.bytes, this.#dropped)) &&
+        piece.end <= own.base &&
+        !isEmptyBatch(piece.bytes)
+      ) {
         this.#hasAdjusted = true;
         yield piece;
-      }
+      } else if (piece.end < own.end && isCopyOf(piece.bytes, own)) twin = piece;
     }
     const isReduced = kept === null || (kept.bytes !== null && weightOf(kept.bytes) < weightOf(own.bytes));
     if (isReduced && own.end > this.#keepsTombstonesFrom) {
       const budget = WorkBudget.of(this.#target.environment.clock);
       if (await budget.run(hasTombstoneOrMarker(own.bytes))) kept = own;
     }
+    kept ??= twin;
+    this.#dropped = kept === null ? own : null;
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
   }
+}
+
+function isCopyOf(batch: Buffer, own: OwnBatch | null): boolean {
+  return own !== null && readBatchHeader(batch).crc === readBatchHeader(own.bytes).crc;
 }
 
 /** Shortens a hole that the next batch reaches into. */

@@ -152,6 +152,18 @@ describe('in a log with gaps', () => {
     expect(await records(copy, copy.log)).toEqual(await records(donor, donor.log));
   });
 
+  it.each([0, 1])('so it does without checksums, if bit %i of the offset has rotted', async (bit) => {
+    const all = [keyed(0, 'a=1'), keyed(5, 'b=1'), keyed(8, 'c=1'), keyed(9, 'd=1'), keyed(10, 'd=2')];
+    const [copy, donor] = await Copy.many(2, all.slice(0, 3), SETTINGS);
+    await copy.persist(copy.log, { append: all.slice(3) });
+    await donor.persist(donor.log, { append: all.slice(4) });
+    await copy.restart(() => removeAtRest(copy.disk, filesOf(copy)[0]));
+    copy.flip(all[1], 7, bit);
+    copy.flip(all[3]);
+    await copy.heal([donor]);
+    expect(await records(copy, copy.log)).toEqual(await records(donor, donor.log));
+  });
+
   it('a batch beside a hole is served although the offset in its entry has rotted', async () => {
     const [copy] = await Copy.many(1, batches, SETTINGS);
     await copy.restart();
