@@ -72,20 +72,18 @@ export function targetKey(target: {
 }
 
 function targetsOf(request: FetchRequest, byId: boolean): readonly FetchTarget[] {
-  const targets: FetchTarget[] = [];
-  for (const { topic, topicId, partitions } of request.topics)
-    for (const partition of partitions)
-      targets.push({
-        name: byId ? null : topic,
-        topicId: byId ? topicId : null,
-        index: partition.partition,
-        fetchOffset: partition.fetchOffset,
-        term: partition.currentLeaderEpoch < 0 ? null : partition.currentLeaderEpoch,
-        lastFetchedTerm: partition.lastFetchedEpoch < 0 ? null : partition.lastFetchedEpoch,
-        bytesMax: partition.partitionMaxBytes,
-        idle: null,
-      });
-  return targets;
+  return request.topics.flatMap(({ topic, topicId, partitions }) =>
+    partitions.map((partition) => ({
+      name: byId ? null : topic,
+      topicId: byId ? topicId : null,
+      index: partition.partition,
+      fetchOffset: partition.fetchOffset,
+      term: partition.currentLeaderEpoch < 0 ? null : partition.currentLeaderEpoch,
+      lastFetchedTerm: partition.lastFetchedEpoch < 0 ? null : partition.lastFetchedEpoch,
+      bytesMax: partition.partitionMaxBytes,
+      idle: null,
+    })),
+  );
 }
 
 export class FetchSessions {

@@ -223,7 +223,7 @@ async function readAll(
   fetching.gathered.bytes -= bytes;
   const isOver = outcomes.length === 0 || fetching.broker.clock.now() >= deadline;
   if (enough || isOver || outcomes.some(({ urgent }) => urgent)) return answer(fetching, session, outcomes);
-  return { kind: 'too-little', seen: outcomes.map(({ seen }) => seen).filter((seen) => seen !== null) };
+  return { kind: 'too-little', seen: outcomes.flatMap(({ seen }) => seen ?? []) };
 }
 
 /** The answer that sends a consumer to a replica in its rack; null: this node serves it, or refuses. */
@@ -320,9 +320,7 @@ function answer(fetching: Fetching, session: OpenSession | null, outcomes: reado
     return session.tells(target, state, bytes > 0 ? 'records' : urgent ? 'urgent' : 'nothing');
   });
   const responses: { topic: string; topicId: string; partitions: FetchedPartition[] }[] = [];
-  const leaders: CurrentLeader[] = [];
   for (const { target, response, seen, bytes } of told) {
-    if (response.currentLeader !== undefined) leaders.push(response.currentLeader as CurrentLeader);
     if (seen !== null) seen.partition.traffic.fetchedBytes += bytes;
     const last = responses.at(-1);
     const same =
@@ -330,6 +328,9 @@ function answer(fetching: Fetching, session: OpenSession | null, outcomes: reado
     if (same) last.partitions.push(response);
     else responses.push({ topic: target.name ?? '', topicId: target.topicId ?? ZERO_ID, partitions: [response] });
   }
+  const leaders = told.flatMap(({ response }) =>
+    response.currentLeader === undefined ? [] : [response.currentLeader as CurrentLeader],
+  );
   const body = {
     errorCode: 0,
     sessionId: session?.id ?? 0,

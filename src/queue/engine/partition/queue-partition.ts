@@ -629,12 +629,8 @@ export class QueuePartition implements QueueHooks {
       if (from < replica.log.logStart) return this.#reload(null);
       if (lagging === null && from >= end) return;
       if (reads === READS_MAX) return this.#schedule();
-      const read = replica.log.read(toOffset(from), {
-        end: toOffset(lagging === null ? end : state.applied),
-        bytesMax: READ_BYTES,
-        atLeastOne: true,
-        failsAtHole: lagging !== null,
-      });
+      const limit = { end: toOffset(lagging === null ? end : state.applied), bytesMax: READ_BYTES, atLeastOne: true };
+      const read = replica.log.read(toOffset(from), { ...limit, failsAtHole: lagging !== null });
       if (read instanceof Promise) this.#applyLater(loaded, read, from, lagging);
       else this.#apply(loaded, read, lagging);
     }
