@@ -245,11 +245,12 @@ describe.each(['isr', 'quorum'])('before it removes a %s replica, the controller
       expect([1, 2, 3].map((record) => isIntact(stage, 3, record))).toEqual([true, false, true]);
     }));
 
-  it('is not held up by an older node', () =>
+  it('is not held up by an older node, and logs that it was not verified', () =>
     story({ nodes: 2, voters: 1 }, [1], async (stage, { move }) => {
       makeOlder(stage, 2);
       await move([2]);
       expect(isIntact(stage, 2, 5)).toBe(true);
+      expect(stage.cluster.machine(1).log.lines.join('\n')).toMatch(/cannot be verified.*node 2 runs an older release/);
     }));
 });
 

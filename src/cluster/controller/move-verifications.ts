@@ -206,6 +206,13 @@ export class MoveVerifications implements MoveGate {
     job.wasInterrupted = true;
     if (obstacle !== null && obstacle !== job.obstacle)
       this.#ports.sink.log('warn', 'move is waiting', { topic, partition: partition.index, waitingFor: obstacle });
+    for (const { failure } of obstacle === null ? stayingReplicas(job) : [])
+      if (failure !== null)
+        this.#ports.sink.log('warn', 'move keeps a replica that cannot be verified', {
+          topic,
+          partition: partition.index,
+          reason: failure.reason,
+        });
     // What was read before a long wait proves little now, so the next decision starts a new job.
     if (obstacle === null && job.retryMs === RETRY_MAX_MS && this.#running.has(job)) this.#jobs.delete(job.key);
     job.obstacle = obstacle;
