@@ -24,6 +24,7 @@ import { unlessRemoved } from '../segment/segment-set.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import { HOLE_MARK_REASON } from '../segment/segment.ts';
 import type { Segment } from '../segment/segment.ts';
+import type { Boundary } from '../segment/batch-boundaries.ts';
 import { misnamed, misplaced } from '../segment/batch-place.ts';
 import type { KnownTerms } from '../segment/batch-place.ts';
 import { walkBatches } from '../segment/segment-walk.ts';
@@ -186,7 +187,7 @@ async function seeSegment(pass: Pass, segment: Segment): Promise<boolean> {
   const { keys, transactions, log } = pass;
   const { cleaned } = log.record();
   let fits = true;
-  await walk(pass, segment, 0, function* (batch) {
+  await walk(pass, segment, startOf(segment), function* (batch) {
     const header = readBatchHeader(batch);
     const isDirty = header.baseOffset >= cleaned && !transactions.isAborted(header);
     fits = !isDirty || (yield* seeKeys(batch, header, keys));
@@ -239,7 +240,7 @@ async function cleanGroup(pass: Pass, group: Group): Promise<number | null> {
 /** Whether anything in `segment` is to change, as far as it is there. */
 async function changes(pass: Pass, segment: Segment, clean: (batch: Buffer) => Steps<Buffer | null>): Promise<boolean> {
   let isChanged = false;
-  await walk(pass, segment, 0, function* (batch) {
+  await walk(pass, segment, startOf(segment), function* (batch) {
     isChanged = (yield* clean(batch)) !== batch;
     return !isChanged;
   });
@@ -343,16 +344,16 @@ interface Writing {
 
 async function appendCleaned(pass: Pass, segment: Segment, writing: Writing): Promise<void> {
   const { file, cleaned, clean } = writing;
-  for (let from = 0; from < segment.bytes;) {
+  for (let from = startOf(segment); from.position < segment.bytes;) {
     const pieces: Buffer[] = [];
     const at = cleaned.bytes;
     const isThere = await walk(pass, segment, from, function* (batch) {
       const header = readBatchHeader(batch);
-      from += batch.length;
+      const end = header.baseOffset + header.lastOffsetDelta + 1;
+      from = { position: from.position + batch.length, offset: offset(end) };
       const left = yield* clean(batch);
       if (left === null) return true;
       const { crc, maxTimestamp } = readBatchHeader(left);
-      const end = header.baseOffset + header.lastOffsetDelta + 1;
       pass.log.set.note(cleaned, {
         base: header.baseOffset,
         end,
@@ -374,20 +375,24 @@ async function appendCleaned(pass: Pass, segment: Segment, writing: Writing): Pr
   }
 }
 
+function startOf({ base }: Segment): Boundary {
+  return { position: 0, offset: base };
+}
+
 /**
- * Visits the segment's batches from byte `from` on; the buffer is only valid within a visit. Answers false when the segment is
+ * Visits the segment's batches from `from` on; the buffer is only valid within a visit. Answers false when the segment is
  * removed meanwhile (it lies below the log start, mostly): what was found then is no damage.
  */
 async function walk(
   { log, options }: Pass,
   segment: Segment,
-  from: number,
+  from: Boundary,
   visit: (batch: Buffer) => Steps<boolean>,
 ): Promise<boolean> {
   const { ports } = log.set;
   await unlessRemoved(segment, async () => {
     await proveEnd(ports, segment);
-    let previousEnd: number = segment.base;
+    let previousEnd: number = from.offset;
     const checksums = segment.checksumCursor(ports);
     const onBatch: BatchVisitor = ({ header, position }, source, at) => {
       // Offsets and terms lie outside of a batch's CRC. After a truncation, the file may still have batches of removed terms.
@@ -395,7 +400,7 @@ async function walk(
         misplaced(segment, header, previousEnd, false) ?? (log.isCut() ? null : misnamed(header, log.terms()));
       if (reason !== null) throw new DamageError(segment.path, position, reason);
       if (isHoleMark(source, at)) throw new DamageError(segment.path, position, HOLE_MARK_REASON);
-      const fault = checksums.faultOf(header, position === from && from > 0 ? header.base : previousEnd, log.terms());
+      const fault = checksums.faultOf(header, previousEnd, log.terms());
       previousEnd = header.end;
       const batch = source.subarray(at, at + header.bytes);
       if (!(fault instanceof Promise)) return onChecked(fault, position, batch);
@@ -411,7 +416,7 @@ async function walk(
         return result;
       });
     };
-    const end = await walkBatches(ports, segment.path, from, segment.bytes, onBatch, options.pace);
+    const end = await walkBatches(ports, segment.path, from.position, segment.bytes, onBatch, options.pace);
     if (end.kind === 'bad') throw new DamageError(segment.path, end.position, end.reason);
     if (checksums.hasMetForeignEntry && !log.isCut()) await proveEndAgain(ports, segment);
   });
