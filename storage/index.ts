@@ -54,7 +54,7 @@ export { SnapshotFiles } from './data/snapshot-files.ts';
 export { openStore } from './data/open.ts';
 export { describeFailure, lastingFailure } from './log-failure.ts';
 export { failureOf, LogFailed, RangeDamaged } from './log/log-failed.ts';
-export type * from './log-integrity.ts';
+export * from './log-integrity.ts';
 export { forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';

@@ -11,6 +11,10 @@ export interface OffsetRange {
   readonly end: Offset;
 }
 
+export function covers(outer: OffsetRange, inner: OffsetRange): boolean {
+  return outer.base <= inner.base && inner.end <= outer.end;
+}
+
 export interface Hole extends OffsetRange {
   readonly path: string;
   /** The first damaged batch begins at this byte. */

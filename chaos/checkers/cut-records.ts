@@ -13,7 +13,7 @@ import type { Offset, Term } from '../../raft/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 import type { LogChange } from '../../storage/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
-import { termBefore } from '../../storage/log/log-state.ts';
+import { termBefore } from '../../storage/segment/batch-place.ts';
 import type { SimDisk } from '../sim/index.ts';
 import { violated } from '../workload/history.ts';
 

@@ -4,7 +4,7 @@
  */
 import { byteCount } from '../../raft/index.ts';
 import type { NodeId, Offset } from '../../raft/index.ts';
-import { describeFailure, RangeDamaged } from '../../storage/index.ts';
+import { covers, describeFailure, RangeDamaged } from '../../storage/index.ts';
 import type { BatchRun, Hole, ReadLimit, SnapshotFiles } from '../../storage/index.ts';
 import type { RepairOutcome } from '../replication/repair/index.ts';
 import type { SnapshotSender } from '../replication/replica/index.ts';
@@ -176,7 +176,7 @@ export class GroupRepair implements Repair {
   }
 
   #isLost(hole: Hole): boolean {
-    return this.#lost.some(({ base, end }) => base <= hole.base && hole.end <= end);
+    return this.#lost.some((range) => covers(range, hole));
   }
 
   #lostError(hole: Hole): LogError {

@@ -10,7 +10,7 @@
 import { byteCount, offset, present, termBefore } from '../../raft/index.ts';
 import type { LogPosition, NodeId, Offset } from '../../raft/index.ts';
 import { readBatchHeader } from '../../storage/batch/index.ts';
-import { batchesOf, RangeDamaged } from '../../storage/index.ts';
+import { batchesOf, covers, RangeDamaged } from '../../storage/index.ts';
 import type { BatchRun, Hole, OffsetRange, PrefixState } from '../../storage/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
@@ -53,7 +53,7 @@ export function hasPosition(replica: Replica, { end, term }: LogPosition): boole
 
 /** Also if only a part of it is. */
 export function isAnyRepaired(ranges: readonly OffsetRange[], holes: readonly Hole[]): boolean {
-  return ranges.some((range) => !holes.some(({ base, end }) => base <= range.base && range.end <= end));
+  return ranges.some((range) => !holes.some((hole) => covers(hole, range)));
 }
 
 export class ProducerReplay {

@@ -170,10 +170,12 @@ export class ProducerTracker {
   copy(start: LogPosition | null): PrefixState | null {
     if (!this.covers) return null;
     const replica = this.#options.replica();
-    // After a compaction, this state lacks the aborts of records that the other replica may still have.
-    if (start === null && (replica.log.settings.compact || replica.log.compactedEnd > 0)) return null;
-    if (start === null)
-      return { ...positionAt(replica, replica.log.logEnd), state: this.state.encode(FeatureLevel.V5) };
+    if (start === null) {
+      const { settings, compactedEnd, logEnd } = replica.log;
+      // After a compaction, this state lacks the aborts of records that the other replica may still have.
+      if (settings.compact || compactedEnd > 0) return null;
+      return { ...positionAt(replica, logEnd), state: this.state.encode(FeatureLevel.V5) };
+    }
     // Below its own start no term can be compared, and only a leader's history is certain to last.
     const isKnown = start.end < replica.log.logStart ? replica.leads : hasPosition(replica, start);
     return isKnown ? { ...start, state: this.state.below(start.end).encode() } : null;

@@ -10,7 +10,7 @@ import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } 
 import type { FlushPolicy, LogFailure } from '../replica-log.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
 import type { Leftovers } from './leftovers.ts';
-import { termBefore } from './log-state.ts';
+import { termBefore } from '../segment/batch-place.ts';
 import type { LogFacts } from './log-state.ts';
 
 export interface GroupRecord {

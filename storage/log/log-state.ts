@@ -8,6 +8,7 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { BatchPosition, HardState, LogPosition, Offset, Term, TermStart, Voter } from '../../raft/index.ts';
+import { termBefore } from '../segment/batch-place.ts';
 
 export interface VotersEntry {
   /** Base offset of the batch that names them; below the log start when that batch is gone and they are still the newest. */
@@ -138,11 +139,6 @@ export function applyOperation(facts: LogFacts, operation: LogOperation): LogFac
 export function wipedTo(facts: LogFacts, operation: LogOperation): Offset | null {
   if (operation.kind === 'reset') return operation.to.end;
   return operation.kind === 'truncate' && operation.to === facts.logStart ? operation.to : null;
-}
-
-/** Term of the batch before `at`, which lies within the log. */
-export function termBefore(facts: LogFacts, at: Offset): Term {
-  return facts.terms.filter((entry) => entry.start < at).at(-1)?.term ?? facts.logStartTerm;
 }
 
 /** Adds a term; entries that begin no earlier never had a batch and go. */

@@ -104,7 +104,7 @@ export class BuriedBatches implements PieceSource {
     const displaced = new Set<FoundBatch>();
     for (const batch of batches.filter(({ position }) => !this.#listed.has(position))) {
       const floor = this.#segment.holes.find(({ to }) => to > batch.position)?.base ?? this.#segment.base;
-      const fault = await checksums.faultOf(batch.header, Math.min(floor, batch.header.base), this.#log.facts, true);
+      const fault = await checksums.faultAfterHole(batch.header, Math.min(floor, batch.header.base), this.#log.facts);
       if (fault !== null) displaced.add(batch);
     }
     return displaced;

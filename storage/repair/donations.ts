@@ -10,7 +10,7 @@ import { batchesOf } from '../batches-of.ts';
 import { asBuffer } from '../int64.ts';
 import type { CopyRequest, CopyResponse, Donor, OffsetRange } from '../log-integrity.ts';
 import { RangeDamaged } from '../log/log-failed.ts';
-import { termBefore } from '../log/log-state.ts';
+import { termBefore } from '../segment/batch-place.ts';
 import type { LogFacts } from '../log/log-state.ts';
 import type { BatchRun } from '../replica-log.ts';
 import { readBatchHeader } from '../segment/batch-header.ts';

@@ -13,6 +13,7 @@
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch, isGapBatch, readBatchHeader, storedRecords, walkRawRecords } from '../batch/index.ts';
+import { covers } from '../log-integrity.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import type { Compactable } from '../log/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -86,7 +87,7 @@ export class RewritingFill {
   /** A mark that is filled loses its remains, which may have the last copy of a batch in a newer hole. */
   #requireSearched(searched: readonly OffsetRange[]): void {
     if (this.#effort === 'whole' || !this.#holes.some(({ kind }) => kind === 'mark')) return;
-    if (!this.#holes.every((hole) => searched.some(({ base, end }) => base <= hole.base && hole.end <= end)))
+    if (!this.#holes.every((hole) => searched.some((range) => covers(range, hole))))
       throw new RepairAbandoned('the segment has a new hole');
   }
 

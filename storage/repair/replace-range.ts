@@ -3,6 +3,7 @@ import { offset } from '../../raft/index.ts';
 import { batchBaseOffset, batchEndOffset, clipEmptyBatch, isEmptyBatch } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
+import { covers } from '../log-integrity.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { FileWindow, salvageInto } from '../segment/file-window.ts';
@@ -82,7 +83,7 @@ async function differingBytes(
     for await (const own of stretch.hole === null ? ownBatches(target, segment, stretch) : []) {
       to += own.bytes.length;
       if (!overlaps(own, part) || own.end <= logStart) continue;
-      const twin = wanted.find(({ base, end }) => base <= own.base && own.end <= end)?.bytes;
+      const twin = wanted.find((piece) => covers(piece, own))?.bytes;
       if (twin != null && own.bytes.equals(isEmptyBatch(twin) ? clipEmptyBatch(twin, own) : twin)) continue;
       differing = { ...(differing ?? { base: own.base, from: to - own.bytes.length, hole: null }), end: own.end, to };
     }

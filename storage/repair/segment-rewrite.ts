@@ -12,7 +12,7 @@ import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import { removeRest, saveCleanedChecksums, swap } from '../log/compaction.ts';
 import type { Compactable } from '../log/compaction.ts';
-import { termBefore } from '../log/log-state.ts';
+import { termBefore } from '../segment/batch-place.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';

@@ -28,11 +28,11 @@ export function misplaced(
 /** Why a batch cannot have its term; nothing is known any more of one that lies below the log start. */
 export function misnamed(header: BatchHeader, known: KnownTerms): string | null {
   if (header.end <= known.logStart) return null;
-  const term = termBefore(header.end, known);
+  const term = termBefore(known, header.end);
   return header.term === term ? null : `batch has term ${header.term}, expected ${term}`;
 }
 
 /** The term of the batch that ends at `end`. */
-export function termBefore(end: number, { logStartTerm, terms }: KnownTerms): Term {
+export function termBefore({ logStartTerm, terms }: KnownTerms, end: number): Term {
   return terms.findLast(({ start }) => start < end)?.term ?? logStartTerm;
 }

@@ -33,6 +33,8 @@ interface Sought extends CheckedBatch {
   readonly terms: KnownTerms | null;
 }
 
+type Fault = string | null;
+
 /** One per walk. It knows the entries that existed when it was created. */
 export class ChecksumCursor {
   /** Some batch was listed, but only with an invalid check. Both files may have been copied from elsewhere. */
@@ -45,10 +47,8 @@ export class ChecksumCursor {
   /** The entry after the one that last confirmed a batch. */
   #fields: Fields = [];
   #at = 0;
-  /** No entry covers these offsets. */
-  #unlisted = { from: 0, to: 0 };
-  /** For batches of this term, no valid entry covers the offsets from `#unlisted.from` to here. */
-  #invalid = { to: 0, term: 0 };
+  /** No entry covers the offsets up to `to`, and none that is valid for batches of `term` those up to `invalidTo`. */
+  #unlisted = { from: 0, to: 0, invalidTo: 0, term: 0 };
 
   constructor(ports: ReadPorts, segment: CheckedSegment, salt: number, file: ChecksumBlocks | null, unsaved: Fields) {
     this.#ports = ports;
@@ -59,19 +59,32 @@ export class ChecksumCursor {
   }
 
   /**
-   * Why this is not the batch that was written here, or null. `previousEnd` is the end of the batch before it, or the batch's base
-   * if that is unknown. Without `terms`, only an entry of the batch's own term can contradict it.
-   * After a hole, `previousEnd` is only a lower bound.
+   * Why this is not the batch that was written after the one that ends at `previousEnd`, or null.
+   * Without `terms`, only an entry of the batch's own term can contradict it.
    */
-  faultOf(
+  faultOf(batch: CheckedBatch, previousEnd: number, terms: KnownTerms | null): Fault | Promise<Fault> {
+    return this.#check(batch, previousEnd, previousEnd - this.#segment.base, terms);
+  }
+
+  /** Like {@link faultOf}, where the batch before it is damaged and ends at `floor` or later. */
+  faultAfterHole(batch: CheckedBatch, floor: number, terms: KnownTerms | null): Fault | Promise<Fault> {
+    return this.#check(batch, floor, Infinity, terms);
+  }
+
+  /** Whether an entry confirms the batch. */
+  async lists(batch: CheckedBatch): Promise<boolean> {
+    await this.faultAfterHole(batch, batch.end - 1, null);
+    return this.#confirms(this.#fields, this.#at - FIELDS, batch.end - this.#segment.base, batch, Infinity);
+  }
+
+  #check(
     batch: CheckedBatch,
     previousEnd: number,
+    previousEndMax: number,
     terms: KnownTerms | null,
-    followsHole = false,
-  ): string | null | Promise<string | null> {
+  ): Fault | Promise<Fault> {
     const { base, lastBatch, lastCrc } = this.#segment;
     const end = batch.end - base;
-    const previousEndMax = followsHole ? Infinity : previousEnd - base;
     if (this.#confirms(this.#fields, this.#at, end, batch, previousEndMax)) return null;
     // A segment with one batch may have no file.
     if (lastBatch === 0 && lastCrc !== null)
@@ -79,12 +92,6 @@ export class ChecksumCursor {
     if (previousEnd - base >= this.#unlisted.from && end <= this.#unlisted.to) return null;
     const { crc, term, count } = batch;
     return this.#lookUp({ previousEnd: previousEnd - base, previousEndMax, end, crc, term, count, terms });
-  }
-
-  /** Whether an entry confirms the batch. */
-  async lists(batch: CheckedBatch): Promise<boolean> {
-    await this.faultOf(batch, batch.end - 1, null);
-    return this.#confirms(this.#fields, this.#at - FIELDS, batch.end - this.#segment.base, batch, Infinity);
   }
 
   #confirms(fields: Fields, at: number, end: number, { crc, term }: CheckedBatch, previousEndMax: number): boolean {
@@ -96,7 +103,7 @@ export class ChecksumCursor {
     return true;
   }
 
-  async #lookUp(sought: Sought): Promise<string | null> {
+  async #lookUp(sought: Sought): Promise<Fault> {
     const { end } = sought;
     const fields = end > (this.#unsaved[0] ?? Infinity) ? this.#unsaved : await this.#likelyBlock(end);
     let [low, high] = [0, fields.length / FIELDS];
@@ -106,9 +113,8 @@ export class ChecksumCursor {
       else high = middle;
     }
     if (this.#confirms(fields, low * FIELDS, end, sought, sought.previousEndMax)) return null;
-    const { to, term } = this.#invalid;
-    if (sought.previousEnd < this.#unlisted.from || end > to || sought.term !== term)
-      return this.#compareWithAll(sought);
+    const { from, invalidTo, term } = this.#unlisted;
+    if (sought.previousEnd < from || end > invalidTo || sought.term !== term) return this.#compareWithAll(sought);
     const nearest = entryAt(fields, low * FIELDS);
     this.hasMetForeignEntry ||= nearest.end === end && nearest.crc === sought.crc;
     return null;
@@ -131,10 +137,10 @@ export class ChecksumCursor {
   /** The entry that covers a gap is that of the batch after the gap, whose term may be a later one. */
   #isValid(entry: ChecksumEntry, { term, terms }: Sought): boolean {
     if (isValidIn(this.#salt, term, entry)) return true;
-    return terms !== null && isValidIn(this.#salt, termBefore(this.#segment.base + entry.end, terms), entry);
+    return terms !== null && isValidIn(this.#salt, termBefore(terms, this.#segment.base + entry.end), entry);
   }
 
-  async #compareWithAll(sought: Sought): Promise<string | null> {
+  async #compareWithAll(sought: Sought): Promise<Fault> {
     const { previousEnd, end, crc, count } = sought;
     const met = { invalid: false, shifted: false, other: false };
     let [unlistedTo, invalidTo] = [Infinity, Infinity];
@@ -161,8 +167,7 @@ export class ChecksumCursor {
       if (from >= end) [unlistedTo, invalidTo] = [Math.min(unlistedTo, from), Math.min(invalidTo, from)];
       else if (to > previousEnd && isConfirmedIn(await file.fields(this.#ports, index))) return null;
     }
-    this.#unlisted = { from: end, to: unlistedTo };
-    this.#invalid = { to: invalidTo, term: sought.term };
+    this.#unlisted = { from: end, to: unlistedTo, invalidTo, term: sought.term };
     this.hasMetForeignEntry ||= met.invalid;
     if (!met.shifted && !met.other) return null;
     const name = segmentFileName(offset(this.#segment.base), 'checksums');

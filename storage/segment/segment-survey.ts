@@ -160,14 +160,11 @@ class Walk {
       const read = this.#window.batchAt(at.position, bytes);
       const header = read instanceof Promise ? await read : read;
       const fault = typeof header === 'string' ? null : this.#faultOf(header, at);
-      const checked =
-        typeof header === 'string' || fault !== null
-          ? null
-          : this.#checksums?.faultOf(header, at.offset, this.#options.terms, this.#open !== null);
+      const checked = typeof header === 'string' || fault !== null ? null : this.#checksumFault(header, at);
       const unlisted = checked instanceof Promise ? await checked : checked;
       if (typeof header === 'string') at = await this.#skip(at, header, null);
       else if (fault !== null) at = await this.#skip(at, fault, this.#credible(header));
-      else if (unlisted != null) at = await this.#passUnlisted(at, header, unlisted);
+      else if (unlisted !== null) at = await this.#passUnlisted(at, header, unlisted);
       else {
         const hole = this.#close(at.position, header.base);
         const to = at.position + header.bytes;
@@ -179,6 +176,14 @@ class Walk {
     }
     this.#close(bytes, end);
     return { from: start.position, to: at.position, holes: this.#holes };
+  }
+
+  #checksumFault(header: BatchHeader, at: Boundary): ReturnType<ChecksumCursor['faultOf']> {
+    const [checksums, { terms }] = [this.#checksums, this.#options];
+    if (checksums === null) return null;
+    return this.#open === null
+      ? checksums.faultOf(header, at.offset, terms)
+      : checksums.faultAfterHole(header, at.offset, terms);
   }
 
   /** Adds an intact batch to a hole. With gaps, nothing is known of the offset after it. */

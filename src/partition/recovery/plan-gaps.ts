@@ -2,7 +2,7 @@
 import { byteCount, offset, present } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
 import { batchBaseOffset } from '../../../storage/batch/index.ts';
-import { batchesOf } from '../../../storage/index.ts';
+import { batchesOf, covers } from '../../../storage/index.ts';
 import type { Hole } from '../../../storage/index.ts';
 import { GAP_OFFSETS_MAX } from '../../cluster/metadata/index.ts';
 import type { Partition } from '../partition.ts';
@@ -12,7 +12,7 @@ import type { GapPlan, LastBatch } from './gap-planner.ts';
 const READ_BYTES = byteCount(1 << 20);
 
 export function areWithin(holes: readonly Hole[], outer: readonly Hole[]): boolean {
-  return holes.every((hole) => outer.some(({ base, end }) => base <= hole.base && hole.end <= end));
+  return holes.every((hole) => outer.some((range) => covers(range, hole)));
 }
 
 /** `foreign`: what the other replicas report as interrupted. Fails like {@link readAround}. */

@@ -1,7 +1,7 @@
 /** Fills the holes of this node's logs from the other replicas, and serves their requests. See docs/internals/repair.md. */
 import { millis } from '../../../raft/index.ts';
 import type { GroupId, NodeId } from '../../../raft/index.ts';
-import { describeFailure, isName, isWhole, lastingFailure, LogFailed } from '../../../storage/index.ts';
+import { covers, describeFailure, isName, isWhole, lastingFailure, LogFailed } from '../../../storage/index.ts';
 import type {
   Clock,
   CopyRequest,
@@ -108,7 +108,7 @@ export class LogRepairs {
 
   /** Whether the last attempt could not fill this hole. */
   isUnfilled(group: GroupId, hole: OffsetRange): boolean {
-    return this.#damage.get(group)?.unfilled.some(({ base, end }) => base <= hole.base && hole.end <= end) === true;
+    return this.#damage.get(group)?.unfilled.some((range) => covers(range, hole)) === true;
   }
 
   lasting(group: GroupId): LastingDamage {

@@ -7,9 +7,10 @@
  */
 import { offset } from '../../../raft/index.ts';
 import type { GroupId, NodeId, Offset } from '../../../raft/index.ts';
+import { covers } from '../../../storage/index.ts';
 import type { OffsetRange } from '../../../storage/index.ts';
 import type { Method, RpcClient } from '../rpc/index.ts';
-import { covers, EXTENT, FINISH, MISMATCH, overlaps, RANGES_MAX, STEP, STEP_BYTES_MAX } from './verify-methods.ts';
+import { EXTENT, FINISH, MISMATCH, overlaps, RANGES_MAX, STEP, STEP_BYTES_MAX } from './verify-methods.ts';
 import type { Extent, Found, Offline, Remaining, Step } from './verify-methods.ts';
 
 export interface VerifiedReplica {

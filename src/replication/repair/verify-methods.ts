@@ -86,7 +86,3 @@ export const MISMATCH = defineMethod<Mismatch, null>('verify.mismatch', { timeou
 export function overlaps(left: OffsetRange, right: OffsetRange): boolean {
   return left.base < right.end && right.base < left.end;
 }
-
-export function covers(outer: OffsetRange, inner: OffsetRange): boolean {
-  return outer.base <= inner.base && inner.end <= outer.end;
-}

@@ -1,13 +1,13 @@
 /** Reads this node's replicas for a `Verification`, and keeps track of the damage in their logs and snapshots. */
 import { offset, termBefore } from '../../../raft/index.ts';
 import type { GroupId, SnapshotMeta } from '../../../raft/index.ts';
-import { describeFailure, failureOf } from '../../../storage/index.ts';
+import { covers, describeFailure, failureOf } from '../../../storage/index.ts';
 import type { OffsetRange, SnapshotPace, SnapshotStore } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Replica } from '../replica/index.ts';
 import type { Rpc } from '../rpc/index.ts';
 import type { LogRepairs } from './log-repairs.ts';
-import { covers, EXTENT, FINISH, RANGES_MAX, STEP, STEP_BYTES_MAX } from './verify-methods.ts';
+import { EXTENT, FINISH, RANGES_MAX, STEP, STEP_BYTES_MAX } from './verify-methods.ts';
 import type { Found, FoundSince, Offline, Remaining, Step, StepRequest } from './verify-methods.ts';
 
 export interface GroupSnapshots {
