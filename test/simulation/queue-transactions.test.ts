@@ -2,6 +2,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { MarkerSender, TransactionPool, TRANSACTIONS_TOPIC } from '../../src/coordinators/transactions/index.ts';
 import { optionHeaders } from '../../src/message/index.ts';
+import { sleep } from '../../src/platform/ports/index.ts';
 import { Rig } from './forwarding-rig.ts';
 import { Backup } from './restore-rig.ts';
 import { ACK, bodies, REJECT, routingStory } from './routing-rig.ts';
@@ -280,23 +281,37 @@ it('concurrent AMQP commits of several batches pass in turn while a consumer kee
     for (const result of [1, 2, 3, 1, 2, 3].map((node) => commit(connect(node), sends))) await ok(result);
   }));
 
-it('concurrent AMQP commits that each overfill two queues do not deadlock', () =>
-  story({ mayBeSplit: true }, async ({ cluster, rig, connect, ok, commit }) => {
-    const received = [];
-    for (const queue of ['p', 'q']) {
-      await rig.queue(queue, { 'queue.max.length': '2' });
-      const onDeliveries = (deliveries) => {
-        received.push(...deliveries);
-        for (const each of deliveries) void consumer.settle(each, ACK);
-      };
-      const { consumer } = await connect().consume(queue, { prefetch: 5, onDeliveries });
-    }
-    await cluster.run(100);
-    const sends = (first) => Array.from({ length: 40 }, (_, index) => send((first + index) % 2 === 0 ? 'p' : 'q'));
-    for (const result of [1, 2, 3, 1, 2, 3].map((node, at) => commit(connect(node), sends(at)))) await ok(result);
-    await cluster.run(500);
-    expect(received).toHaveLength(240);
-  }));
+it.each([
+  ['that overfill two queues', { size: 20 }],
+  ['that each fit two queues', { size: 6, mayBeSplit: false }],
+  ['that overfill two topics', { size: 20, modes: ['subscriptions', 'subscriptions'] }],
+  ['that each fit two topics', { size: 6, mayBeSplit: false, modes: ['subscriptions', 'subscriptions'] }],
+  ['to a fast and a slow queue', { size: 20, workMs: [0, 200] }],
+  ['to a slow and a fast queue', { size: 20, workMs: [200, 0] }],
+  ['to a fast queue and a slow topic', { size: 20, workMs: [0, 200], modes: ['queue', 'subscriptions'] }],
+])(
+  'concurrent commits %s pass in turn',
+  (_, { size, mayBeSplit = true, modes = ['queue', 'queue'], workMs = [0, 0] }) =>
+    story({ mayBeSplit }, async ({ cluster, rig, connect, ok, commit }) => {
+      const [topics, received] = [['p', 'q'], []];
+      for (const [index, topic] of topics.entries()) {
+        const source = modes[index] === 'queue' ? { topic } : { topic, group: 'g' };
+        await rig.topic(topic, { configs: { 'queue.mode': modes[index], 'queue.max.length': '2' } });
+        if (source.group) await ok(rig.operations.run('subscribe', source, { start: 'earliest' }));
+        const onDeliveries = (deliveries) => {
+          received.push(...deliveries);
+          const settle = () => deliveries.forEach((each) => void consumer.settle(each, ACK));
+          void sleep(rig.node().options.ports.clock, workMs[index]).then(settle);
+        };
+        const consumer = rig.queues.consume({ sources: [source], prefetch: 5, onDeliveries, onEnd: () => {} }).value;
+      }
+      await cluster.run(100);
+      const sends = (first) => Array.from({ length: 2 * size }, (_, index) => send(topics[(first + index) % 2]));
+      for (const result of [1, 2, 3, 1, 2].map((node, at) => commit(connect(node), sends(at)))) await ok(result);
+      await cluster.run(2000);
+      expect(received).toHaveLength(10 * size);
+    }),
+);
 
 it.each([
   ['beyond the prefetch', false, {}, {}],

@@ -11,7 +11,7 @@ export type {
   Subscription,
 } from './api.ts';
 export type { JobQuery, JobStatus } from './job-status.ts';
-export { resultsMsOf, subscriptionPolicy } from './policy.ts';
+export { rejectsWhenFull, resultsMsOf, subscriptionPolicy } from './policy.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';
 export type { Copier, FinishedMessage, HistoryFilter, PartitionHistory, ReplayRange } from './history-api.ts';

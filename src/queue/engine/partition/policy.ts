@@ -30,6 +30,32 @@ export function resultsMsOf(
   return value < 0 ? null : value;
 }
 
+/** Whether the queue, or a registered subscription of the topic, refuses messages when it is full. */
+export function rejectsWhenFull(image: MetadataImage, topic: Topic): boolean {
+  return [QUEUE_GROUP, ...(topic.subscriptions?.byGroup.keys() ?? [])].some((group) => {
+    const text = configReader(image, topic, group);
+    const isLimited = integerOf(text('queue.max.length')) >= 0 || integerOf(text('queue.max.bytes')) >= 0;
+    return isLimited && text('queue.overflow') === 'reject';
+  });
+}
+
+function configReader(
+  image: MetadataImage,
+  topic: Pick<Topic, 'name' | 'configs' | 'subscriptions'>,
+  group: string,
+  defaults?: ReadonlyMap<string, string>,
+): (key: string) => string {
+  const own = subscriptionConfigs(topic, group);
+  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
+  return (key) =>
+    own.get(key) ??
+    overrides?.get(key) ??
+    topic.configs.get(key) ??
+    defaults?.get(key) ??
+    topicConfig(image, topic, key) ??
+    '';
+}
+
 /** `defaults` replaces built-in defaults, by config key. */
 export function subscriptionPolicy(
   image: MetadataImage,
@@ -39,13 +65,7 @@ export function subscriptionPolicy(
 ): SubscriptionPolicy {
   const own = subscriptionConfigs(topic, group);
   const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
-  const text = (key: string): string =>
-    own.get(key) ??
-    overrides?.get(key) ??
-    topic.configs.get(key) ??
-    defaults.get(key) ??
-    topicConfig(image, topic, key) ??
-    '';
+  const text = configReader(image, topic, group, defaults);
   const limit = (key: string): number | null => (integerOf(text(key)) < 0 ? null : integerOf(text(key)));
   const deliveryLimit = limit('queue.delivery.limit');
   const retryMinMs = integerOf(text('queue.delayed.retry.min.ms'));

@@ -7,9 +7,11 @@
  */
 import { buildBatch } from '../../../../storage/batch/index.ts';
 import { queueMode } from '../../../cluster/metadata/index.ts';
+import type { QueueMode } from '../../../cluster/metadata/index.ts';
 import { isJobId, needsVerdict } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
+import { rejectsWhenFull } from '../../engine/index.ts';
 import type { CommitProducer, QueueEngine } from '../../engine/index.ts';
 import type { MessageId } from '../messages.ts';
 import type { Publisher } from '../publisher.ts';
@@ -57,7 +59,7 @@ export interface CommitterOptions {
 
 /**
  * How a transaction gets room in its queues. `shared` and `tentative` ones do not wait for it. An `ordered` one takes its queues
- * one at a time in a fixed order, so that two never wait for each other.
+ * that have a limit one at a time in a fixed order, so that two never wait for each other.
  */
 type Mode = 'parallel' | 'shared' | 'tentative' | 'ordered';
 
@@ -182,8 +184,8 @@ export class Committer {
   }
 
   async #coordinate(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
-    // A commit that overfills a queue takes all its room, however fast its consumers are.
-    const mayDeadlock = plan.parts.filter(({ mayOverfill, batches }) => mayOverfill && batches.length > 0).length > 1;
+    const sends = this.#sendsTo(plan.parts, 'queue');
+    const mayDeadlock = sends.length > 1 && sends.filter((part) => this.#isLimited(part)).length > 1;
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
       const mode = mayDeadlock ? (attempts === 0 ? 'tentative' : 'ordered') : 'parallel';
       const result = await this.#commitCoordinated(plan, identity && [identity], mode);
@@ -319,36 +321,46 @@ export class Committer {
     attempt: Attempt,
     mode: Mode,
   ): Promise<QueueError | null> {
-    const { topicsById } = this.#options.router.context.image();
-    const partsOf = (kind: ReturnType<typeof queueMode>): PlannedPart[] =>
-      parts.filter(({ participant }) => {
-        const topic = topicsById.get(participant.topicId);
-        return (topic === undefined ? 'queue' : queueMode(topic)) === kind;
-      });
-    const appendTo = (kind: ReturnType<typeof queueMode>): Promise<QueueError | null>[] =>
-      partsOf(kind).map((part) => this.#append(part, producer, attempt));
+    const appendTo = (kind: QueueMode | null, isOrdered: boolean): Promise<QueueError | null> =>
+      this.#appendAll(this.#sendsTo(parts, kind), producer, attempt, isOrdered);
     const error = await firstError([
       ...parts.map((part) => this.#settle(part, attempt)),
-      ...(mode === 'ordered' ? [this.#appendInOrder(partsOf('queue'), producer, attempt)] : appendTo('queue')),
+      appendTo('queue', mode === 'ordered'),
     ]);
     if (error !== null) return error;
-    // Another attempt would write the records of topics twice.
+    // Another attempt would write the records of topics twice, so these wait for room at once.
     attempt.transaction &&= { ...attempt.transaction, isTentative: false };
-    return (await firstError(appendTo('subscriptions'))) ?? firstError(appendTo(null));
+    return (await appendTo('subscriptions', true)) ?? appendTo(null, false);
   }
 
-  async #appendInOrder(
+  #sendsTo(parts: readonly PlannedPart[], kind: QueueMode | null): readonly PlannedPart[] {
+    const { topicsById } = this.#options.router.context.image();
+    return parts.filter(({ participant, batches }) => {
+      const topic = topicsById.get(participant.topicId);
+      return batches.length > 0 && (topic === undefined ? 'queue' : queueMode(topic)) === kind;
+    });
+  }
+
+  #isLimited({ participant }: PlannedPart): boolean {
+    const image = this.#options.router.context.image();
+    const topic = image.topicsById.get(participant.topicId);
+    return topic !== undefined && rejectsWhenFull(image, topic);
+  }
+
+  async #appendAll(
     parts: readonly PlannedPart[],
     producer: CommitProducer,
     attempt: Attempt,
+    isOrdered: boolean,
   ): Promise<QueueError | null> {
-    for (const part of parts.toSorted((left, right) =>
+    const limited = new Set(isOrdered && parts.length > 1 ? parts.filter((part) => this.#isLimited(part)) : []);
+    for (const part of [...limited].sort((left, right) =>
       placeOf(left.participant) < placeOf(right.participant) ? -1 : 1,
     )) {
       const error = await this.#append(part, producer, attempt);
       if (error !== null) return error;
     }
-    return null;
+    return firstError(parts.filter((part) => !limited.has(part)).map((part) => this.#append(part, producer, attempt)));
   }
 
   /** One batch at a time, because a partition accepts any sequence number from a producer that it does not know. */
