@@ -79,12 +79,22 @@ export class CopyBudget extends Budget {
     this.#misplaced.set(file, [...(this.#misplaced.get(file) ?? []), range]);
   }
 
-  /** Misdirected writes can bring back an earlier version of a compacted segment, which its checksums contradict. */
-  #genuine(node: number, { isCompacted }: PartitionLedger, copies: readonly StoredCopy[]): readonly StoredCopy[] {
+  /**
+   * Misdirected writes can bring back an earlier version of a compacted segment, which its checksums contradict.
+   * Files that the cleaner has merged into another are about to be deleted.
+   */
+  #genuine(node: number, { id, isCompacted }: PartitionLedger, copies: readonly StoredCopy[]): readonly StoredCopy[] {
     const { disk } = this.#cluster.machine(node);
     const isMisplaced = ({ path, from, to }: ByteRange): boolean =>
       this.#misplaced.get(disk.find(path))?.some((range) => range.from < to && from < range.to) === true;
-    return isCompacted ? copies.filter((copy) => !isMisplaced(copy)) : copies;
+    const log = this.#cluster.replica(node, id.topic, id.index)?.replica.log;
+    const recorded = log instanceof DiskLog ? log.record : null;
+    const merging = recorded?.segments.filter(({ base }) => recorded.moving.includes(base)) ?? [];
+    const isMerged = ({ path }: ByteRange): boolean => {
+      const own = segmentBaseOf(path.slice(path.lastIndexOf('/') + 1)) ?? 0;
+      return merging.some(({ base, end }) => base < own && own < end);
+    };
+    return isCompacted ? copies.filter((copy) => !isMisplaced(copy) && !isMerged(copy)) : copies;
   }
 
   mayDamage(node: number, partition: PartitionLedger, range: ByteRange): boolean {
