@@ -1,15 +1,13 @@
 /** `LogIntegrity.replace`: gives up a range, one segment at a time. */
 import { offset } from '../../raft/index.ts';
 import { batchBaseOffset, batchEndOffset, clipEmptyBatch, isEmptyBatch } from '../batch/index.ts';
-import { DiskError } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
 import { covers } from '../log-integrity.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import { FileWindow, salvageInto } from '../segment/file-window.ts';
-import { segmentFileName } from '../segment/segment-name.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
+import { quarantineStretches } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -38,7 +36,7 @@ export async function replaceRange(
       // The other holes lose their damaged bytes in the rewrite too.
       const others = stretchesOf(segment).filter((each) => hasDamagedBytes(each) && !overlaps(each, part));
       await target.environment.quarantine.requireSpace(segment.bytes);
-      await quarantine(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
+      await quarantineStretches(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
       const effects = { compactedEnd: offset(0), changedFrom: part.base };
       await rewriteSegment(target, files, segment, contents(target, segment, part, wanted), () => effects);
     }
@@ -90,28 +88,6 @@ async function differingBytes(
     if (differing !== null) found.push(differing);
   }
   return found;
-}
-
-async function quarantine(
-  { environment }: RepairedLog,
-  segment: Segment,
-  stretches: readonly Stretch[],
-): Promise<void> {
-  const name = segment.directory.slice(segment.directory.lastIndexOf('/') + 1);
-  const file = await FileWindow.open(environment.ports, segment.path);
-  await file.close();
-  const bytes = stretches.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, file.size) - from), 0);
-  if (bytes === 0) return;
-  const isCopied = await environment.quarantine.copy(name, bytes, async (directory) => {
-    for (const stretch of stretches)
-      await salvageInto(
-        environment.ports,
-        segment.path,
-        stretch,
-        `${directory}/${segmentFileName(stretch.base, 'log')}`,
-      );
-  });
-  if (!isCopied) throw new DiskError('full', segment.path, `no space to quarantine ${bytes} bytes`);
 }
 
 async function* contents(

@@ -20,6 +20,7 @@ import { FileWindow } from '../segment/file-window.ts';
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
+import { quarantineStretches } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -114,6 +115,9 @@ export async function rewriteSegment(
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
+    // Its hole marks keep nothing of a foreign file, which may be an earlier version of this segment with the only copy.
+    if (next.holes.length > 0 && segment.holes.some(({ kind }) => kind === 'foreign'))
+      await quarantineStretches(target, segment, [{ base: segment.base, from: 0, to: Infinity }]);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);
     throw error;

@@ -28,7 +28,7 @@ export interface CheckedSegment {
 /** With offsets relative to the segment's. */
 interface Sought extends CheckedBatch {
   readonly previousEnd: number;
-  /** An entry with a higher `previousEnd` shows that a batch is missing before this one. */
+  /** An entry with a higher `previousEnd` suggests that a batch is missing before this one. */
   readonly previousEndMax: number;
   readonly terms: KnownTerms | null;
 }
@@ -142,7 +142,7 @@ export class ChecksumCursor {
 
   async #compareWithAll(sought: Sought): Promise<Fault> {
     const { previousEnd, end, crc, count } = sought;
-    const met = { invalid: false, shifted: false, other: false };
+    const met = { invalid: false, shifted: false, other: false, itself: false, predecessor: false };
     let [unlistedTo, invalidTo] = [Infinity, Infinity];
     const isConfirmedIn = (fields: Fields): boolean => {
       for (let at = 0; at < fields.length; at += FIELDS) {
@@ -155,7 +155,9 @@ export class ChecksumCursor {
         // Empty batches are too alike to be recognized at another offset.
         const isTwin = entry.crc === crc && count > 0 && previousEnd < entry.end && entry.end < end;
         const isCovered = entry.previousEnd < end && end <= entry.end;
-        if ((isTwin || isCovered) && this.#isValid(entry, sought)) met[entry.crc === crc ? 'shifted' : 'other'] = true;
+        if ((isTwin || isCovered) && this.#isValid(entry, sought))
+          met[entry.crc !== crc ? 'other' : entry.end === end ? 'itself' : 'shifted'] = true;
+        met.predecessor ||= previousEnd < entry.end && entry.end < end;
       }
       return false;
     };
@@ -168,9 +170,11 @@ export class ChecksumCursor {
       else if (to > previousEnd && isConfirmedIn(await file.fields(this.#ports, index))) return null;
     }
     this.#unlisted = { from: end, to: unlistedTo, invalidTo, term: sought.term };
+    // An entry that was written after a hole has the hole's end, which may lie in a gap.
+    if (met.itself && !met.predecessor) return null;
     this.hasMetForeignEntry ||= met.invalid;
-    if (!met.shifted && !met.other) return null;
+    if (!met.shifted && !met.other && !met.itself) return null;
     const name = segmentFileName(offset(this.#segment.base), 'checksums');
-    return `the batch is intact, but ${name} lists ${met.shifted ? 'it in another place' : 'another one at its offset'}`;
+    return `the batch is intact, but ${name} lists ${met.shifted || met.itself ? 'it in another place' : 'another one at its offset'}`;
   }
 }

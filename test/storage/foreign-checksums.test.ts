@@ -134,6 +134,44 @@ it.each([10, 300])('the pair of files from before a repair fills its hole (last 
   expect(await peer.contents()).toEqual(hex(batches));
 });
 
+describe('a file from before the repair of a compacted log, with a batch that no replica has', () => {
+  const batches = [0, 1, 2, 5, 6, 7, 8, 9].map((base) => keyed(base, `k${base}=1`));
+
+  /** The hole takes in the gap after the lost batch. */
+  async function restored(kinds: readonly string[]) {
+    const [copy, peer] = await Copy.many(2, batches, { compact: true, indexIntervalBytes: 1e6 });
+    const put = await saved(copy, kinds);
+    await peer.restart();
+    for (const each of [copy, peer]) each.flip(batches[2]);
+    copy.flip(batches[5]);
+    await healAll([copy, peer]);
+    expect(copy.holes).toEqual([[2, 5]]);
+    await copy.restart(() => put(copy));
+    await healAll([copy, peer]);
+    return [copy, peer];
+  }
+
+  it('fills the hole', async () => {
+    for (const each of await restored(['log'])) {
+      expect(each.holes).toEqual([]);
+      expect(await each.contents()).toEqual(hex(batches));
+    }
+  });
+
+  it('is quarantined if it came with its checksums, and then fills the hole alone', async () => {
+    const [copy, peer] = await restored(PAIR);
+    const kept = copy.disk.paths().filter((path) => path.includes('@quarantine'));
+    const bytes = Buffer.concat(batches.map((each) => each.bytes));
+    expect(kept.map((path) => Buffer.from(copy.disk.cachedBytes(path)))).toEqual([bytes]);
+    await copy.restart(() => {
+      copy.disk.truncateAtRest(pathOf(copy, 'log'), 0);
+      overwriteAtRest(copy.disk, pathOf(copy, 'log'), 0, bytes);
+    });
+    await healAll([copy, peer]);
+    expect(await peer.contents()).toEqual(hex(batches));
+  });
+});
+
 it("another replica's checksums are not compared with each batch one by one", async () => {
   const batches = Array.from({ length: 1500 }, (_, base) => keyed(base, `k=${base}`));
   const [copy, peer] = await Copy.many(2, batches, { segmentBytesMax: 1e9 });

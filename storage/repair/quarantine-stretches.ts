@@ -1,0 +1,28 @@
+/** Copies the bytes that a rewrite of a segment would lose to the quarantine. */
+import { DiskError } from '../disk.ts';
+import { FileWindow, salvageInto } from '../segment/file-window.ts';
+import { segmentFileName } from '../segment/segment-name.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+export async function quarantineStretches(
+  { environment }: RepairedLog,
+  segment: Segment,
+  stretches: readonly Pick<SegmentHole, 'base' | 'from' | 'to'>[],
+): Promise<void> {
+  const name = segment.directory.slice(segment.directory.lastIndexOf('/') + 1);
+  const file = await FileWindow.open(environment.ports, segment.path);
+  await file.close();
+  const bytes = stretches.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, file.size) - from), 0);
+  if (bytes === 0) return;
+  const isCopied = await environment.quarantine.copy(name, bytes, async (directory) => {
+    for (const stretch of stretches)
+      await salvageInto(
+        environment.ports,
+        segment.path,
+        stretch,
+        `${directory}/${segmentFileName(stretch.base, 'log')}`,
+      );
+  });
+  if (!isCopied) throw new DiskError('full', segment.path, `no space to quarantine ${bytes} bytes`);
+}
