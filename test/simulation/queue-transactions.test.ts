@@ -313,6 +313,19 @@ it.each([
     }),
 );
 
+it('a commit does not wait for an open transaction when a stalled consumer keeps the queue full', () =>
+  story({ nodes: 1 }, async ({ cluster, rig, connect, commit, prepare }) => {
+    const client = connect();
+    await rig.queue('short', { 'queue.max.length': '2' });
+    await client.consume('short', { prefetch: 2 });
+    await cluster.run(100);
+    await prepare(client, [send('short'), send('out')]);
+    for (let count = 0; count < 4; count += 1) await cluster.wait(client.publish('', 'short'));
+    const began = cluster.world.now();
+    expect(await cluster.wait(commit(client, [send('short'), send('in')]))).toMatchObject(failure('full'));
+    expect(cluster.world.now() - began).toBeLessThan(2000);
+  }));
+
 it.each([
   ['beyond the prefetch', false, {}, {}],
   ['to a paused queue', true, { 'queue.paused': 'true' }, {}],

@@ -115,6 +115,8 @@ export interface Subscription {
   attach(options: ConsumerOptions): Consumer;
   /** The holder names of the attached consumers. */
   holders(): readonly string[];
+  /** How many messages the waiting consumers can take now. */
+  readonly waitingRoom: number;
   /** Of the consumer that is chosen when only one may be active. */
   activeHolder(): string | null;
   /** Whether a consumer's acks and credit may arrive a few milliseconds late, without holding back a delivery. */

@@ -45,7 +45,7 @@ export interface CommitCalls {
 }
 
 const ORIGIN = { internal: false, version: PRODUCE_VERSION, isVerified: true, isQueueCommit: true } as const;
-/** A commit waits this long for consumers to make room, unless the log stands still for `STALL_MS` with no transaction open. */
+/** A commit waits this long for consumers to make room, unless the log stands still for `STALL_MS` and no reservation is in its way. */
 const ROOM_WAIT_MS = 5000;
 const STALL_MS = 500;
 const ROOM_POLL_MS = 20;
@@ -134,12 +134,11 @@ export function defineCommitCalls(
       // Waiting would delay the other commits of a group, or hold room that another waiting commit needs.
       if (request.transaction?.isTentative === true) return outcome;
       const subscriptions = queues().leader(partition)?.subscriptions() ?? [];
-      const hasConsumers = subscriptions.some((each) => each.holders().length > 0);
       // A later batch holds room here itself, which the other transaction may be waiting for.
-      const mayOutwait =
-        request.isRepeat === true || (hasConsumers && readBatchHeader(request.batch).baseSequence === 0);
+      const isFirst = readBatchHeader(request.batch).baseSequence === 0;
+      const mayOutwait = request.isRepeat === true || (isFirst && subscriptions.some((each) => each.waitingRoom > 0));
       const isReserved = mayOutwait && hasOtherTransaction(partition, request.transaction);
-      if (!isReserved && !hasConsumers) return outcome;
+      if (!isReserved && subscriptions.every((each) => each.holders().length === 0)) return outcome;
       if (isReserved || partition.logEnd > logEnd) [logEnd, stalledAt] = [partition.logEnd, clock.now() + STALL_MS];
       if (clock.now() >= Math.min(stalledAt, deadline)) return outcome;
       await sleep(clock, ROOM_POLL_MS);
