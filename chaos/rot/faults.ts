@@ -131,7 +131,7 @@ function foreignSegment(context: RotContext, node: number, partition: PartitionL
   return found?.source ?? null;
 }
 
-/** Another log's segment, together with its checksums. */
+/** Another log's segment, together with its checksums. It may be damaged too. */
 function copiedPair(context: RotContext, node: number, partition: PartitionLedger): void {
   const { cluster, random, budget, act } = context;
   const { disk } = cluster.machine(node);
@@ -145,8 +145,11 @@ function copiedPair(context: RotContext, node: number, partition: PartitionLedge
   // A removal or a rename that was in flight may have completed.
   if (paths.some((each, at) => disk.find(each) !== before[at])) return;
   act({ kind: 'copy-file', node, path: checksumsOf(source), to: checksumsOf(path) });
-  // With damage in it, the file would look like this log's with a misplaced block.
-  if (act({ kind: 'copy-file', node, path: source, to: path })) budget.spare(node, path);
+  if (!act({ kind: 'copy-file', node, path: source, to: path })) return;
+  if (random.below(3) === 0)
+    act({ kind: 'flip-bit', node, path, bit: random.below(8 * sizeOf(context, node, path)), inUse: true });
+  // Further damage could destroy the checksums that show where the file came from.
+  budget.spare(node, path);
 }
 
 /** Another log's checksums, or a sector of them. No batch is damaged, so the segment may be the last good copy. */

@@ -115,8 +115,7 @@ export async function rewriteSegment(
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
-    // Its hole marks keep nothing of a foreign file, which may be an earlier version of this segment with the only copy.
-    if (next.holes.length > 0 && segment.holes.some(({ kind }) => kind === 'foreign'))
+    if (next.holes.length > 0 && (await mayBeEarlierVersion(target, segment)))
       await quarantineStretches(target, segment, [{ base: segment.base, from: 0, to: Infinity }]);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);
@@ -143,6 +142,14 @@ export async function rewriteSegment(
   if (!isDecided) throw new RepairAbandoned('the log was truncated or trimmed');
   environment.changed(log);
   if (changedFrom !== null) environment.rewritten(log, changedFrom);
+}
+
+/** Such a file may have the only copy of a batch. Hole marks keep nothing of a foreign file, or from beyond the recorded size. */
+async function mayBeEarlierVersion({ log, environment }: RepairedLog, segment: Segment): Promise<boolean> {
+  if (segment.holes.some(({ kind }) => kind === 'foreign')) return true;
+  const file = await FileWindow.open(environment.ports, segment.path);
+  await file.close();
+  return log.set.hasGaps && file.size > segment.bytes;
 }
 
 interface NewBatch {

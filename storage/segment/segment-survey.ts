@@ -8,11 +8,12 @@
 import { offset } from '../../raft/index.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { Boundary } from './batch-boundaries.ts';
-import { BATCH_HEADER_BYTES, isDistinctive } from './batch-header.ts';
+import { BATCH_HEADER_BYTES } from './batch-header.ts';
 import type { BatchHeader } from './batch-header.ts';
 import { misnamed, misplaced } from './batch-place.ts';
 import type { KnownTerms } from './batch-place.ts';
 import type { ChecksumCursor } from './checksum-cursor.ts';
+import { doubtAbout } from './file-identity.ts';
 import { FileWindow } from './file-window.ts';
 import { headerAt, headerLookalikes, nextAnchor, nextBoundary } from './next-boundary.ts';
 import { loadIndex, unknownEnd } from './segment-index.ts';
@@ -81,36 +82,6 @@ function wholeFile(segment: Segment, { base, end, bytes }: SegmentSummary, kind:
       ? `the file is truncated; expected ${bytes} bytes`
       : 'the last batch differs from the one that was written';
   return { from: 0, to: bytes, holes: [{ kind, from: 0, to: bytes, base, end, reason }] };
-}
-
-/**
- * An undamaged file that does not end in the recorded batch is, or may be, another log's. Damage anywhere in it, also beyond the
- * recorded size, or a batch that its checksums list, shows that only a block was misplaced. A short file is another one if it came with
- * checksums of its own.
- */
-async function doubtAbout(
-  { ports, hasGaps }: SurveyedLog,
-  segment: Segment,
-  known: SegmentSummary,
-  window: FileWindow,
-): Promise<'foreign' | 'short' | null> {
-  if (known.lastCrc === null || (await headerAt(window, known.lastBatch))?.crc === known.lastCrc) return null;
-  const checksums = segment.checksums.cursor(ports, known);
-  const isShort = window.size <= known.lastBatch;
-  let isListed = false;
-  for (let position = 0, end = 0; position < window.size;) {
-    const header = await window.batchAt(position, window.size);
-    if (typeof header === 'string' || header.base < end) return null;
-    if (position > 0 && !hasGaps && header.base > end) return null;
-    // The file from before a repair's rewrite has the recorded last batch at another position.
-    const isLast = !hasGaps && header.end === known.end && header.crc === known.lastCrc;
-    isListed ||= isDistinctive(header) && (isLast || (await checksums.lists(header)));
-    if (isListed && !isShort) return null;
-    position += header.bytes;
-    end = header.end;
-  }
-  if (window.size === 0) return null;
-  return isShort && (isListed || !checksums.hasMetForeignEntry) ? 'short' : 'foreign';
 }
 
 async function startOf({ ports, shape }: SurveyedLog, segment: Segment, from: number | Boundary): Promise<Boundary> {

@@ -68,6 +68,31 @@ describe.each([false, true])('compact: %s', (isCompacted) => {
     });
   });
 
+  it.each([
+    ['has gaps', [0, 2, 3, 5].map((base) => keyed(base, `k${base}=bad`)), null],
+    ['is damaged at its start', batchesOf('bad'), 0],
+    ['is damaged further on', batchesOf('bad'), 3],
+  ])("another log's pair of files that %s is replaced whole", async (_, batches, damaged) => {
+    const [copy, good] = await Copy.many(2, BATCHES, settings);
+    const [other] = await Copy.many(1, batches, SETTINGS, 2);
+    await other.restart();
+    if (damaged !== null) other.flip(batches[damaged]);
+    const put = await saved(other, PAIR);
+    await copy.restart(() => put(copy));
+    await healAll([copy, good]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
+  it("another replica's checksums do not widen the hole of a damaged last header", async () => {
+    const [copy, peer] = await Copy.many(2, BATCHES, settings);
+    const put = await saved(peer, ['checksums']);
+    const { end } = copy.log.set.segments[0];
+    await copy.restart(() => put(copy));
+    copy.flip(BATCHES[end - 1], 18);
+    await copy.verify();
+    expect(copy.holes).toEqual([[end - 1, end]]);
+  });
+
   it.each(['file', 'sector'])("another log's %s of checksums condemns nothing", async (part) => {
     const [copy, damaged] = await Copy.many(2, BATCHES, settings);
     const put = await foreign(['checksums']);
@@ -170,6 +195,23 @@ describe('a file from before the repair of a compacted log, with a batch that no
     await healAll([copy, peer]);
     expect(await peer.contents()).toEqual(hex(batches));
   });
+});
+
+it('a longer file from before a compaction is quarantined if a hole remains', async () => {
+  const batches = [...'aaaaaaabcdefg'].map((key, base) => keyed(base, `${key}=${base % 10}`));
+  const [copy, peer] = await Copy.many(2, batches, SETTINGS);
+  const put = await saved(copy, ['log']);
+  const before = bytesOf(copy, 'log');
+  for (const each of [copy, peer]) {
+    await compact(each);
+    await each.restart();
+    each.flip(batches[7]);
+  }
+  await copy.restart(() => put(copy));
+  await healAll([copy, peer]);
+  expect(copy.holes).toEqual([[7, 8]]);
+  const kept = copy.disk.paths().filter((path) => path.includes('@quarantine'));
+  expect(kept.map((path) => Buffer.from(copy.disk.cachedBytes(path)))).toEqual([before]);
 });
 
 it("another replica's checksums are not compared with each batch one by one", async () => {
