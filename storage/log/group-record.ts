@@ -8,9 +8,9 @@ import { groupId, offset, term } from '../../raft/index.ts';
 import type { GroupId, HardState, LogPosition, Offset, TermStart, Voter } from '../../raft/index.ts';
 import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } from '../json.ts';
 import type { FlushPolicy, LogFailure } from '../replica-log.ts';
+import { termBefore } from '../segment/batch-place.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
 import type { Leftovers } from './leftovers.ts';
-import { termBefore } from '../segment/batch-place.ts';
 import type { LogFacts } from './log-state.ts';
 
 export interface GroupRecord {

@@ -5,6 +5,19 @@ import { segmentFileName } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
+/**
+ * A foreign file, or one that is longer than recorded, may be a restored earlier version with the only copy of a batch.
+ * Resolves to whether it is such a file, and has been copied whole.
+ */
+export async function quarantineEarlierVersion(target: RepairedLog, segment: Segment): Promise<boolean> {
+  const file = await FileWindow.open(target.environment.ports, segment.path);
+  await file.close();
+  const isLonger = target.log.set.hasGaps && file.size > segment.bytes;
+  if (!isLonger && !segment.holes.some(({ kind }) => kind === 'foreign')) return false;
+  await quarantineStretches(target, segment, [{ base: segment.base, from: 0, to: file.size }]);
+  return true;
+}
+
 export async function quarantineStretches(
   { environment }: RepairedLog,
   segment: Segment,

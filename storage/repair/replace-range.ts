@@ -7,7 +7,7 @@ import type { OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
-import { quarantineStretches } from './quarantine-stretches.ts';
+import { quarantineEarlierVersion, quarantineStretches } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -36,7 +36,8 @@ export async function replaceRange(
       // The other holes lose their damaged bytes in the rewrite too.
       const others = stretchesOf(segment).filter((each) => hasDamagedBytes(each) && !overlaps(each, part));
       await target.environment.quarantine.requireSpace(segment.bytes);
-      await quarantineStretches(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
+      if (!(await quarantineEarlierVersion(target, segment)))
+        await quarantineStretches(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
       const effects = { compactedEnd: offset(0), changedFrom: part.base };
       await rewriteSegment(target, files, segment, contents(target, segment, part, wanted), () => effects);
     }

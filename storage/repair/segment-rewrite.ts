@@ -12,15 +12,14 @@ import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import { removeRest, saveCleanedChecksums, swap } from '../log/compaction.ts';
 import type { Compactable } from '../log/compaction.ts';
-import { termBefore } from '../segment/batch-place.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
-import { misnamed, misplaced } from '../segment/batch-place.ts';
+import { misnamed, misplaced, termBefore } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
-import { quarantineStretches } from './quarantine-stretches.ts';
+import { quarantineEarlierVersion } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -115,8 +114,7 @@ export async function rewriteSegment(
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
-    if (next.holes.length > 0 && (await mayBeEarlierVersion(target, segment)))
-      await quarantineStretches(target, segment, [{ base: segment.base, from: 0, to: Infinity }]);
+    if (next.holes.length > 0) await quarantineEarlierVersion(target, segment);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);
     throw error;
@@ -142,14 +140,6 @@ export async function rewriteSegment(
   if (!isDecided) throw new RepairAbandoned('the log was truncated or trimmed');
   environment.changed(log);
   if (changedFrom !== null) environment.rewritten(log, changedFrom);
-}
-
-/** Such a file may have the only copy of a batch. Hole marks keep nothing of a foreign file, or from beyond the recorded size. */
-async function mayBeEarlierVersion({ log, environment }: RepairedLog, segment: Segment): Promise<boolean> {
-  if (segment.holes.some(({ kind }) => kind === 'foreign')) return true;
-  const file = await FileWindow.open(environment.ports, segment.path);
-  await file.close();
-  return log.set.hasGaps && file.size > segment.bytes;
 }
 
 interface NewBatch {

@@ -197,22 +197,30 @@ describe('a file from before the repair of a compacted log, with a batch that no
   });
 });
 
-it('a longer file from before a compaction is quarantined if a hole remains', async () => {
-  const batches = [...'aaaaaaabcdefg'].map((key, base) => keyed(base, `${key}=${base % 10}`));
-  const [copy, peer] = await Copy.many(2, batches, SETTINGS);
-  const put = await saved(copy, ['log']);
-  const before = bytesOf(copy, 'log');
-  for (const each of [copy, peer]) {
-    await compact(each);
-    await each.restart();
-    each.flip(batches[7]);
-  }
-  await copy.restart(() => put(copy));
-  await healAll([copy, peer]);
-  expect(copy.holes).toEqual([[7, 8]]);
-  const kept = copy.disk.paths().filter((path) => path.includes('@quarantine'));
-  expect(kept.map((path) => Buffer.from(copy.disk.cachedBytes(path)))).toEqual([before]);
-});
+it.each(['a hole remains', 'its loss is accepted'])(
+  'a longer file from before a compaction is quarantined if %s',
+  async (outcome) => {
+    const batches = [...'aaaaaaabcdefg'].map((key, base) => keyed(base, `${key}=${base % 10}`));
+    const [copy, peer] = await Copy.many(2, batches, SETTINGS);
+    const put = await saved(copy, ['log']);
+    const before = bytesOf(copy, 'log');
+    for (const each of [copy, peer]) {
+      await compact(each);
+      await each.restart();
+      each.flip(batches[7]);
+    }
+    await copy.restart(() => put(copy));
+    if (outcome === 'a hole remains') await healAll([copy, peer]);
+    else {
+      await copy.verify();
+      const { base, end } = copy.log.set.segments[0];
+      await copy.run(copy.log.integrity.replace({ base, end }, []));
+    }
+    expect(copy.holes).toEqual(outcome === 'a hole remains' ? [[7, 8]] : []);
+    const kept = copy.disk.paths().filter((path) => path.includes('@quarantine'));
+    expect(kept.map((path) => Buffer.from(copy.disk.cachedBytes(path)))).toEqual([before]);
+  },
+);
 
 it("another replica's checksums are not compared with each batch one by one", async () => {
   const batches = Array.from({ length: 1500 }, (_, base) => keyed(base, `k=${base}`));
