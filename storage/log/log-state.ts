@@ -8,7 +8,6 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { BatchPosition, HardState, LogPosition, Offset, Term, TermStart, Voter } from '../../raft/index.ts';
-import { termBefore } from '../segment/batch-place.ts';
 
 export interface VotersEntry {
   /** Base offset of the batch that names them; below the log start when that batch is gone and they are still the newest. */
