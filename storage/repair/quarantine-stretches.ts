@@ -18,6 +18,7 @@ export async function quarantineEarlierVersion(target: RepairedLog, segment: Seg
   return true;
 }
 
+/** Makes one entry, with a file for each byte range. Rejects with a {@link DiskError} if there is no space for it. */
 export async function quarantineStretches(
   { environment }: RepairedLog,
   segment: Segment,
