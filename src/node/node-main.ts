@@ -5,7 +5,7 @@
  *   FLOTILLA_* variables lie between file and flags
  *
  * Started by `up` it has an IPC channel: it reports `ready`, `refused` and warnings there, leaves Ctrl-C to its parent,
- * and shuts down when the parent is gone (`--stay`: lives on). What is not needed to serve is loaded after that: winston, and yaml only for
+ * and shuts down when the parent is gone (`--stay`: lives on). A new node loads winston after that, and yaml is loaded only for
  * a file. Ends with 0 after SIGTERM, 64 for bad usage, 78 for configuration and environment, 65 for data.
  *
  * With `workers` above 1 it becomes the supervisor (`workers/`), and each worker is `node.js --worker`.
@@ -332,6 +332,8 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
   const ports = hooks.ports?.(real.ports, config) ?? real.ports;
   const servesGrpc = config.protocols.some(({ name }) => name === 'rocketmq.grpc');
   const http2 = servesGrpc ? new (await loadHttp2()).NodeHttp2() : null;
+  // A restarted node rejoins in-sync sets as soon as it serves, and a pause would then delay their writes.
+  if (existsSync(`${config.dataDirectory}/logs`)) await real.log.load();
   const started = await startNode(config, { ...ports, ...(tls && { tls }), ...(http2 && { http2 }) });
   if (started.kind === 'refused') return refuse(started.exitCode, started.message, started.next, real);
   const { running } = started;

@@ -17,7 +17,8 @@ import { producerEntryOf } from './producer-entry.ts';
 import type { ProducerState } from './producer-state.ts';
 
 export const STATE_NAME = 'producers';
-const READ_BYTES = byteCount(1 << 20);
+/** One read is checked and applied in one turn, and may hold 2,000 batches. */
+const READ_BYTES = byteCount(128 << 10);
 const RETRY_MS_MIN = 50;
 const RETRY_MS_MAX = 5000;
 

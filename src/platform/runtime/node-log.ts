@@ -1,7 +1,7 @@
 /**
  * The real `LogSink`: winston, loaded only when the node has time for it.
  *
- * winston takes 40 ms to load, so `main` calls `load` once the node is ready. Until then, or if it cannot be loaded, lines are
+ * winston takes 40 ms to load, so a new node calls `load` once it is ready. Until then, or if it cannot be loaded, lines are
  * written directly in the same format. No line is held back here, so a crash during start-up loses none.
  */
 import type winston from 'winston';
