@@ -281,8 +281,25 @@ it('concurrent AMQP commits of several batches pass in turn while a consumer kee
     for (const result of [1, 2, 3, 1, 2, 3].map((node) => commit(connect(node), sends))) await ok(result);
   }));
 
+it('concurrent AMQP commits that each overfill two queues do not deadlock', () =>
+  story({ mayBeSplit: true }, async ({ cluster, rig, connect, ok, commit }) => {
+    const received = [];
+    for (const queue of ['p', 'q']) {
+      await rig.queue(queue, { 'queue.max.length': '2' });
+      const onDeliveries = (deliveries) => {
+        received.push(...deliveries);
+        for (const each of deliveries) void consumer.settle(each, ACK);
+      };
+      const { consumer } = await connect().consume(queue, { prefetch: 5, onDeliveries });
+    }
+    await cluster.run(100);
+    const sends = (first) => Array.from({ length: 40 }, (_, index) => send((first + index) % 2 === 0 ? 'p' : 'q'));
+    for (const result of [1, 2, 3, 1, 2, 3].map((node, at) => commit(connect(node), sends(at)))) await ok(result);
+    await cluster.run(500);
+    expect(received).toHaveLength(240);
+  }));
+
 it.each([
-  ['that overfill two queues', { size: 20 }],
   ['that each fit two queues', { size: 6, mayBeSplit: false }],
   ['that overfill two topics', { size: 20, modes: ['subscriptions', 'subscriptions'] }],
   ['that each fit two topics', { size: 6, mayBeSplit: false, modes: ['subscriptions', 'subscriptions'] }],
