@@ -5,28 +5,23 @@ import { segmentFileName } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
-/**
- * A foreign file, or one that is longer than recorded, may be a restored earlier version with the only copy of a batch.
- * Resolves to whether it is such a file, and has been copied whole.
- */
-export async function quarantineEarlierVersion(target: RepairedLog, segment: Segment): Promise<boolean> {
-  const file = await FileWindow.open(target.environment.ports, segment.path);
-  await file.close();
-  const isLonger = target.log.set.hasGaps && file.size > segment.bytes;
-  if (!isLonger && !segment.holes.some(({ kind }) => kind === 'foreign')) return false;
-  await quarantineStretches(target, segment, [{ base: segment.base, from: 0, to: file.size }]);
-  return true;
-}
+export type ByteRange = Pick<SegmentHole, 'base' | 'from' | 'to'>;
 
-/** Makes one entry, with a file for each byte range. Rejects with a {@link DiskError} if there is no space for it. */
+/**
+ * Makes one entry, with a file for each range in `givenUp`. A foreign file, or one that is longer than recorded, may be a restored
+ * earlier version with the only copy of a batch, and is copied whole. Rejects with a {@link DiskError} if there is no space.
+ */
 export async function quarantineStretches(
-  { environment }: RepairedLog,
+  { environment, log }: RepairedLog,
   segment: Segment,
-  stretches: readonly Pick<SegmentHole, 'base' | 'from' | 'to'>[],
+  givenUp: readonly ByteRange[],
 ): Promise<void> {
   const name = segment.directory.slice(segment.directory.lastIndexOf('/') + 1);
   const file = await FileWindow.open(environment.ports, segment.path);
   await file.close();
+  const isLonger = log.set.hasGaps && file.size > segment.bytes;
+  const isWhole = isLonger || segment.holes.some(({ kind }) => kind === 'foreign');
+  const stretches = isWhole ? [{ base: segment.base, from: 0, to: file.size }] : givenUp;
   const bytes = stretches.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, file.size) - from), 0);
   if (bytes === 0) return;
   const isCopied = await environment.quarantine.copy(name, bytes, async (directory) => {

@@ -7,7 +7,6 @@ import type { OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
-import { quarantineEarlierVersion, quarantineStretches } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -27,19 +26,19 @@ export async function replaceRange(
   }));
   await cleaner.exclusively(async (files) => {
     await files.settled();
-    for (const segment of log.set.segments.filter((each) => overlaps(each, range) && each.end > log.facts.logStart)) {
+    for (const segment of log.set.segments.filter(
+      (each) => sharesOffsets(each, range) && each.end > log.facts.logStart,
+    )) {
       await surveyWhole(target, segment);
       const part = intersection(segment, range);
       const wanted = pieces.flatMap((piece) => clipped(target, piece, part));
       const givenUp = await differingBytes(target, segment, part, wanted);
       if (givenUp.length === 0) continue;
       // The other holes lose their damaged bytes in the rewrite too.
-      const others = stretchesOf(segment).filter((each) => hasDamagedBytes(each) && !overlaps(each, part));
-      await target.environment.quarantine.requireSpace(segment.bytes);
-      if (!(await quarantineEarlierVersion(target, segment)))
-        await quarantineStretches(target, segment, [...givenUp, ...others.filter(({ base, end }) => base < end)]);
+      const others = stretchesOf(segment).filter((each) => hasDamagedBytes(each) && !sharesOffsets(each, part));
+      const lost = [...givenUp, ...others.filter(({ base, end }) => base < end)];
       const effects = { compactedEnd: offset(0), changedFrom: part.base };
-      await rewriteSegment(target, files, segment, contents(target, segment, part, wanted), () => effects);
+      await rewriteSegment(target, files, segment, contents(target, segment, part, wanted), () => effects, lost);
     }
   });
 }
@@ -48,7 +47,7 @@ function hasDamagedBytes({ hole, from, to }: Stretch): boolean {
   return hole !== null && (hole.kind !== 'mark' || to - from > BATCH_HEADER_BYTES);
 }
 
-function overlaps(left: OffsetRange, right: OffsetRange): boolean {
+function sharesOffsets(left: OffsetRange, right: OffsetRange): boolean {
   return Math.max(left.base, right.base) < Math.min(left.end, right.end);
 }
 
@@ -58,7 +57,7 @@ function intersection(left: OffsetRange, right: OffsetRange): OffsetRange {
 
 /** The part of `piece` in `range`. Only holes and empty batches can be split. */
 function clipped({ log }: RepairedLog, piece: Piece, range: OffsetRange): readonly Piece[] {
-  if (!overlaps(piece, range)) return [];
+  if (!sharesOffsets(piece, range)) return [];
   const part = intersection(piece, range);
   const { bytes } = piece;
   if (bytes !== null && part.base === piece.base && part.end === piece.end) return [piece];
@@ -76,12 +75,12 @@ async function differingBytes(
 ): Promise<readonly Stretch[]> {
   const { logStart } = target.log.facts;
   const found: Stretch[] = [];
-  for (const stretch of stretchesOf(segment).filter((each) => overlaps(each, part) && each.end > logStart)) {
+  for (const stretch of stretchesOf(segment).filter((each) => sharesOffsets(each, part) && each.end > logStart)) {
     let differing = stretch.hole === null ? null : stretch;
     let to = stretch.from;
     for await (const own of stretch.hole === null ? ownBatches(target, segment, stretch) : []) {
       to += own.bytes.length;
-      if (!overlaps(own, part) || own.end <= logStart) continue;
+      if (!sharesOffsets(own, part) || own.end <= logStart) continue;
       const twin = wanted.find((piece) => covers(piece, own))?.bytes;
       if (twin != null && own.bytes.equals(isEmptyBatch(twin) ? clipEmptyBatch(twin, own) : twin)) continue;
       differing = { ...(differing ?? { base: own.base, from: to - own.bytes.length, hole: null }), end: own.end, to };

@@ -19,7 +19,8 @@ import { FileWindow } from '../segment/file-window.ts';
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Piece } from './donations.ts';
-import { quarantineEarlierVersion } from './quarantine-stretches.ts';
+import { quarantineStretches } from './quarantine-stretches.ts';
+import type { ByteRange } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -88,17 +89,21 @@ export async function surveyWhole({ holes }: RepairedLog, segment: Segment): Pro
   if (survey === null) throw new RepairAbandoned('the log was truncated or trimmed');
 }
 
-/** `contents` is read once the segment is closed, and `effects` after it. Needs space for one segment. */
+/**
+ * `contents` is read once the segment is closed, and `effects` after it. Needs space for one segment, and for `givenUp`: the bytes
+ * of the old file that go to the quarantine.
+ */
 export async function rewriteSegment(
   target: RepairedLog,
   files: Compactable,
   segment: Segment,
   contents: AsyncIterable<NewPiece>,
   effects: () => RewriteEffects,
+  givenUp: readonly ByteRange[] = [],
 ): Promise<void> {
   const { log, holes, environment } = target;
   const { set } = log;
-  await environment.quarantine.requireSpace(segment.bytes);
+  await environment.quarantine.requireSpace(givenUp.reduce((sum, { from, to }) => sum + to - from, segment.bytes));
   await files.exclusively(async () => {
     if (set.segments.at(-1) === segment) await set.close();
     // A start has finished that rename. No later one must take the new file for it.
@@ -114,7 +119,7 @@ export async function rewriteSegment(
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
-    if (next.holes.length > 0) await quarantineEarlierVersion(target, segment);
+    if (next.holes.length > 0 || givenUp.length > 0) await quarantineStretches(target, segment, givenUp);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);
     throw error;

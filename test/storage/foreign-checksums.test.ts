@@ -222,6 +222,20 @@ it.each(['a hole remains', 'its loss is accepted'])(
   },
 );
 
+it('a longer file is quarantined once if a loss is accepted beside another hole', async () => {
+  const [copy] = await Copy.many(1, BATCHES, SETTINGS);
+  for (const index of [2, 6]) copy.flip(BATCHES[index]);
+  await copy.restart(() =>
+    overwriteAtRest(copy.disk, pathOf(copy, 'log'), bytesOf(copy, 'log').length, Buffer.alloc(100, 7)),
+  );
+  const before = bytesOf(copy, 'log');
+  await copy.verify();
+  await copy.run(copy.log.integrity.replace({ base: offset(2), end: offset(3) }, []));
+  expect(copy.holes).toEqual([[6, 7]]);
+  const kept = copy.disk.paths().filter((path) => path.includes('@quarantine'));
+  expect(kept.map((path) => Buffer.from(copy.disk.cachedBytes(path)))).toEqual([before]);
+});
+
 it("another replica's checksums are not compared with each batch one by one", async () => {
   const batches = Array.from({ length: 1500 }, (_, base) => keyed(base, `k=${base}`));
   const [copy, peer] = await Copy.many(2, batches, { segmentBytesMax: 1e9 });
