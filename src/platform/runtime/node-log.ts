@@ -32,6 +32,7 @@ class Lines {
   readonly #format: LogFormat;
   readonly #colour: boolean;
   #logger: Logger | null = null;
+  #hasTriedLoading = false;
 
   constructor(options: NodeLogOptions) {
     const terminal = (options.stream ?? process.stderr).isTTY === true;
@@ -48,7 +49,8 @@ class Lines {
   }
 
   async load(importing: () => Promise<Winston>): Promise<void> {
-    if (this.#logger !== null) return;
+    if (this.#hasTriedLoading) return;
+    this.#hasTriedLoading = true;
     let loaded: Winston;
     try {
       loaded = await importing();

@@ -42,7 +42,9 @@ test('the last words of a process that ends before winston is loaded are written
 test('a log that cannot load winston writes its lines without it, those that waited first', async () => {
   const { log, text } = open({ level: 'info', format: 'json' });
   log.log('info', 'waited');
-  await log.load(() => Promise.reject(new Error('EMFILE: too many open files')));
+  const failing = () => Promise.reject(new Error('EMFILE: too many open files'));
+  await log.load(failing);
+  await log.load(failing);
   log.log('info', 'came later');
   const lines = text()
     .trimEnd()
