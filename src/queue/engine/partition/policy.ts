@@ -23,10 +23,7 @@ export function resultsMsOf(
   group: string,
 ): number | null {
   const key = 'queue.results.ms';
-  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
-  const value = integerOf(
-    subscriptionConfigs(topic, group).get(key) ?? overrides?.get(key) ?? topic.configs.get(key) ?? '-1',
-  );
+  const value = integerOf(groupConfig(image, topic, group, key) ?? topic.configs.get(key) ?? '-1');
   return value < 0 ? null : value;
 }
 
@@ -39,17 +36,25 @@ export function rejectsWhenFull(image: MetadataImage, topic: Topic): boolean {
   });
 }
 
+/** The subscription's own value, else its group's. */
+function groupConfig(
+  image: MetadataImage,
+  topic: Pick<Topic, 'subscriptions'>,
+  group: string,
+  key: string,
+): string | undefined {
+  const own = subscriptionConfigs(topic, group).get(key);
+  return own ?? (group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group)?.get(key));
+}
+
 function configReader(
   image: MetadataImage,
   topic: Pick<Topic, 'name' | 'configs' | 'subscriptions'>,
   group: string,
   defaults?: ReadonlyMap<string, string>,
 ): (key: string) => string {
-  const own = subscriptionConfigs(topic, group);
-  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
   return (key) =>
-    own.get(key) ??
-    overrides?.get(key) ??
+    groupConfig(image, topic, group, key) ??
     topic.configs.get(key) ??
     defaults?.get(key) ??
     topicConfig(image, topic, key) ??
@@ -63,8 +68,6 @@ export function subscriptionPolicy(
   group: string,
   defaults: ReadonlyMap<string, string> = new Map(),
 ): SubscriptionPolicy {
-  const own = subscriptionConfigs(topic, group);
-  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
   const text = configReader(image, topic, group, defaults);
   const limit = (key: string): number | null => (integerOf(text(key)) < 0 ? null : integerOf(text(key)));
   const deliveryLimit = limit('queue.delivery.limit');
@@ -75,7 +78,7 @@ export function subscriptionPolicy(
   return {
     lockMs: integerOf(text('queue.lock.ms')),
     graceMs: integerOf(text(GRACE)),
-    isGraceExplicit: (own.get(GRACE) ?? overrides?.get(GRACE) ?? setTopicConfig(image, topic, GRACE)) !== null,
+    isGraceExplicit: (groupConfig(image, topic, group, GRACE) ?? setTopicConfig(image, topic, GRACE)) !== null,
     retryScheduleMs: backoff === null ? (durationsOf(text('queue.retry.schedule')) ?? []) : backoffSteps(backoff),
     retryJitterPercent: backoff?.jitterPercent ?? 0,
     deliveryLimit: deliveryLimit === 0 ? null : deliveryLimit,
