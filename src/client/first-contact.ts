@@ -8,7 +8,7 @@ export interface SecurityInUse {
   readonly sasl: boolean;
 }
 
-/** Without `waitMs`, only a busy node is waited for. With it, a node must also be ready: a starting one responds before its cluster has formed. */
+/** Waits for a busy node. With `waitMs`, also for one that is down or not ready: a starting node responds before its cluster has formed. */
 export async function firstContact(kafka: KafkaClient, waitMs: number): Promise<void> {
   if (waitMs === 0) return void (await kafka.within(kafka.retryWhileSilent(() => kafka.refresh([]))));
   let last: unknown;

@@ -104,9 +104,8 @@ describe('installed into an empty folder', () => {
     await type('flotilla up --detach --temp --protocols all');
     const pages = runnablePages().filter((page) => !startsCluster(page));
     const runs = pages.map((page) => followPage(page, folder, basePort));
-    await Promise.allSettled(runs);
-    // A page that failed has stopped the cluster.
-    const steps = await Promise.all(runs);
+    // A page that fails stops the cluster, so only the first failure tells the cause.
+    const steps = await Promise.all(runs).finally(() => Promise.allSettled(runs));
     await type('flotilla down');
     expect(steps.flat()).toEqual(expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']));
   });
