@@ -6,11 +6,12 @@
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
  *   properties   *.property.test.ts      fast-check, with the seed of test/seed.ts
  *   sample       listed below            a sample of the simulations
- *   tools        tidy, arrows, lint      the tree itself
+ *   tools        tidy, lint, documents   the tree itself
  *   e2e          test/e2e/**             real processes, one file after the other
  *
  * `npm run test:all` adds:
- *   simulation   test/simulation/**      whole clusters under virtual time
+ *   arrows       test/arrows.test.ts     the rules for imports
+ *   simulation   test/simulation/**      whole clusters under virtual time, and the sweeps listed below
  *   campaigns    listed below            long simulations, the fuzzer, and the chaos suite's own tests that run whole clusters
  *   drills       listed below            the slow tests on real processes: released data, recovery procedures, faults
  *   pairs        test/pairs/**           generated programs that run in two ways; `PROGRAMS` sets their number
@@ -55,7 +56,8 @@ const importFromDrivers: Plugin = {
 };
 
 const scripts = ['test/raft/*script*.test.ts', 'test/raft/scripts/**/*.test.ts'];
-const tools = ['test/tidy.test.ts', 'test/arrows.test.ts', 'test/tools/**/*.test.ts'];
+const tools = ['test/tidy.test.ts', 'test/tools/**/*.test.ts'];
+const arrows = ['test/arrows.test.ts'];
 const properties = ['test/**/*.property.test.ts'];
 const simulation = [
   'test/simulation/**/*.test.ts',
@@ -65,17 +67,23 @@ const simulation = [
   'test/mirror/{live-source,operator,credentials,promotion}.test.ts',
   'test/schema/registry/{commands,reimport,import}.test.ts',
   'test/{backup/create,cli/queue-names,replication/rpc/streams}.test.ts',
+  'test/{security/http,security/acl,cli/data-commands,cli/top,log/repair,log/machine/cluster}.test.ts',
+  'test/mirror/{copying,compaction,rescue}.test.ts',
+  'test/chaos/{checkers/declared-loss,machine/log-campaign,schedule/damage-decisions}.test.ts',
+  // Sweeps over every crash point, fault or input.
+  'test/storage/{repair-hazards,salvage,restored,batch-checksums,foreign-checksums,quarantine,failed-write}.test.ts',
+  'test/storage/{compaction,level-key-value-space,snapshot-files,references,tombstones}.test.ts',
+  'test/{storage/crash,storage/repair,security/vhost-permissions,schema/formats/json}.property.test.ts',
+  'test/{kafka-wire/golden,schema/formats/json}.test.ts',
 ];
-const sample = [
-  'test/simulation/*.property.test.ts',
-  'test/simulation/{controllers,upgrade,client-queues,http-api}.test.ts',
-];
+const sample = ['test/simulation/{controllers,upgrade,client-queues}.test.ts'];
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const drills = [
-  'test/e2e/compatibility/{data-directories,released-backups}.test.ts',
+  'test/e2e/compatibility/{data-directories,released-backups,public-api}.test.ts',
   'test/e2e/{mirror-procedures,restore-procedure,log-cli,live,live-end}.test.ts',
   'test/e2e/{processes,kill,embedded-log,environment,faults,zero-copy,log-tls,access}.test.ts',
+  'test/e2e/{workers,queue-faults,secure,connect,heap,log-examples,beanstalk,s3-proxy}.test.ts',
   'test/e2e/handlers/*.test.ts',
   // These need `npm run drivers:install`.
   'test/e2e/{platformatic,refusals,transactions}.test.ts',
@@ -123,6 +131,7 @@ export default defineConfig({
           exclude: [
             ...scripts,
             ...tools,
+            ...arrows,
             ...properties,
             ...simulation,
             ...processes,
@@ -154,6 +163,7 @@ export default defineConfig({
         },
       },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 180_000 } },
+      { test: { name: 'arrows', include: arrows, ...shared, testTimeout: 600_000 } },
       { test: { name: 'e2e', include: processes, exclude: [...browser, ...drills], ...real, testTimeout: 120_000 } },
       { test: { name: 'drills', include: drills, ...real, maxConcurrency: 2, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },

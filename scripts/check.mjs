@@ -58,7 +58,7 @@ const slowStage = [
     online(tests('package')),
   ],
   [background(tests('simulation', 'campaigns', 'pairs'))],
-  [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'))],
+  [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1')), background(tests('arrows'))],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
 if (!Object.hasOwn(tiers, tier)) {
