@@ -105,7 +105,9 @@ describe('installed into an empty folder', () => {
     const pages = runnablePages().filter((page) => !startsCluster(page));
     const runs = pages.map((page) => followPage(page, folder, basePort));
     // A page that fails stops the cluster, so only the first failure tells the cause.
-    const steps = await Promise.all(runs).finally(() => Promise.allSettled(runs));
+    const all = Promise.all(runs);
+    await Promise.allSettled([all, ...runs]);
+    const steps = await all;
     await type('flotilla down');
     expect(steps.flat()).toEqual(expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']));
   });
