@@ -109,6 +109,7 @@ export class ClusterAccess {
       clientId,
       sasl,
       checksFirstNode: true,
+      waitsForFirstNode: true,
       onFirstNode: (address, found) => this.majority.observe(kafkaReport(address, found, this.#describeNode)),
       requestTimeoutMs: timeoutMs,
       callTimeoutMs: timeoutMs,

@@ -39,6 +39,8 @@ export interface LinkOptions {
   readonly clientId: string;
   readonly sasl?: SaslLogin | undefined;
   readonly connectTimeoutMs: number;
+  /** Asked whenever a timeout has passed. While the result is positive, the link waits up to that much longer. */
+  readonly extraWaitMs?: () => number;
   /** See `ClientOptions`. */
   readonly versionEnds?: ReadonlyMap<string, number>;
   /** Called once when an open link ends; with why. */
@@ -204,12 +206,15 @@ export class BrokerLink implements ConnectionHandler {
   /** Ends the link when nothing was heard for so long; the result takes that back. */
   #endAfterSilence(api: ApiSchema, timeoutMs: number): () => void {
     const { clock } = this.#options.ports;
+    let waitedMs = timeoutMs;
     const look = (): void => {
       const leftMs = Math.max(this.#aliveAt, this.#throttledUntil) + timeoutMs - clock.now();
-      if (leftMs > 0) timer = afterInput(clock, leftMs, look);
+      const extraMs = leftMs > 0 ? 0 : nextWaitMs(this.#options);
+      waitedMs += extraMs;
+      if (leftMs > 0 || extraMs > 0) timer = afterInput(clock, Math.max(leftMs, extraMs), look);
       else
         this.#fail(
-          new ClientError('timeout', `${this.address} did not respond to ${api.name} within ${timeoutMs} ms`, {
+          new ClientError('timeout', `${this.address} did not respond to ${api.name} within ${waitedMs} ms`, {
             addresses: [this.address],
           }),
         );
@@ -265,6 +270,11 @@ export class BrokerLink implements ConnectionHandler {
   }
 }
 
+/** In steps, because the extra wait may be withdrawn. 0: the timeout stands. */
+function nextWaitMs({ extraWaitMs, connectTimeoutMs }: LinkOptions): number {
+  return Math.max(0, Math.min(Math.ceil(extraWaitMs?.() ?? 0), connectTimeoutMs));
+}
+
 /** Connects within the time of the options. */
 function connectLink<Link extends ConnectionHandler>(
   options: LinkOptions,
@@ -282,10 +292,13 @@ function connectLink<Link extends ConnectionHandler>(
       attempt.cancel();
       reject(new ClientError('closed', 'the client was closed'));
     });
-    const timer = afterInput(ports.clock, connectTimeoutMs, () => {
+    const onTimeout = (): void => {
+      const extraMs = nextWaitMs(options);
+      if (extraMs > 0) return void (timer = afterInput(ports.clock, extraMs, onTimeout));
       attempt.cancel();
       fail('timeout');
-    });
+    };
+    let timer = afterInput(ports.clock, connectTimeoutMs, onTimeout);
     const attempt = ports.network.connect(
       address.host,
       address.port,

@@ -32,6 +32,8 @@ export interface ClientOptions {
   readonly callTimeoutMs?: number;
   /** A call also fails at its timeout while it waits for a response or behind other calls. Default: only after a failed attempt. */
   readonly strictTimeouts?: boolean;
+  /** Until some node has responded, a silent one gets the whole call timeout: it may only be busy. */
+  readonly waitsForFirstNode?: boolean;
   /** Milliseconds after which a topic in use is asked for anew, for partitions that were added; default 300,000. */
   readonly metadataMaxAgeMs?: number;
   /** Spends one request on asking the first node whether it is cut off or demoted. If it is, its peers are asked before it. */

@@ -73,6 +73,7 @@ export async function connect(bootstrap: string | readonly string[], options: Co
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       callTimeoutMs: milliseconds('timeout', timeout),
       strictTimeouts: true,
+      waitsForFirstNode: waitMs === 0,
     },
   );
   // The clock's timers do not keep the process alive, and neither do sockets while every node is down.

@@ -8,9 +8,9 @@ export interface SecurityInUse {
   readonly sasl: boolean;
 }
 
-/** Waits for a busy node. With `waitMs`, also for one that is down or not ready: a starting node responds before its cluster has formed. */
+/** Without `waitMs`, one attempt. With it, a node must also be ready: a starting one responds before its cluster has formed. */
 export async function firstContact(kafka: KafkaClient, waitMs: number): Promise<void> {
-  if (waitMs === 0) return void (await kafka.within(kafka.retryWhileSilent(() => kafka.refresh([]))));
+  if (waitMs === 0) return void (await kafka.within(kafka.refresh([])));
   let last: unknown;
   const attempt = async (): Promise<void> => {
     const [found] = await Promise.allSettled([kafka.refresh([])]);

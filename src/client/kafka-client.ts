@@ -52,12 +52,6 @@ const LAST_ATTEMPT_MS = 100;
 const UNDECIDED = `the node's metadata may be out of date, so it cannot tell whether the topic exists`;
 const NAME_RULE = `a name has 1 to 249 ASCII letters, digits, '.', '_' and '-', and is not '.' or '..'`;
 
-const isTransient = ({ retriable }: ClientError): boolean => retriable;
-
-/** At least one of the nodes that were asked accepted the connection and did not respond. */
-const isSilence = ({ kind, cause }: ClientError): boolean =>
-  kind === 'timeout' || (cause instanceof ClientError && cause.kind === 'timeout');
-
 export class KafkaClient {
   readonly ports: ClientPorts;
   readonly requestTimeoutMs: number;
@@ -89,6 +83,8 @@ export class KafkaClient {
   #answeredBy: string | null = null;
   /** See `checksFirstNode`. Null until then. */
   #firstNode: FirstNode | null = null;
+  /** See `waitsForFirstNode`. Null until the first request. */
+  #waitsUntil: number | null = null;
   #closed = false;
 
   constructor(ports: ClientPorts, options: ClientOptions) {
@@ -123,6 +119,7 @@ export class KafkaClient {
     const child = new KafkaClient(this.ports, this.#options);
     child.#metadata = this.#metadata;
     child.#firstNode = this.#firstNode;
+    child.#waitsUntil = this.#waitsUntil;
     if (this.#closed) child.close();
     else child.onClose(this.onClose(() => child.close()));
     return child;
@@ -268,27 +265,19 @@ export class KafkaClient {
   }
 
   /** Does `work` until it succeeds, fails for good, or the time of the call is over; the last error then stands. */
-  async retry<T>(work: () => Promise<T>, timeoutMs = this.callTimeoutMs, isRetriable = isTransient): Promise<T> {
+  async retry<T>(work: () => Promise<T>, timeoutMs = this.callTimeoutMs): Promise<T> {
     const deadline = this.ports.clock.now() + timeoutMs;
     for (let attempt = 0; ; attempt += 1) {
       try {
         return await work();
       } catch (error) {
-        const again = error instanceof ClientError && isRetriable(error) && !this.#closed;
+        const again = error instanceof ClientError && error.retriable && !this.#closed;
         if (!again || this.ports.clock.now() >= deadline) throw error;
       }
       // A node that is fenced or cut off keeps answering with outdated metadata, so the next attempt asks another.
       if (attempt > 0 && this.#answeredBy !== null) this.#silences.note(this.#answeredBy);
       await this.sleep(Math.min(this.backoffMs(attempt), Math.max(1, deadline - this.ports.clock.now())));
     }
-  }
-
-  /**
-   * For a client's first request. A busy node accepts the connection but may miss the connect timeout, so it is asked again while a
-   * whole attempt fits into `timeoutMs`. Other failures are reported at once.
-   */
-  retryWhileSilent<T>(work: () => Promise<T>, timeoutMs = this.callTimeoutMs): Promise<T> {
-    return this.retry(work, timeoutMs - this.#connectTimeoutMs, isSilence);
   }
 
   /** Rejects at the strict timeout, although `call` may still take effect. */
@@ -341,8 +330,7 @@ export class KafkaClient {
   async #checkFirstNode(timeoutMs: number): Promise<void> {
     const ask = async (address: Address): Promise<FirstNode> =>
       checkNode(await this.#linkTo(address), address, timeoutMs, this.#options.onFirstNode);
-    const attempt = (): Promise<FirstNode> => this.#first(this.#candidates(null), formatAddress, ask);
-    this.#firstNode = await this.retryWhileSilent(attempt, timeoutMs);
+    this.#firstNode = await this.#first(this.#candidates(null), formatAddress, ask);
   }
 
   /** Sends it once: to the first that lets us connect. */
@@ -366,8 +354,10 @@ export class KafkaClient {
     nameOf: (candidate: Candidate) => string,
     ask: (candidate: Candidate) => Promise<T>,
   ): Promise<T> {
+    if (this.#options.waitsForFirstNode === true) this.#waitsUntil ??= this.ports.clock.now() + this.callTimeoutMs;
     const asked = async (candidate: Candidate): Promise<T> => {
       const answer = await ask(candidate);
+      this.#waitsUntil = -Infinity;
       this.#silences.end(nameOf(candidate));
       return answer;
     };
@@ -386,8 +376,7 @@ export class KafkaClient {
     if (first !== undefined && failures.every(({ kind }) => kind === 'tls')) throw first;
     const addresses = [...new Set(failures.flatMap((failure) => failure.addresses))];
     const kind = failures.every((failure) => failure.kind === 'timeout') ? 'timeout' : 'unreachable';
-    const cause = failures.find(isSilence);
-    throw new ClientError(kind, failures.map(({ message }) => message).join('; '), { addresses, cause });
+    throw new ClientError(kind, failures.map(({ message }) => message).join('; '), { addresses });
   }
 
   /** Addresses with a link first, then those of the metadata, then the bootstrap list; each once. */
@@ -418,6 +407,7 @@ export class KafkaClient {
       clientId: this.#options.clientId,
       sasl: this.#options.sasl,
       connectTimeoutMs: this.#connectTimeoutMs,
+      extraWaitMs: () => (this.#waitsUntil ?? -Infinity) - this.ports.clock.now(),
       ...(this.#options.versionEnds === undefined ? {} : { versionEnds: this.#options.versionEnds }),
       onClosed: (why) => {
         forget();

@@ -1,4 +1,4 @@
-/** The first request of `connect` and of a command, to nodes that accept the connection but do not respond. */
+/** The first request of `connect` and of a command, to nodes that do not respond. */
 import { describe, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { firstContact } from '../../src/client/first-contact.ts';
@@ -10,26 +10,29 @@ describe.each([
   ['connect', { strictTimeouts: true }, (kafka) => firstContact(kafka, 0)],
   ['a command', { checksFirstNode: true }, (kafka) => kafka.refresh([])],
 ])('%s', (_, options, contact) => {
-  async function start(states: readonly ('pause' | 'kill')[]) {
+  async function start(states: readonly ('pause' | 'kill' | null)[], handshakeMs = 0) {
     const cluster = await startCluster({ nodes: 3, clock: 'virtual', seed: 1 });
     const { ports } = cluster.client();
     const bootstrap = cluster.simulation.bootstrap().map((text) => parseAddress(text));
-    const timeouts = { requestTimeoutMs: TIMEOUT_MS, callTimeoutMs: TIMEOUT_MS };
-    const kafka = new KafkaClient(ports, { bootstrap, clientId: 'app', ...timeouts, ...options });
-    for (const [index, state] of states.entries()) cluster[state](index + 1);
+    const timeouts = { requestTimeoutMs: 5000, callTimeoutMs: TIMEOUT_MS, waitsForFirstNode: true };
+    // As with TLS, where the node must respond before the connection is open.
+    const slowly = (...args) => ports.clock.setTimer(handshakeMs, () => ports.network.connect(...args));
+    const network = handshakeMs === 0 ? ports.network : { connect: slowly };
+    const kafka = new KafkaClient({ ...ports, network }, { bootstrap, clientId: 'app', ...timeouts, ...options });
+    for (const [index, state] of states.entries()) if (state !== null) cluster[state](index + 1);
     const since = ports.clock.now();
     const outcome = Promise.allSettled([contact(kafka)]).then(([result]) => ({
       ...result,
       tookMs: ports.clock.now() - since,
     }));
-    return { cluster, outcome };
+    return { cluster, kafka, outcome };
   }
 
   it.each([[['pause', 'pause', 'pause']], [['kill', 'pause', 'pause']]])(
     'waits for nodes that respond within its timeout: %j',
     async (states) => {
       const { cluster, outcome } = await start(states);
-      await cluster.pass(5000);
+      await cluster.pass(9000);
       for (const node of [2, 3]) cluster.resume(node);
       expect(await cluster.until(outcome)).toMatchObject({ status: 'fulfilled' });
     },
@@ -40,8 +43,34 @@ describe.each([
     const { reason, tookMs } = await cluster.until(outcome);
     expect(reason).toMatchObject({ kind: 'timeout', message: expect.stringContaining('did not respond') });
     expect(reason.addresses).toHaveLength(3);
-    expect(tookMs).toBeGreaterThan(TIMEOUT_MS - 3000);
-    expect(tookMs).toBeLessThanOrEqual(TIMEOUT_MS);
+    expect(tookMs).toBeCloseTo(TIMEOUT_MS, -2);
+  });
+
+  it('waits only once, so a retry does not double the timeout', async () => {
+    const { cluster, kafka, outcome } = await start(['pause', 'pause', 'pause']);
+    await cluster.until(outcome);
+    const [retry] = await cluster.until(Promise.allSettled([contact(kafka)]));
+    expect(retry).toMatchObject({ reason: { message: expect.stringContaining('within 3000 ms') } });
+  });
+
+  it('waits for a slow handshake within its timeout', async () => {
+    const { cluster, outcome } = await start([], 9000);
+    expect(await cluster.until(outcome)).toMatchObject({ status: 'fulfilled' });
+  });
+
+  it('gives up a handshake at its timeout', async () => {
+    const { cluster, outcome } = await start([], 20_000);
+    const { reason, tookMs } = await cluster.until(outcome);
+    expect(reason).toMatchObject({ kind: 'unreachable' });
+    expect(tookMs).toBeCloseTo(TIMEOUT_MS, -2);
+  });
+
+  it('does not wait longer for a silent node once another has responded', async () => {
+    const { cluster, kafka, outcome } = await start(['pause', null, null]);
+    await cluster.until(outcome);
+    const links = Promise.allSettled([kafka.link(1), kafka.fork().link(1)]);
+    const timedOut = { reason: { message: expect.stringContaining('within 3000 ms') } };
+    expect(await cluster.until(links)).toMatchObject([timedOut, timedOut]);
   });
 
   it('fails at once when every node refuses', async () => {
