@@ -284,6 +284,8 @@ function connectLink<Link extends ConnectionHandler>(
   const name = formatAddress(address);
   return new Promise((resolve, reject) => {
     const fail = (reason: CloseReason, tlsFailure?: string): void => {
+      // The network has its own limit for one attempt.
+      if (reason === 'timeout' && nextWaitMs(options) > 0) return void (attempt = connect());
       timer.cancel();
       reject(connectionError(name, reason, tlsFailure));
     };
@@ -299,16 +301,13 @@ function connectLink<Link extends ConnectionHandler>(
       fail('timeout');
     };
     let timer = afterInput(ports.clock, connectTimeoutMs, onTimeout);
-    const attempt = ports.network.connect(
-      address.host,
-      address.port,
-      (connection) => {
-        timer.cancel();
-        const link = make(connection);
-        resolve(link);
-        return link;
-      },
-      fail,
-    );
+    const opened = (connection: Connection): Link => {
+      timer.cancel();
+      const link = make(connection);
+      resolve(link);
+      return link;
+    };
+    const connect = (): { cancel(): void } => ports.network.connect(address.host, address.port, opened, fail);
+    let attempt = connect();
   });
 }

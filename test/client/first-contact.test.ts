@@ -5,6 +5,7 @@ import { firstContact } from '../../src/client/first-contact.ts';
 import { KafkaClient, parseAddress } from '../../src/client/index.ts';
 
 const TIMEOUT_MS = 10_000;
+const PORT_LIMIT_MS = 4000;
 
 describe.each([
   ['connect', { strictTimeouts: true }, (kafka) => firstContact(kafka, 0)],
@@ -15,12 +16,16 @@ describe.each([
     const { ports } = cluster.client();
     const bootstrap = cluster.simulation.bootstrap().map((text) => parseAddress(text));
     const timeouts = { requestTimeoutMs: 5000, callTimeoutMs: TIMEOUT_MS, waitsForFirstNode: true };
-    // As with TLS, where the node must respond before the connection is open.
-    const slowly = (...args) => ports.clock.setTimer(handshakeMs, () => ports.network.connect(...args));
+    // As with TLS, where the node must respond before the connection is open. The port has its own limit for an attempt.
+    const since = ports.clock.now();
+    const slowly = (host, port, opened, failed) => {
+      const leftMs = Math.max(0, since + handshakeMs - ports.clock.now());
+      if (leftMs > PORT_LIMIT_MS) return ports.clock.setTimer(PORT_LIMIT_MS, () => failed('timeout'));
+      return ports.clock.setTimer(leftMs, () => ports.network.connect(host, port, opened, failed));
+    };
     const network = handshakeMs === 0 ? ports.network : { connect: slowly };
     const kafka = new KafkaClient({ ...ports, network }, { bootstrap, clientId: 'app', ...timeouts, ...options });
     for (const [index, state] of states.entries()) if (state !== null) cluster[state](index + 1);
-    const since = ports.clock.now();
     const outcome = Promise.allSettled([contact(kafka)]).then(([result]) => ({
       ...result,
       tookMs: ports.clock.now() - since,
