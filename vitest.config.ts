@@ -163,7 +163,7 @@ export default defineConfig({
         },
       },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 180_000 } },
-      { test: { name: 'arrows', include: arrows, ...shared, testTimeout: 600_000 } },
+      { test: { name: 'arrows', include: arrows, ...shared, testTimeout: 180_000 } },
       { test: { name: 'e2e', include: processes, exclude: [...browser, ...drills], ...real, testTimeout: 120_000 } },
       { test: { name: 'drills', include: drills, ...real, maxConcurrency: 2, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
