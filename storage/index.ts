@@ -45,6 +45,7 @@ export type {
 export { CompactionStopped, PLAIN_LIFE, PLAIN_LOG } from './replica-log.ts';
 export { isSystemEntry, listData } from './system-entries.ts';
 export {
+  logsPath,
   quarantineDirectory,
   QUEUE_INDEX_DIRECTORY,
   QUEUE_TRACE_DIRECTORY,

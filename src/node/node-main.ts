@@ -13,7 +13,7 @@
 import { existsSync } from 'node:fs';
 import { millis, nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { WORKERS_DIRECTORY } from '../../storage/index.ts';
+import { logsPath, WORKERS_DIRECTORY } from '../../storage/index.ts';
 import {
   isHttpProtocol,
   MANAGEMENT,
@@ -333,7 +333,7 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
   const servesGrpc = config.protocols.some(({ name }) => name === 'rocketmq.grpc');
   const http2 = servesGrpc ? new (await loadHttp2()).NodeHttp2() : null;
   // A restarted node rejoins in-sync sets as soon as it serves, and a pause would then delay their writes.
-  if (existsSync(`${config.dataDirectory}/logs`)) await real.log.load();
+  if (existsSync(logsPath(config.dataDirectory))) await real.log.load();
   const started = await startNode(config, { ...ports, ...(tls && { tls }), ...(http2 && { http2 }) });
   if (started.kind === 'refused') return refuse(started.exitCode, started.message, started.next, real);
   const { running } = started;

@@ -5,7 +5,14 @@
  * `logs/@history-<start offset>`. A node that installs a leader's snapshot has a gap between two spans.
  */
 import type { Voter } from '../../../raft/index.ts';
-import { DiskError, orDiskError, readHistoryFile, readJson, writeHistoryFile } from '../../../storage/index.ts';
+import {
+  DiskError,
+  logsPath,
+  orDiskError,
+  readHistoryFile,
+  readJson,
+  writeHistoryFile,
+} from '../../../storage/index.ts';
 import type { Disk, LogSink } from '../../platform/ports/index.ts';
 import { decodeImage, emptyImage, encodeImage, withVoters } from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
@@ -35,7 +42,7 @@ export class MetadataHistory {
 
   constructor(disk: Disk, dataDirectory: string, sink: LogSink) {
     this.#disk = disk;
-    this.#directory = `${dataDirectory}/logs`;
+    this.#directory = logsPath(dataDirectory);
     this.#sink = sink;
   }
 

@@ -1,6 +1,6 @@
 /** `restoreLog` and `recoverLog`: fill an empty directory from backups or from a survivor's directory, completely or not at all. */
 import { millis } from '../../../raft/index.ts';
-import { listData } from '../../../storage/index.ts';
+import { listData, logsPath } from '../../../storage/index.ts';
 import type { LogPorts, Settings } from '../contract.ts';
 import { logNameOf, openStoreIn, refuseOtherContent, RESTORE_MARKER, storePath } from '../directory.ts';
 import { failureError, LogError, storageError } from '../errors.ts';
@@ -156,7 +156,7 @@ export async function recoverLogOn(ports: LogPorts, options: RecoverOptions): Pr
     throw new LogError('directory-in-use', `${from} is open in this process: close it first`);
   return await guarded(plan, async (guard) => {
     const { disk } = ports;
-    const root = `${storePath(from)}/logs`;
+    const root = logsPath(storePath(from));
     const sources: Settings[] = [];
     for (const entry of (await disk.exists(root)) ? await disk.list(root) : []) {
       const name = logNameOf(entry.name);

@@ -1,6 +1,6 @@
 /** Measures the fsync latency of the data disk on request, and event-loop lag continuously. */
 import { millis } from '../../../../raft/index.ts';
-import { DiskError, orDiskError } from '../../../../storage/index.ts';
+import { DiskError, logsPath, orDiskError } from '../../../../storage/index.ts';
 import type { Clock, Ports } from '../../../platform/ports/index.ts';
 
 export type DiskSample =
@@ -22,7 +22,7 @@ export class DiskProbe {
 
   constructor(ports: Pick<Ports, 'disk' | 'clock'>, dataDirectory: string) {
     this.#ports = ports;
-    this.#directory = `${dataDirectory}/logs`;
+    this.#directory = logsPath(dataDirectory);
   }
 
   sample(): Promise<DiskSample> {
