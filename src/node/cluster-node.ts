@@ -758,6 +758,7 @@ export class ClusterNode implements NodeServices {
       snapshots: null,
       maySkip: (hole) => this.image().featureLevel >= FeatureLevel.V5 && this.repairs.isUnfilled(spec.group, hole),
       lacksReplicas: (use) => this.#dependsOn(spec.id, this.#withoutSpace[use]),
+      isNeeded: () => this.#dependsOn(spec.id, [config.node]),
       notify: spec.notify,
       onDue: (due, replica) => this.replicas.noteDue(due, replica),
     });

@@ -10,9 +10,9 @@ const FLOOR = RESERVE / 4;
 const JOB = Buffer.alloc(20_000);
 const JOBS = 120;
 
-async function start({ nodes = 3, replication = 'isr', configs = {} } = {}) {
+async function start({ nodes = 3, replication = 'isr', configs = {}, segmentBytes = 64 << 10 } = {}) {
   const settings = [`disk.free.min.bytes=${RESERVE}`];
-  const simulation = new SimCluster({ seed: 1, nodes, settings, segmentBytes: 64 << 10 });
+  const simulation = new SimCluster({ seed: 1, nodes, settings, segmentBytes });
   new Invariants(simulation).watch();
   await simulation.startAll();
   const cluster = new TestCluster(simulation);
@@ -95,24 +95,63 @@ describe.each(['isr', 'quorum'])('with replication=%s', (replication) => {
     expect(cluster.simulation.ends).toEqual([]);
   });
 
-  it.each([2, 3])('a purge frees %i disks that are below the floor, with a send under way', async (count) => {
-    const rig = await start({ replication });
+  it.each([
+    [2, 20_000],
+    [3, 20_000],
+    [2, 150_000],
+  ])('a purge frees %i disks that are below the floor, with %i bytes under way', async (count, bytes) => {
+    const rig = await start({ replication, segmentBytes: Math.max(64 << 10, bytes + 1000) });
     const { cluster, run, jobs, quiet } = rig;
     const held = await rig.take(40);
     const full = rig.some(count);
     rig.leave(full, FLOOR - 50_000);
     // Only the followers have measured their disks, so the leader appends what they then drop.
     for (const node of rig.some(2)) await run(cluster.simulation.node(node).node.options.store.space.measure());
-    const late = jobs.send(JOB).catch(() => null);
+    const late = jobs.send(Buffer.alloc(bytes));
     await cluster.pass(8000);
     expect(await run(quiet.receive({ wait: '2s' }))).toEqual([]);
 
-    expect(await run(jobs.purge())).toBeGreaterThanOrEqual(JOBS - 40 + 1);
+    const purged = await run(jobs.purge());
     expect(await settleAll(rig, held, 'ack')).not.toContain(false);
+    // The late job is confirmed, and stored once: before the purge or after it.
     await run(late);
+    expect(purged).toBeGreaterThanOrEqual(JOBS - 40 + 1);
+    expect(purged + (await run(jobs.counts())).ready).toBe(JOBS - 40 + 2);
     expect(await run(quiet.receive({ wait: '20s' }))).toHaveLength(1);
     await run(jobs.send('again'));
     expect(cluster.simulation.ends).toEqual([]);
+  });
+
+  /** One follower is full and misses some jobs. Then the other one dies. */
+  async function dependOnFullFollower(freeBytes: number, missed: number) {
+    const rig = await start({ replication });
+    const { cluster, run, jobs } = rig;
+    const [full, other] = rig.some(2);
+    rig.leave([full], freeBytes);
+    await cluster.pass(2000);
+    for (let count = 0; count < missed; count += 1) await run(jobs.send(JOB));
+    await cluster.until(() => !cluster.isr('jobs', 0).includes(full), 60_000);
+    expect(rig.free(full)).toBeGreaterThan(freeBytes - 3 * JOB.length);
+    cluster.kill(other);
+    await cluster.pass(8000);
+    return { ...rig, full };
+  }
+
+  it.each([
+    [RESERVE - 50_000, 20],
+    [FLOOR + 200_000, 5],
+    [FLOOR - 50_000, 5],
+  ])('a purge commits on a follower that has %i bytes free and missed %i jobs', async (freeBytes, missed) => {
+    const { run, jobs } = await dependOnFullFollower(freeBytes, missed);
+    expect(await run(jobs.purge())).toBe(JOBS + 1 + missed);
+    await run(jobs.send('again'));
+  });
+
+  it('a follower that has missed more than fits keeps room for the decisions of other queues', async () => {
+    const { run, quiet, free, full } = await dependOnFullFollower(RESERVE - 50_000, 150);
+    const [important] = await run(quiet.receive({ wait: '20s' }));
+    expect(await run(important.ack())).toBe(true);
+    expect(free(full)).toBeGreaterThan(FLOOR + 100_000);
   });
 
   it('consumers empty a queue in the reserve, after a restart of all nodes', async () => {

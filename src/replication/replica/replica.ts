@@ -55,6 +55,7 @@ import { LowWatermarkWaits } from './low-watermark-waits.ts';
 import { bringsData, receiveAppend, suffixOf } from './received-append.ts';
 import type { ReceivedAppend } from './received-append.ts';
 import { hasRoomForAppend } from './follower-space.ts';
+import type { OtherReplicas } from './follower-space.ts';
 import { SnapshotDriver } from './snapshot-driver.ts';
 import type { SnapshotSender } from './snapshot-transfer.ts';
 import type { TurnQueue } from './turn-queue.ts';
@@ -80,7 +81,7 @@ export type ProposeResult =
 
 export type ReplicaTransport = Pick<PeerTransport, 'send' | 'sendLater' | 'room'>;
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends OtherReplicas {
   readonly config: GroupConfig;
   readonly group: GroupId;
   readonly log: ReplicaLog;
@@ -94,8 +95,6 @@ export interface ReplicaOptions {
   readonly snapshots: SnapshotSender | null;
   /** Whether followers may get a hole mark in place of this hole. Default: they wait for its repair. */
   readonly maySkip?: (hole: OffsetRange) => boolean;
-  /** Whether too few replicas have disk space for this use to commit it. Default: no. */
-  readonly lacksReplicas?: (use: SpaceUse) => boolean;
   readonly notify: (notice: Notice) => void;
   /** The core of `replica` wants a tick no later than `due`. */
   readonly onDue: (due: Millis, replica: Replica) => void;
@@ -335,7 +334,7 @@ export class Replica {
 
   #hasRoomFor(message: Message, attachment: Uint8Array): boolean {
     if (message.kind !== 'append') return this.log.failure === null;
-    return hasRoomForAppend(this.log, message, attachment, this.#options.lacksReplicas);
+    return hasRoomForAppend(this.log, message, attachment, this.#options);
   }
 
   /** A follower on a full disk drops batches, but follows its leader's log start: that is how retention frees its space. */
