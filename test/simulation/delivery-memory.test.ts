@@ -148,17 +148,14 @@ it.each([
   }),
 );
 
-it.each([
-  [Infinity, 1888, 112],
-  [2000, 2000, 0],
-])('with an in-flight limit of 2,000, a prefetch of %d takes %d and leaves %d', (prefetch, first, second) =>
+it.each([Infinity, 2000])('a consumer with a prefetch of %d can hold the whole in-flight limit', (prefetch) =>
   story({ nodes: 1 }, async ({ cluster, fill, consume }) => {
     await fill('q', 3000, 1, { 'queue.max.in.flight': '2000' });
     const one = consume(1, 'q', prefetch);
     await cluster.run(100);
     const other = consume(1, 'q', Infinity);
     await cluster.run(100);
-    expect([one.got.length, other.got.length]).toEqual([first, second]);
+    expect([one.got.length, other.got.length]).toEqual([2000, 0]);
   }),
 );
 

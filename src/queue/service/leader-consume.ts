@@ -44,7 +44,6 @@ export interface ConsumeRequest
       | 'looksAhead'
       | 'unsettled'
       | 'waitedMs'
-      | 'isUnlimited'
     > {
   /** Checked by the consumer's node. */
   readonly selector?: string | undefined;

@@ -348,7 +348,6 @@ export class NodeConsumer implements Consumer, LaneOwner {
       singleActive,
       looksAhead: this.#options.looksAhead,
       isolation,
-      isUnlimited: this.#prefetch === Infinity || undefined,
       holder,
     } as const;
     const lane = new ConsumerLane(this.#context.router, { source, target: { topicId, partition } }, request, this);

@@ -50,8 +50,6 @@ export interface MachineConsumerOptions {
   readonly unsettled?: readonly Receipt[] | undefined;
   /** False while nothing can be sent to it. It keeps its credit. */
   readonly mayPush?: (() => boolean) | undefined;
-  /** Its client has set no prefetch, so it leaves a part of the in-flight limit to others. */
-  readonly isUnlimited?: boolean | undefined;
   /** How long it has been waiting for messages before it attached. */
   readonly waitedMs?: number | undefined;
 }

@@ -70,9 +70,6 @@ const FIRST_UNPARKED = [2 ** 32, 0] as const;
 const WAITING: readonly MessageState[] = ['ready', 'delayed'];
 /** Up to so many consumers are looked at one by one before messages are shared among them. */
 const FEW = 8;
-/** Beyond its first messages, a consumer without a prefetch leaves one place of the in-flight limit free for so many that it holds. */
-const SPARED_PER = 8;
-const UNSPARED_MESSAGES = 1000;
 
 function expiryOf({ options }: MachineConsumer): Ending {
   if (options.requeueOnExpiry === true) return 'requeued';
@@ -652,10 +649,7 @@ export class SubscriptionMachine extends SubscriptionView {
   #roomFor(consumer: MachineConsumer, room = this.#room()): number {
     if (!this.#consumers.has(consumer) || this.isIsolating(consumer)) return 0;
     if (this.#isSingleActive && !this.#consumers.isActive(consumer, this.locks)) return 0;
-    const { prefetch, heldCount, options } = consumer;
-    if (options.isUnlimited !== true) return Math.min(room, prefetch - heldCount);
-    const spared = (SPARED_PER * this.#roomWithPermits() + UNSPARED_MESSAGES - heldCount) / (SPARED_PER + 1);
-    return Math.min(room, prefetch - heldCount, Math.floor(spared));
+    return Math.min(room, consumer.prefetch - consumer.heldCount);
   }
 
   #headFor(consumer: MachineConsumer): Head | null {
