@@ -24,12 +24,10 @@ import type { GapRange } from './queue-gaps.ts';
 import { ReportIndex } from './report-index.ts';
 import { noteRun, SCHEDULE_NOTE } from './schedule-notes.ts';
 
-/** Format 1 has no ids, history, reports or notes of the partition. Checkpoints of any other format are discarded. */
+/** Format 1 has no ids, history, reports or notes of the partition. Checkpoints of an unknown format are discarded. */
 const CHECKPOINT_FORMAT = 2;
-/** A checkpoint has this TTL while runs are outdated. Any release that loads it finds that the shape has changed. */
-const MIXED_TTL = 2 ** 50 + 1;
-/** Added to a checkpoint's TTL while some runs lack it. Older releases find that the shape has changed. */
-const SHORTENED_BASE = 2 ** 51;
+/** Adds unfinished upkeep and buffered rows, which a state has only from feature level 6. */
+const UPKEEP_FORMAT = 3;
 
 export interface StoredSubscription {
   readonly id: number;
@@ -68,10 +66,23 @@ const shapeOfFlags = (flags: number, ttlMs: number | null): IndexShape => ({
   ttlMs,
 });
 
-function savedShape(shape: IndexShape, state: SubscriptionState): IndexShape {
-  const { outdated } = state;
-  if (state.nextShortenedExpiry < Infinity) return { ...shape, ttlMs: SHORTENED_BASE + (shape.ttlMs ?? 0) };
-  return outdated === null ? shape : { ...shape, keyed: shape.keyed && !outdated.lacksKeys, ttlMs: MIXED_TTL };
+function hasUpkeep({ outdated, shortened, bufferedLines }: SubscriptionState): boolean {
+  const hasBuffers = bufferedLines.some(({ savedBuffers }) => savedBuffers.some(([id]) => id !== 0));
+  return hasBuffers || outdated !== null || shortened !== null;
+}
+
+function writeUpkeep(encoder: Encoder, { outdated, shortened, bufferedLines }: SubscriptionState): void {
+  encoder.numbers(outdated === null ? [] : [outdated.from, outdated.end, Number(outdated.lacksKeys)]);
+  encoder.numbers(shortened === null ? [] : [shortened.from, shortened.end, shortened.ttlMs]);
+  for (const { savedBuffers } of bufferedLines) for (const value of savedBuffers.flat()) encoder.number(value);
+}
+
+function readUpkeep(decoder: Decoder, state: SubscriptionState): void {
+  const next = (): number => decoder.number();
+  state.outdated = next() === 0 ? null : { from: next(), end: next(), lacksKeys: next() === 1 };
+  state.shortened = next() === 0 ? null : { from: next(), end: next(), ttlMs: next() };
+  const buffer = (): SavedBuffer => [next(), next(), next()];
+  for (const line of state.bufferedLines) line.loadBuffers(buffer(), buffer());
 }
 
 export function setNote(notes: Map<string, Uint8Array>, key: string, value: Uint8Array | null): void {
@@ -124,7 +135,7 @@ export class PartitionState {
   static load(options: PartitionStateOptions, checkpoint: Uint8Array): PartitionState | null {
     const decoder = new Decoder(checkpoint);
     const format = decoder.number();
-    if (format !== 1 && format !== CHECKPOINT_FORMAT) return null;
+    if (format !== 1 && format !== CHECKPOINT_FORMAT && format !== UPKEEP_FORMAT) return null;
     const added = format === 1 ? null : decoder;
     const loaded = new PartitionState(options, { version: decoder.number(), nextId: decoder.number() });
     const optional = (): number | null => {
@@ -146,12 +157,10 @@ export class PartitionState {
       reports: new ReportIndex(loaded.pager, added ?? undefined),
       notes: readNotes(decoder),
     }));
-    for (const subscription of subscriptions) {
-      loaded.subscriptions.set(subscription.id, subscription);
-      const ttlMs = (subscription.shape.ttlMs ?? 0) - SHORTENED_BASE;
-      if (ttlMs < 0 || ttlMs >= MIXED_TTL) continue;
-      subscription.shape = { ...subscription.shape, ttlMs };
-      subscription.state.shortened = { from: 0, end: loaded.applied, ttlMs };
+    for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
+    if (format === UPKEEP_FORMAT) {
+      loaded.pager.discarded = decoder.list(() => [decoder.number(), decoder.number()] as const);
+      for (const { state } of subscriptions) readUpkeep(decoder, state);
     }
     if (added !== null) loaded.notes = readNotes(added);
     if (!decoder.done) loaded.gaps = decoder.list(() => ({ base: decoder.number(), end: decoder.number() }));
@@ -159,12 +168,7 @@ export class PartitionState {
       for (const { state } of subscriptions) state.ready.loadYielded([decoder.number(), decoder.number()]);
     if (!decoder.done)
       loaded.scheduleOffsets = new Map(decoder.list(() => [decoder.text(), decoder.number()] as const));
-    if (!decoder.done) loaded.pager.discarded = decoder.list(() => [decoder.number(), decoder.number()] as const);
-    const buffer = (): SavedBuffer => [decoder.number(), decoder.number(), decoder.number()];
-    if (!decoder.done)
-      for (const line of subscriptions.flatMap(({ state }) => state.bufferedLines))
-        line.loadBuffers(buffer(), buffer());
-    return loaded;
+    return decoder.done ? loaded : null;
   }
 
   /** The state is valid as long as the log has a record of `term` just below this offset. */
@@ -173,42 +177,43 @@ export class PartitionState {
   }
 
   checkpoint(featureLevel: number): Checkpoint {
+    // An older release would never free them.
+    if (featureLevel < FeatureLevel.V6) this.pager.freeDiscarded(Infinity);
+    const { discarded } = this.pager;
+    const states = [...this.subscriptions.values()].map(({ state }) => state);
+    const format = discarded.length > 0 || states.some(hasUpkeep) ? UPKEEP_FORMAT : CHECKPOINT_FORMAT;
     const { position, writes } = this.pager.checkpoint();
     const encoder = new Encoder();
-    const head = [CHECKPOINT_FORMAT, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
+    const head = [format, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
     for (const value of [...head, Number(this.dedupe !== null)]) encoder.number(value);
     this.dedupe?.save(encoder);
     encoder.number(this.subscriptions.size);
     for (const { id, group, start, shape, cursor, writtenEnd, state, reports, notes } of this.subscriptions.values()) {
       encoder.number(id);
       encoder.text(group);
-      const saved = savedShape(shape, state);
-      for (const value of [start, flagsOf(saved), saved.ttlMs ?? -1, cursor ?? -1, writtenEnd]) encoder.number(value);
+      for (const value of [start, flagsOf(shape), shape.ttlMs ?? -1, cursor ?? -1, writtenEnd]) encoder.number(value);
       state.save(encoder);
       reports.save(encoder);
       writeNotes(encoder, notes);
     }
+    if (format === UPKEEP_FORMAT) {
+      for (const value of [discarded.length, ...discarded.flat()]) encoder.number(value);
+      for (const state of states) writeUpkeep(encoder, state);
+    }
     writeNotes(encoder, this.notes);
     // Releases that know no gaps stop reading here.
     this.gaps = this.gaps.filter(({ end }) => end > this.#options.logStart());
-    const yielded = [...this.subscriptions.values()].map(({ state }) => state.ready.yielded.root);
+    const yielded = states.map(({ ready }) => ready.yielded.root);
     const hasSchedules = featureLevel >= FeatureLevel.V5 && this.scheduleOffsets.size > 0;
-    const { discarded } = this.pager;
-    const lines = [...this.subscriptions.values()].flatMap(({ state }) => state.bufferedLines);
-    const buffers = lines.flatMap(({ savedBuffers }) => savedBuffers);
-    const hasBuffers = buffers.some(([id]) => id !== 0);
-    const hasTrees = hasBuffers || discarded.length > 0;
-    const hasRoots = hasSchedules || hasTrees || yielded.some(([id]) => id !== 0);
+    const hasRoots = hasSchedules || yielded.some(([id]) => id !== 0);
     if (this.gaps.length > 0 || hasRoots) encoder.number(this.gaps.length);
     for (const { base, end } of this.gaps) for (const value of [base, end]) encoder.number(value);
     if (hasRoots) for (const value of yielded.flat()) encoder.number(value);
-    if (hasSchedules || hasTrees) encoder.number(hasSchedules ? this.scheduleOffsets.size : 0);
+    if (hasSchedules) encoder.number(this.scheduleOffsets.size);
     for (const [key, offset] of hasSchedules ? this.scheduleOffsets : []) {
       encoder.text(key);
       encoder.number(offset);
     }
-    if (hasTrees) for (const value of [discarded.length, ...discarded.flat()]) encoder.number(value);
-    if (hasBuffers) for (const value of buffers.flat()) encoder.number(value);
     return { bytes: encoder.finish(), position, writes };
   }
 
@@ -248,21 +253,26 @@ export class PartitionState {
     });
   }
 
-  /** Gives new messages the shape of the current policy, and marks the others as lacking it. False if it has not changed. */
-  reshape(subscription: StoredSubscription): boolean {
+  /** The subscriptions whose shape is not that of the current policy. */
+  misshapen(): readonly StoredSubscription[] {
+    return [...this.subscriptions.values()].filter(({ shape, group }) => {
+      const wanted = this.#options.shapeOf(group);
+      return flagsOf(wanted) !== flagsOf(shape) || wanted.ttlMs !== shape.ttlMs;
+    });
+  }
+
+  /** Gives new messages the shape of the current policy, and marks the others as lacking it. Needs feature level 6. */
+  reshape(subscription: StoredSubscription): void {
     const { shape, state, group, cursor } = subscription;
     const wanted = this.#options.shapeOf(group);
-    const hasSameFlags = flagsOf(wanted) === flagsOf(shape);
-    const [ttlMs, earlierMs] = [wanted.ttlMs ?? Infinity, shape.ttlMs ?? Infinity];
-    if (hasSameFlags && ttlMs === earlierMs) return false;
-    const isKnown = hasSameFlags && earlierMs !== MIXED_TTL && state.outdated === null;
-    const isOnlyShorter = isKnown && ttlMs < Math.min(earlierMs, MIXED_TTL);
+    const ttlMs = wanted.ttlMs ?? Infinity;
+    const isOnlyShorter =
+      flagsOf(wanted) === flagsOf(shape) && state.outdated === null && ttlMs < (shape.ttlMs ?? Infinity);
     const lacksKeys = wanted.keyed && (!shape.keyed || state.outdated?.lacksKeys === true);
     const range = { from: 0, end: cursor ?? this.applied };
     subscription.shape = wanted;
     state.shortened = isOnlyShorter ? { ...range, ttlMs } : null;
     state.outdated = isOnlyShorter || state.from(0) === null ? null : { ...range, lacksKeys };
-    return true;
   }
 
   unsubscribe(id: number): void {

@@ -179,9 +179,18 @@ export class QueuePartition implements QueueHooks {
     this.#guard(() => {
       const loaded = this.#loaded;
       if (loaded === null) return;
-      for (const stored of loaded.state.subscriptions.values())
-        if (loaded.state.reshape(stored)) loaded.changedAt ??= this.#options.clock.now();
-      loaded.state.pager.buffersRows = this.#options.featureLevel() >= FeatureLevel.V6;
+      const savesUpkeep = this.#options.featureLevel() >= FeatureLevel.V6;
+      for (const stored of loaded.state.misshapen()) {
+        loaded.changedAt ??= this.#options.clock.now();
+        if (savesUpkeep) loaded.state.reshape(stored);
+        else if (this.#leader?.flush() === false) return this.#reload(null);
+        else {
+          // The checkpoints of older releases cannot describe rows of two shapes.
+          this.#leader?.stopServing(stored.group, 'not-leader');
+          loaded.state.subscribe(stored.id, stored.group, stored.start);
+        }
+      }
+      loaded.state.pager.buffersRows = savesUpkeep;
       loaded.state.pager.limitCache(this.#options.cachedPages());
       this.#leader?.configure();
       this.#schedule();
