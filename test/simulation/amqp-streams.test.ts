@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { TransactionalProducer } from '../../src/client/index.ts';
 import { textHeader } from '../../src/message/index.ts';
+import { StreamReader } from '../../src/queue/routing/streams/stream-reader.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { ACK, bodies, REJECT, routingStory } from './routing-rig.ts';
@@ -173,15 +174,21 @@ it('continues at a new leader without a gap or a repeat, also after its credit w
     expect(await ok(connect(cluster.leader('s', 0)).session.checkQueue('s'))).toMatchObject({ consumers: 2 });
   }));
 
-it('gives a large message to more consumers than the read budget holds', () =>
-  routingStory({ nodes: 1 }, async ({ cluster, connect, ok }) => {
+it('gives a large message to more consumers than the response memory holds', () =>
+  routingStory({ nodes: 1, settings: [`queued.responses.max.bytes=${32 << 20}`] }, async ({ cluster, connect, ok }) => {
     const { queue, publish, consume } = connect();
     await queue('s', STREAM);
     const readers = [];
     for (let index = 0; index < 40; index += 1) readers.push(await consume('s', from('next', { prefetch: 1 })));
-    await ok(publish('', 's', 'x'.repeat(1 << 20)));
-    await cluster.run(200);
+    const { responses } = cluster.node(1).node.clients;
+    let peak = 0;
+    const published = publish('', 's', 'x'.repeat(1 << 20));
+    const isDone = () => ((peak = Math.max(peak, responses.reserved)), readers.every(({ got }) => got.length > 0));
+    await cluster.until(isDone, 200, 'all have the message');
+    await ok(published);
+    await cluster.run(10);
     expect(readers.map(({ got }) => got.length)).toEqual(Array(40).fill(1));
+    expect([peak > 1 << 20, peak < 16 << 20, responses.reserved]).toEqual([true, true, 0]);
   }));
 
 it('delivers dead letters and committed Kafka records, and believes only the headers that the broker wrote', () =>
@@ -250,4 +257,36 @@ it('reads a large batch once per consumer, however many take it in small steps',
     await cluster.run(20);
     expect(readers.map(({ got }) => bodies(got))).toEqual(readers.map((_, index) => numbers(index + 4).slice(index)));
     expect(reads.mock.calls.length).toBe(readers.length);
+  }));
+
+it('serves other consumers while the link to a node with many is clogged', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, connect, ok }) => {
+    const { queue, publish, consume } = connect();
+    await queue('s', STREAM);
+    await cluster.run(100);
+    const { memory } = cluster.node(1).node.queueEngine;
+    const context = { id: 0, memory, remainders: { take: () => null }, totals: { consumers: 0, delivered: 0 } };
+    const [sent, waiting] = [[], []];
+    let isClogged = false;
+    const link = {
+      send: ({ records }) => {
+        if (records.length > 0 && sent.push(records) === 1) isClogged = true;
+      },
+      isClogged: () => isClogged,
+      afterSent: (callback) => (isClogged ? waiting.push(callback) : callback()),
+    };
+    const stalled = numbers(200).map(
+      () => new StreamReader(context, cluster.replica(1, 's', 0), from('first').stream, link),
+    );
+    const { got } = await consume('s', from('next'));
+    await cluster.run(10);
+    for (const reader of stalled) reader.onMessage({ from: 0, max: 1 });
+    await ok(publish('', 's', 'x'.repeat(1 << 20)));
+    await cluster.run(700);
+    expect([got.length, memory.waiting, waiting.length >= 200]).toEqual([1, 0, true]);
+    expect(sent.length).toBeLessThan(100);
+    isClogged = false;
+    for (const callback of waiting) callback();
+    await cluster.run(100);
+    expect([sent.length, cluster.node(1).node.clients.responses.reserved]).toEqual([200, 0]);
   }));

@@ -236,3 +236,35 @@ it.each(['refuses it', 'loses its credit'])(
       expect(isAnnounced).toBe(true);
     }),
 );
+
+it('lets a RocketMQ pull wait for its turn at the leader', () =>
+  story({ nodes: 1, settings: ['protocols=rocketmq'] }, async ({ cluster, fill, responsesOf }) => {
+    await fill('q', 1, 10);
+    const { queueEngine, rpc } = cluster.node(1).node;
+    const others = queueEngine.memory.reserve(0, responsesOf(1).max);
+    const format = { expression: { type: 'TAG', text: '*' }, envelope: { topic: 'q', storeHost: Buffer.alloc(8) } };
+    const request = { offset: 0, max: 1, bytesMax: 1000, waitMs: 0, ...format };
+    const target = { topicId: cluster.replica(1, 'q', 0).id.topicId, partition: 0 };
+    const ends = [];
+    rpc.streams.open(1, { name: 'rocketmq-pull' }, request, { onEnd: (end) => ends.push(end) }, target);
+    await cluster.run(100);
+    expect(ends).toEqual([]);
+    others.release();
+    await cluster.run(10);
+    expect([ends, responsesOf(1).reserved]).toMatchObject([[{ value: { status: 'found' } }], 0]);
+  }));
+
+it('keeps very many slow consumers below twice the response limit, where nobody is served', () =>
+  amqpStory([REMOTE_GUEST, `queued.responses.max.bytes=${MIB}`], async ({ cluster, node, open }) => {
+    const queues = node.queues.internal;
+    await cluster.wait(queues.declare('q', {}));
+    await cluster.wait(Promise.all(range(4000).map(() => queues.publish('q', { value: Buffer.alloc(4000) }))));
+    const slow = [];
+    while (slow.length < 50) slow.push(await open());
+    for (const { socket, send } of slow) {
+      socket.pause();
+      await send([['basic.consume', { queue: 'q' }]], 30);
+    }
+    const { responses, stuckClosed } = node.clients;
+    expect([responses.over, responses.full, stuckClosed]).toEqual([true, false, 0]);
+  }));

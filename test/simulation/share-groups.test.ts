@@ -38,6 +38,20 @@ async function write(cluster, items) {
 }
 
 describe('a share group on a plain topic', () => {
+  it("waits for its turn in the node's delivery memory", async () => {
+    const cluster = await start({ nodes: 1, settings: { ...SETTINGS, 'queued.responses.max.bytes': 1 << 20 } });
+    await write(cluster, ['a']);
+    const member = await join(cluster, 'one');
+    const { queueEngine, clients, options } = cluster.simulation.node(1).node;
+    const others = queueEngine.memory.reserve(0, clients.responses.max);
+    let waiting = 0;
+    options.ports.clock.setTimer(1000, () => {
+      ({ waiting } = queueEngine.memory);
+      others.release();
+    });
+    expect([shown(await member.take(1)), waiting, clients.responses.reserved]).toEqual([['a#1'], 1, 0]);
+  });
+
   it('gives each record to one member, and skips it after a rejection or the delivery limit', async () => {
     const cluster = await start({ group: { 'share.delivery.count.limit': '2' } });
     await write(cluster, ['before']);

@@ -11,6 +11,7 @@ import { openBatches } from '../../client/index.ts';
 import type { AbortedFrom } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
+import type { QueueEngine } from '../engine/index.ts';
 import { payloadBytes } from '../engine/message/index.ts';
 import { LEADERSHIP_LOST } from './leader-calls.ts';
 import { ok, queueError } from './result.ts';
@@ -76,6 +77,19 @@ export async function readPage(partition: Partition, from: number, wanted?: Buff
     0,
   );
   return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
+}
+
+/** {@link readPage} within the node's delivery memory. */
+export function readPageInTurn(
+  memory: QueueEngine['memory'],
+  partition: Partition,
+  from: number,
+  wanted?: Buffer,
+): Promise<Result<Page | null>> {
+  return memory.readLog(
+    () => readPage(partition, from, wanted),
+    (page) => (page.kind === 'ok' ? (page.value?.bytes ?? 0) : 0),
+  );
 }
 
 /** A page must not change its `bytes` while it is kept. */

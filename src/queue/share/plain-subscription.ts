@@ -12,11 +12,12 @@ import type { ShareProgress } from '../../kafka-wire/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { plainRun, SubscriptionMachine, SubscriptionState } from '../engine/machine/index.ts';
 import type { MachineConsumer, SubscriptionPolicy } from '../engine/machine/index.ts';
+import type { QueueEngine } from '../engine/partition/index.ts';
 import { settlementsOf } from './acknowledgements.ts';
 import { locate, readWindow } from './log-window.ts';
 import type { LogWindow } from './log-window.ts';
 import { fitProgress, termsBelow } from './progress.ts';
-import { ACQUIRE_BYTES_MAX, NOT_LEADER, NOTHING_ACQUIRED } from './share-consumer.ts';
+import { NOT_LEADER, NOTHING_ACQUIRED } from './share-consumer.ts';
 import type { AcknowledgementBatch, AcquireLimits, Acquisition, ShareConsumer, ShareError } from './share-consumer.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
 
@@ -29,6 +30,7 @@ export interface PlainSubscriptionOptions {
   readonly partition: Partition;
   readonly term: number;
   readonly clock: Clock;
+  readonly memory: QueueEngine['memory'];
   readonly progress: ShareProgress;
   readonly config: () => ShareConfig;
   readonly skipped: SkippedRecords;
@@ -113,14 +115,17 @@ export class PlainSubscription {
   }
 
   async #acquire(member: Member, limits: AcquireLimits): Promise<Acquisition | ShareError> {
-    const { partition, config } = this.#options;
+    const { partition, config, memory } = this.#options;
     for (;;) {
       const from = this.#nextOffset();
       if (this.#closed) return NOT_LEADER;
       if (from === null || !member.attached || this.#machine.isIsolating(member.consumer)) return NOTHING_ACQUIRED;
       const expected = Math.min(limits.recordsMax, config().locksMax) * this.#recordBytes;
-      const bytesMax = Math.min(limits.bytesMax, ACQUIRE_BYTES_MAX, READ_BYTES_MIN + expected);
-      const window = await readWindow(partition, from, bytesMax, config().readCommitted);
+      const bytesMax = Math.min(limits.bytesMax, READ_BYTES_MIN + expected);
+      const window = await memory.readLog(
+        (share) => readWindow(partition, from, Math.min(bytesMax, share), config().readCommitted),
+        (read) => read?.batches.reduce((sum, { bytes }) => sum + bytes.length, 0) ?? 0,
+      );
       if (window === null) return NOT_LEADER;
       if (this.#closed || !member.attached || this.#nextOffset() !== from) continue;
       if (window.end <= from) return NOTHING_ACQUIRED;

@@ -24,7 +24,7 @@ import { SubscriptionConsumer } from './subscription-consumer.ts';
 
 export interface SharePartitionsOptions extends StateClientOptions {
   readonly image: () => MetadataImage;
-  readonly engine: Pick<QueueEngine, 'whenLeader' | 'registry'>;
+  readonly engine: Pick<QueueEngine, 'whenLeader' | 'registry' | 'memory'>;
   readonly sink: LogSink;
 }
 
@@ -111,6 +111,7 @@ export class SharePartitions {
       partition,
       term,
       clock,
+      memory: this.#options.engine.memory,
       progress: { ...claim.progress, end: start },
       config: () => shareConfig(image(), groupId),
       skipped: this.skipped,

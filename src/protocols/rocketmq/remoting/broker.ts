@@ -44,7 +44,12 @@ export class Broker extends RocketServer {
     this.log = limitedLog(node.options.ports.log, this.clock);
     this.address = formatAddress(config.advertised);
     this.storeHost = encodeAddress(this.address);
-    this.logs = defineLogCalls(node.queues.leaders, this.clock, logFormat(this.filters, this.encoder));
+    this.logs = defineLogCalls(
+      node.queues.leaders,
+      this.clock,
+      node.queueEngine.memory,
+      logFormat(this.filters, this.encoder),
+    );
     this.turns = node.clients.turns;
     this.offsets = new GroupOffsets(node);
     this.groups = new GroupMembers(node, memory);

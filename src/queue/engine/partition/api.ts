@@ -32,6 +32,7 @@ import type {
 import type { BulkSteps } from './bulk-api.ts';
 import type { JobQuery, JobStatus } from './job-status.ts';
 import type { SealableLeader } from './seal.ts';
+import type { DeliveryMemory } from './delivery-memory.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
 import type { ReportIndex } from './report-index.ts';
@@ -305,7 +306,7 @@ export interface QueueEngine {
   readonly indexBytes: number;
   /** The size of the decompressed messages that are cached on disk. */
   readonly spillBytes: number;
-  readonly memory: { readonly waiting: number; readonly consumerBytesMax: number };
+  readonly memory: Pick<DeliveryMemory, 'waiting' | 'consumerBytesMax' | 'readLog'>;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
   /** Like `leader`, but waits while the state is loading, unless that stops at a hole. */

@@ -11,6 +11,8 @@ import type { Clock, Timer } from '../../../../storage/index.ts';
 const SHARE_BYTES_MIN = 64 << 10;
 const SHARE_BYTES_MAX = 8 << 20;
 const SMALL_MESSAGE_BYTES_MAX = 1 << 20;
+/** For a read of the log, whose first batch may be much larger than what was asked for. */
+const PAGE_BYTES_MAX = 2 << 20;
 const LAPSE_MS = 500;
 
 /** The node's response memory, in bytes. */
@@ -163,6 +165,7 @@ class Line {
 }
 
 export class DeliveryMemory {
+  readonly #clock: Clock;
   readonly #account: () => ResponseAccount;
   readonly #small: Line;
   readonly #large: Line;
@@ -170,6 +173,7 @@ export class DeliveryMemory {
   readonly #resumed: Line;
 
   constructor(clock: Clock, account: () => ResponseAccount) {
+    this.#clock = clock;
     this.#account = account;
     this.#small = new Line(clock, account);
     this.#large = new Line(clock, account);
@@ -190,7 +194,9 @@ export class DeliveryMemory {
   /** What a consumer on this node may have on its way. A leader on another node cannot see that the sockets here fill up. */
   get consumerBytesMax(): number {
     const { max, queued } = this.#account();
-    return 2 * queued > max ? this.shareMax : Infinity;
+    if (2 * queued <= max) return Infinity;
+    // Nobody is served at twice the limit. It falls to 0, which means one message, a quarter of the way there.
+    return this.shareMax * Math.max(0, Math.min(1, 1 - (4 * (queued - max)) / max));
   }
 
   /** Reads have found much more than they had reserved. */
@@ -210,6 +216,26 @@ export class DeliveryMemory {
   /** Like `request`, for a reader that starts at once. */
   reserve(messageBytes: number, least: number, most = least): Reservation | Promise<Reservation> {
     return this.#lineFor(messageBytes).reserve(least, most);
+  }
+
+  /**
+   * Runs a read of the log in its turn: for streams, pulls and share groups on plain topics, which have no index of sizes.
+   * The result stays charged until `afterSent` calls back, by default at the end of this turn of the event loop.
+   */
+  async readLog<T>(
+    read: (bytesMax: number) => Promise<T>,
+    bytesOf: (result: T) => number,
+    afterSent = (release: () => void): void => release(),
+  ): Promise<T> {
+    const bytes = Math.min(PAGE_BYTES_MAX, this.#account().max / 32);
+    const reservation = await this.#small.reserve(bytes, bytes);
+    try {
+      const result = await read(reservation.bytes);
+      reservation.onLoaded(bytesOf(result));
+      return result;
+    } finally {
+      this.#clock.defer(() => afterSent(reservation.release));
+    }
   }
 
   /** Like `reserve`, for committed messages whose reservation has lapsed. */

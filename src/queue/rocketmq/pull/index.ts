@@ -6,7 +6,8 @@ import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADERSHIP_LOST, ok, payloadBytes, queueError, readPage, storedMessage } from '../../service/index.ts';
+import type { QueueEngine } from '../../engine/index.ts';
+import { LEADERSHIP_LOST, ok, payloadBytes, queueError, readPageInTurn, storedMessage } from '../../service/index.ts';
 import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
@@ -73,17 +74,23 @@ async function atTime(partition: Partition, time: number): ReturnType<LogCalls['
   return ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 });
 }
 
-async function message(partition: Partition, id: number, format: LogFormat<never>): ReturnType<LogCalls['message']> {
+async function message(
+  memory: QueueEngine['memory'],
+  partition: Partition,
+  id: number,
+  format: LogFormat<never>,
+): ReturnType<LogCalls['message']> {
   const extent = extentOf(partition);
   if (extent.kind === 'error') return extent;
   const offset = format.offsetOf(id, extent.value.end);
-  const page = await readPage(partition, offset);
+  const page = await readPageInTurn(memory, partition, offset);
   if (page.kind === 'error') return page;
   const record = page.value?.records[0];
   return ok(record?.offset === offset ? storedMessage(partition.id.index, record) : null);
 }
 
 async function search(
+  memory: QueueEngine['memory'],
   partition: Partition,
   request: KeySearch,
   format: LogFormat<never>,
@@ -97,7 +104,7 @@ async function search(
   let foundBytes = 0;
   let from = Math.max(first.value.offset, last.value.offset - Math.ceil(request.searchedBytesMax / recordBytes));
   while (from < last.value.offset) {
-    const page = await readPage(partition, Math.max(from, partition.logStart), wanted);
+    const page = await readPageInTurn(memory, partition, Math.max(from, partition.logStart), wanted);
     if (page.kind === 'error') return page;
     if (page.value === null || page.value.next <= from) break;
     for (const record of page.value.records) {
@@ -117,9 +124,10 @@ async function search(
 export function defineLogCalls<Pull extends PullRequest>(
   leaders: LeaderCalls,
   clock: Clock,
+  memory: QueueEngine['memory'],
   format: LogFormat<Pull>,
 ): LogCalls<Pull> {
-  const pulls = new LeaderPull(clock);
+  const pulls = new LeaderPull(clock, memory);
   const statistics = new LeaderStatistics(clock);
   const define = <Request, Response>(
     name: string,
@@ -141,8 +149,8 @@ export function defineLogCalls<Pull extends PullRequest>(
     }),
     extent: define('extent', (partition) => Promise.resolve(extentOf(partition))),
     atTime: define('at-time', atTime),
-    message: define('message', (partition, id: number) => message(partition, id, format)),
-    search: define('search', (partition, request: KeySearch) => search(partition, request, format)),
+    message: define('message', (partition, id: number) => message(memory, partition, id, format)),
+    search: define('search', (partition, request: KeySearch) => search(memory, partition, request, format)),
     progress: define('progress', (partition, request: ProgressRequest) => statistics.progress(partition, request)),
     stored: define('stored', (partition) => statistics.stored(partition)),
     stop: () => pulls.stop(),

@@ -3,7 +3,8 @@ import { byteCount, millis } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADERSHIP_LOST, ok, PageRemainders, readPage, VIEW } from '../../service/index.ts';
+import type { QueueEngine } from '../../engine/index.ts';
+import { LEADERSHIP_LOST, ok, PageRemainders, readPageInTurn, VIEW } from '../../service/index.ts';
 import type { Page, Result } from '../../service/index.ts';
 
 /** Pages without a match before the client is told how far the search got. */
@@ -45,11 +46,13 @@ async function probe(partition: Partition, from: number): Promise<Result<Page | 
 
 export class LeaderPull {
   readonly #clock: Clock;
+  readonly #memory: QueueEngine['memory'];
   readonly #remainders: PageRemainders;
   readonly #waiting = new Set<() => void>();
   #isStopped = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, memory: QueueEngine['memory']) {
+    this.#memory = memory;
     this.#clock = clock;
     this.#remainders = new PageRemainders(clock);
   }
@@ -63,8 +66,7 @@ export class LeaderPull {
     for (let pages = 0; pages < PAGES_MAX;) {
       if (this.#isStopped || typeof partition.latest('committed') !== 'number') return LEADERSHIP_LOST;
       const { moves } = partition;
-      const kept = request.max === 0 ? null : this.#remainders.take(partition, from);
-      const read = kept === null ? await (request.max === 0 ? probe : readPage)(partition, from) : ok(kept);
+      const read = request.max === 0 ? await probe(partition, from) : await this.#page(partition, from);
       if (read.kind === 'error') return read;
       const page = read.value;
       if (page === null)
@@ -91,6 +93,11 @@ export class LeaderPull {
     this.#isStopped = true;
     this.#remainders.clear();
     for (const wake of this.#waiting) wake();
+  }
+
+  #page(partition: Partition, from: number): Result<Page> | Promise<Result<Page | null>> {
+    const kept = this.#remainders.take(partition, from);
+    return kept === null ? readPageInTurn(this.#memory, partition, from) : ok(kept);
   }
 
   #untilMoved(partition: Partition, timeoutMs: number): Promise<void> {

@@ -6,7 +6,8 @@ import { millis } from '../../../../raft/index.ts';
 import { DEFAULT_PRIORITY, DURATION_MAX_MS } from '../../../message/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import { Phase } from '../../../replication/rpc/index.ts';
-import { Attachment, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
+import type { QueueEngine } from '../../engine/index.ts';
+import { Attachment, OK, payloadBytes, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
 import type { Delivery, QueueError, Result, Router, Settlement, Source, SourcedReceipt } from '../../service/index.ts';
 import type { ConsumeOptions, QueueConsumer, StreamOptions } from '../api.ts';
 import { READ_STREAM } from './stream-reader.ts';
@@ -33,6 +34,7 @@ export class StreamConsumer implements QueueConsumer {
   /** What ended it. That may happen between its start and the code that awaits `started`. */
   failure: QueueError | null = null;
   readonly #router: Router;
+  readonly #memory: QueueEngine['memory'];
   readonly #options: StreamConsumerOptions;
   readonly #attachment: Attachment<Demand | Acknowledged, Chunk>;
   readonly #timer: Timer;
@@ -40,17 +42,25 @@ export class StreamConsumer implements QueueConsumer {
   /** Null until it has started. */
   #position: number | null = null;
   #credit: number;
+  /** The average size of the records that arrived last. */
+  #recordBytes = Number.MAX_SAFE_INTEGER;
   /** Not yet reported. */
   #acknowledged = 0;
   /** `waiting`: for a chunk. `due`: the last chunk has not been confirmed. `idle`: it was, without a demand for more. */
   #state: 'opening' | 'waiting' | 'due' | 'idle' | 'closed' = 'opening';
 
-  constructor(router: Router, topic: { readonly id: string; readonly name: string }, options: StreamConsumerOptions) {
+  constructor(
+    router: Router,
+    memory: QueueEngine['memory'],
+    topic: { readonly id: string; readonly name: string },
+    options: StreamConsumerOptions,
+  ) {
     const { self: node, clock } = router.context;
     const { start, filter } = options.stream;
     this.sources = [{ topic: topic.name }];
     this.prefetch = options.prefetch;
     this.#router = router;
+    this.#memory = memory;
     this.#options = options;
     this.#credit = options.credit ?? Infinity;
     this.started = new Promise((resolve) => {
@@ -147,6 +157,8 @@ export class StreamConsumer implements QueueConsumer {
       source,
     }));
     this.#position = records[deliveries.length]?.offset ?? next;
+    if (records.length > 0)
+      this.#recordBytes = 1 + records.reduce((sum, each) => sum + payloadBytes(each), 0) / records.length;
     this.#credit -= deliveries.length;
     this.unacknowledged += deliveries.length;
     this.#state = 'due';
@@ -161,7 +173,7 @@ export class StreamConsumer implements QueueConsumer {
   readonly #demand = (): void => {
     if (this.#acknowledged > 0) this.#attachment.send({ acknowledged: this.#acknowledged });
     this.#acknowledged = 0;
-    const max = this.#room();
+    const max = Math.min(this.#room(), Math.max(1, Math.floor(this.#memory.consumerBytesMax / this.#recordBytes)));
     if (this.#position === null || !(this.#state === 'due' || (this.#state === 'idle' && max > 0))) return;
     this.#state = max > 0 ? 'waiting' : 'idle';
     this.#attachment.send({ from: this.#position, max });

@@ -9,15 +9,13 @@ import type { RoutingContext } from '../context.ts';
 import type { RecordScanner } from './record-scanner.ts';
 import { StreamConsumer } from './stream-consumer.ts';
 import type { StreamConsumerOptions } from './stream-consumer.ts';
-import { READ_STREAM, ReadBudget, StreamReader } from './stream-reader.ts';
+import { READ_STREAM, StreamReader } from './stream-reader.ts';
 import type { Chunk, ReadRequest, StreamTotals } from './stream-reader.ts';
 
 export class StreamQueues {
   readonly #context: RoutingContext;
   readonly #consumers = new Set<StreamConsumer>();
   readonly #totals = new WeakMap<Partition, StreamTotals>();
-  /** By the consumers' node, so that one which stops responding holds up no other. */
-  readonly #budgets = new Map<number, ReadBudget>();
   readonly #remainders: PageRemainders<RecordScanner>;
   readonly #counts: LeaderCall<null, QueueCounts>;
   #lastReader = 0;
@@ -52,7 +50,10 @@ export class StreamQueues {
       this.#consumers.delete(consumer);
       options.onClosed();
     };
-    const consumer = new StreamConsumer(this.#context.queues.leaders, topic, { ...options, onClosed });
+    const consumer = new StreamConsumer(this.#context.queues.leaders, this.#context.engine.memory, topic, {
+      ...options,
+      onClosed,
+    });
     this.#consumers.add(consumer);
     return consumer;
   }
@@ -72,11 +73,9 @@ export class StreamQueues {
   }
 
   #serve(partition: Partition, request: ReadRequest, stream: ServerStream<Chunk, Result<unknown>>): StreamReader {
-    const budget = this.#budgets.get(request.node) ?? new ReadBudget();
-    this.#budgets.set(request.node, budget);
     const context = {
       id: (this.#lastReader += 1),
-      budget,
+      memory: this.#context.engine.memory,
       remainders: this.#remainders,
       totals: this.#totalsOf(partition),
     };

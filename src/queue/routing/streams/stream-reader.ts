@@ -5,7 +5,7 @@
  *  consumer:  open(start) ─────────▶          demand(from, max) ─▶                        demand(…)
  *  leader:                 chunk([], next) ─▶                      chunk(records, next) ─▶
  * ```
- * The consumer answers each chunk at once, with `max` 0 if it has no room. That confirms the chunk, and frees its bytes in the budget.
+ * The consumer answers each chunk at once, with `max` 0 if it has no room. Leaders of 0.5.0 hold its bytes until then.
  */
 import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
@@ -13,6 +13,7 @@ import { headerText } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { hasFields } from '../../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../../replication/rpc/index.ts';
+import type { QueueEngine } from '../../engine/index.ts';
 import {
   LEADERSHIP_LOST,
   ok,
@@ -27,7 +28,7 @@ import type { StreamOptions, StreamStart } from '../api.ts';
 import { RecordScanner } from './record-scanner.ts';
 
 export interface ReadRequest extends StreamOptions {
-  /** The consumer's node. */
+  /** The consumer's node, for leaders of 0.5.0. */
   readonly node: number;
 }
 
@@ -66,33 +67,6 @@ const FILTER_HEADER = 'x-stream-filter-value';
 /** Unless its only record is larger. */
 const CHUNK_BYTES_MAX = 1 << 20;
 const RECORD_OVERHEAD = 64;
-const BUDGET_BYTES = 16 << 20;
-/** Charged while a page is read and its size is not known. */
-const READ_BYTES = 2 << 20;
-
-/** Bounds what is being read for, or is on its way to, the consumers of one node. Each of them gets a copy of every record. */
-export class ReadBudget {
-  readonly #waiting = new Set<() => void>();
-  #bytes = 0;
-
-  /** Resolves once `READ_BYTES` are charged, in the order of the calls. */
-  reserve(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#waiting.add(resolve);
-      this.add(0);
-    });
-  }
-
-  add(bytes: number): void {
-    this.#bytes += bytes;
-    for (const start of this.#waiting) {
-      if (this.#bytes >= BUDGET_BYTES) return;
-      this.#waiting.delete(start);
-      this.#bytes += READ_BYTES;
-      start();
-    }
-  }
-}
 
 /** Markers and aborted records may follow the last message, so the search goes back in growing steps. */
 async function lastOffset(partition: Partition, end: number): Promise<Result<number>> {
@@ -140,7 +114,7 @@ export interface StreamTotals {
 export interface ReaderContext {
   /** Unique on this node. */
   readonly id: number;
-  readonly budget: ReadBudget;
+  readonly memory: QueueEngine['memory'];
   readonly remainders: PageRemainders<RecordScanner>;
   readonly totals: StreamTotals;
 }
@@ -151,7 +125,8 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
   readonly #stream: ServerStream<Chunk, Result<unknown>>;
   readonly #matches: (record: LogRecord) => boolean;
   #demand: Demand | null = null;
-  #unconfirmedBytes = 0;
+  /** Of the page that the chunk being read keeps alive. */
+  #pageBytes = 0;
   #isReading = false;
   #isEnded = false;
 
@@ -179,7 +154,6 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
       this.#context.totals.acknowledged += command.acknowledged;
       return;
     }
-    this.#confirm();
     this.#demand = command.max > 0 ? command : null;
     this.#wake();
   }
@@ -188,18 +162,12 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#partition.unwatch(this.#wake);
-    this.#confirm();
     this.#context.totals.consumers -= 1;
   }
 
   #end(result: Result<unknown>): void {
     this.onAbort();
     this.#stream.end(result);
-  }
-
-  #confirm(): void {
-    this.#context.budget.add(-this.#unconfirmedBytes);
-    this.#unconfirmedBytes = 0;
   }
 
   readonly #wake = (): void => {
@@ -211,17 +179,21 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
 
   /** `read` resolves to null if there is nothing to send yet. */
   async #respond(read: () => Promise<Result<Chunk | null>>): Promise<void> {
-    const { budget } = this.#context;
+    const afterSent = (callback: () => void): void => this.#stream.afterSent(callback);
+    // A node that stops responding must not collect chunks, or hold up the readers of other nodes.
+    const readIfWanted = async (): Promise<Result<Chunk | null> | null> => {
+      this.#pageBytes = 0;
+      return this.#isEnded || this.#stream.isClogged() ? null : await read();
+    };
     this.#isReading = true;
-    await budget.reserve();
     const { moves } = this.#partition;
-    const chunk = this.#isEnded ? ok(null) : await read();
+    let chunk: Result<Chunk | null> | null = null;
+    while (chunk === null && !this.#isEnded) {
+      if (this.#stream.isClogged()) await new Promise<void>(afterSent);
+      chunk = await this.#context.memory.readLog(readIfWanted, () => this.#pageBytes, afterSent);
+    }
     this.#isReading = false;
-    const isSent = !this.#isEnded && chunk.kind === 'ok' && chunk.value !== null;
-    const bytes = isSent ? chunk.value.records.reduce((sum, each) => sum + payloadBytes(each) + RECORD_OVERHEAD, 0) : 0;
-    this.#unconfirmedBytes += bytes;
-    budget.add(bytes - READ_BYTES);
-    if (this.#isEnded) return;
+    if (chunk === null || this.#isEnded) return;
     if (chunk.kind === 'error') return this.#end(chunk);
     if (chunk.value === null) return moves === this.#partition.moves ? undefined : this.#wake();
     this.#demand = null;
@@ -243,13 +215,15 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
   #select(scanner: RecordScanner, max: number): Result<Chunk | null> {
     const from = scanner.position;
     const records: StoredMessage[] = [];
-    for (let bytes = 0; records.length < max && bytes < CHUNK_BYTES_MAX;) {
+    let bytes = 0;
+    while (records.length < max && bytes < CHUNK_BYTES_MAX) {
       const record = scanner.next();
       if (record === null) break;
       if (!this.#matches(record)) continue;
       records.push(storedMessage(0, record));
       bytes += payloadBytes(record) + RECORD_OVERHEAD;
     }
+    this.#pageBytes = Math.max(bytes, scanner.bytes);
     const { position: next, unreadable } = scanner;
     if (!scanner.isDone) this.#context.remainders.keep(this.#partition, next, scanner, this.#context.id);
     if (next > from) return ok({ records, next });
