@@ -71,6 +71,11 @@ export const REQUESTS = {
     http: ['POST /replay', { from: '-1h' }],
   },
   eraseHistory: { groups: BOTH, kafka: ['queueEraseHistory', { validateOnly: false }], http: ['DELETE /history'] },
+  eraseStep: {
+    groups: BOTH,
+    isChange: true,
+    kafka: ['queueOperation', { operation: 'eraseStep', input: Buffer.from('{}') }],
+  },
   find: { groups: QUEUE, kafka: ['messageFind', { key: Buffer.from('k'), maxMessages: 9 }], http: ['GET /find?key=k'] },
   trace: { groups: QUEUE, kafka: ['messageTrace', DELAYED], http: [`GET /trace?${AT}`] },
   listSchedules: { groups: QUEUE, kafka: ['scheduleList'], http: ['GET /schedules'] },

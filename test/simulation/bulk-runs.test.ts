@@ -3,7 +3,9 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { QueueAdmin } from '../../src/client/index.ts';
 import { ClientError } from '../../src/client/client-error.ts';
 import { KafkaClient } from '../../src/client/kafka-client.ts';
+import { sleep } from '../../src/platform/ports/index.ts';
 import { SubscriptionMachine } from '../../src/queue/engine/machine/index.ts';
+import { LedHistory } from '../../src/queue/engine/partition/led-history.ts';
 import { serveApi } from './http-api-rig.ts';
 import { withClient } from './job-rig.ts';
 
@@ -201,4 +203,34 @@ it('purges and kicks in one request below feature level 6, and at a node that kn
       return on.call(this, to, api, api.name === 'QueueOperation' ? { ...body, operation: 'unknown' } : body);
     });
     expect(await run(queue.purge())).toBe(1);
+  }));
+
+it.each(['client', 'node'])('an erasure that the %s drives runs once, for as long as it advances', (driver) =>
+  withClient({ nodes: 1 }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    for (let count = 0; count < 12; count += 1) await run(queue.send(Buffer.alloc(530_000)));
+    for (let held = 0; held < 12;) held += (await run(queue.receive({ max: 12 }))).length;
+    const [{ node }, partition] = [cluster.node(1), cluster.replica(1, 'q', 0)];
+    const { reader, clock } = node.queueEngine.leader(partition);
+    const [read, { logEnd }] = [reader.read.bind(reader), partition];
+    // Copying the held messages takes longer than any timeout.
+    reader.read = (location) => sleep(clock, 4000).then(() => read(location));
+    const erase = vi.spyOn(LedHistory.prototype, 'erase');
+    loseResponses('QueueOperation');
+    const erasing =
+      driver === 'client'
+        ? queue.purge({ eraseHistory: true })
+        : node.operations.internal.run('eraseHistory', { topic: 'q' }, {});
+    expect(await cluster.wait(erasing, 90_000)).toEqual(driver === 'client' ? 0 : { kind: 'ok', value: null });
+    expect([erase.mock.calls.length, partition.logStart >= logEnd]).toEqual([1, true]);
+  }),
+);
+
+it('erases in one request below feature level 6', () =>
+  withClient({ nodes: 1, settings: ['feature.level.initial=5'] }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    await run(queue.send('x'));
+    const step = vi.spyOn(LedHistory.prototype, 'eraseStep');
+    expect(await run(queue.purge({ eraseHistory: true }))).toBe(1);
+    expect([step.mock.calls, cluster.replica(1, 'q', 0).logStart > 0]).toEqual([[], true]);
   }));

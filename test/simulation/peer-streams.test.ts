@@ -96,6 +96,7 @@ const SAMPLES = [
   ['history-list', { ...FINISHED, before: { time: 10 ** 14, offset: 0 }, bytesMax: 1000 }],
   ['history-replay', { ...FINISHED, start: 0, end: 999, offsets: [0], again: true, dryRun: false }],
   ['history-erase', { group: '' }],
+  ['history-erase', { group: '', run: 'abcdefghijkl' }],
   [
     'permits',
     { group: 'g', partition: 1, term: 1, logEnd: 1 },

@@ -5,6 +5,7 @@ import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { QueueAdmin } from './queue-admin.ts';
 import type { MessagePosition, OnProgress } from './queue-admin.ts';
+import { queueOperation } from './queue-operation.ts';
 import { sourceName } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
@@ -100,8 +101,20 @@ export class HistoryAdmin {
   async purgeAndErase(onProgress?: OnProgress): Promise<number> {
     await this.#erase(true);
     const purged = await new QueueAdmin(this.#kafka).purge(this.#source, onProgress);
-    await this.#erase(false);
+    await this.#eraseInSteps();
     return purged;
+  }
+
+  /** Each step has its own timeout and retries. Below feature level 6, it takes one request. */
+  async #eraseInSteps(): Promise<void> {
+    const send = (cursor?: string): Promise<{ readonly cursor: string | null }> =>
+      queueOperation(this.#kafka, 'eraseStep', this.#source, { cursor });
+    let step = await send().catch(async (error: unknown) => {
+      if (!(error instanceof ClientError) || error.code !== 'UNSUPPORTED_VERSION') throw error;
+      await this.#erase(false);
+      return { cursor: null };
+    });
+    while (step.cursor !== null) step = await send(step.cursor);
   }
 
   async #erase(validateOnly: boolean): Promise<void> {

@@ -47,6 +47,8 @@ const NUMBER = /^\d{1,15}$/;
 
 export const isCursor = (value: unknown): boolean => value === undefined || typeof value === 'string';
 
+export const isRunId = (value: unknown): boolean => typeof value === 'string' && /^[\w-]{12}$/.test(value);
+
 export function newRunId({ random }: OperationContext): string {
   return Buffer.from(random.bytes(9)).toString('base64url');
 }
@@ -65,7 +67,7 @@ function decodeCursor({ topic }: Call, plan: BulkPlan, cursor: string): Result<B
   const [topicId, action, run = '', ...texts] = cursor.slice(0, CURSOR_LENGTH_MAX + 1).split(',');
   const rows = texts.map((text) => text.split(':'));
   const isValid = rows.every((row, at) => row.length === (at === 0 ? 2 : 5) && row.every((cell) => NUMBER.test(cell)));
-  if (!isValid || rows.length < 2 || action !== plan.action || !/^[\w-]{12}$/.test(run)) return BAD_CURSOR;
+  if (!isValid || rows.length < 2 || action !== plan.action || !isRunId(run)) return BAD_CURSOR;
   if (topicId !== topic.id) return queueError('conflict', `${topic.name} was deleted and created again meanwhile`);
   const [[total = 0, done = 0] = [], ...rest] = rows.map((row) => row.map(Number));
   const parts = rest.map(([partition = 0, id = 0, next = 0, end = 0, count = 0]) => ({

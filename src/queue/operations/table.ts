@@ -4,7 +4,7 @@ import { cancel } from './cancel.ts';
 import { counts } from './counts.ts';
 import { duplicates, findJob, isDuplicate } from './deduplication.ts';
 import { deletion } from './delete.ts';
-import { eraseHistory, history, replay } from './history/index.ts';
+import { eraseHistory, eraseStep, history, replay } from './history/index.ts';
 import { jobs } from './jobs.ts';
 import { kick, kickStep } from './kick.ts';
 import { find, trace } from './lookup/index.ts';
@@ -37,6 +37,7 @@ export const OPERATIONS = {
   history,
   replay,
   eraseHistory,
+  eraseStep,
   duplicates,
   findJob,
   isDuplicate,

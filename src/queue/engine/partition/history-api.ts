@@ -58,7 +58,11 @@ export interface PartitionHistory {
   replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null>;
   /**
    * Forgets the history. A queue also moves its log start past every finished record, on all in-sync replicas.
-   * `held`: the history is gone, but the log start could not be moved in time.
+   * `held`: the history is gone, but the log start could not be moved, and nothing was copied for `waitMs`.
    */
-  erase(group: string, waitMs?: number): Promise<'erased' | 'held' | null>;
+  erase(group: string, waitMs?: number): Promise<EraseOutcome | null>;
+  /** Starts `erase` unless this leader knows `run` already, and waits a short time for its outcome. */
+  eraseStep(group: string, run: string): Promise<EraseOutcome | 'running' | null>;
 }
+
+export type EraseOutcome = 'erased' | 'held';

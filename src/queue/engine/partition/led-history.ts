@@ -11,11 +11,12 @@ import type { ProduceOutcome } from '../../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { FinishedRun, History, HistoryPosition } from '../machine/index.ts';
 import { payloadBytes } from '../message/index.ts';
-import { longNow } from '../../../platform/ports/index.ts';
+import { longNow, sleep } from '../../../platform/ports/index.ts';
 import type { ControlEntry } from './control-record.ts';
 import { HeldMessages } from './held-messages.ts';
 import type {
   Copier,
+  EraseOutcome,
   FinishedMessage,
   HistoryFilter,
   HistoryPage,
@@ -34,6 +35,9 @@ const SCAN_RUNS_MAX = 5000;
 const REPLAY_BYTES_MAX = 512 << 10;
 const ERASE_WAIT_MS = 8000;
 const ERASE_POLL_MS = 100;
+const ERASE_STEP = millis(2000);
+/** A run that was pushed out starts again. */
+const ERASE_RUNS_MAX = 256;
 /** Replayed batches are checked like those of this Produce version. */
 const PRODUCE_VERSION = 11;
 /** Until their rows are forgotten: the messages that were finished before this time have expired under an earlier policy. */
@@ -65,7 +69,9 @@ export class LedHistory implements PartitionHistory {
   /** Replays take turns, and each waits until the state reflects the batch of the one before. */
   #replays: Promise<unknown> = Promise.resolve();
   #replayedEnd = 0;
-  readonly #erasures = new Set<{ readonly end: number }>();
+  readonly #erasures = new Set<{ readonly end: number; advancedAt: number }>();
+  /** By run and group, oldest first. */
+  readonly #eraseRuns = new Map<string, Promise<EraseOutcome | null>>();
   #sweep = { end: 0, startedAt: -Infinity };
 
   constructor(leader: HistoryHost) {
@@ -155,26 +161,45 @@ export class LedHistory implements PartitionHistory {
     return newest !== null && this.#forget(this.#leader.subscription(group), newest + 1);
   }
 
-  async erase(group: string, waitMs = ERASE_WAIT_MS): Promise<'erased' | 'held' | null> {
+  async erase(group: string, waitMs = ERASE_WAIT_MS): Promise<EraseOutcome | null> {
     const leader = this.#leader;
     const { partition, clock } = leader;
     leader.useFloor();
     if (!(await this.forgetAll(group)) || !(await leader.confirmLeadership(leader.subscription(group)?.id)))
       return null;
     if (partition.settings.queue !== 'queue') return 'erased';
-    const erasure = { end: partition.logEnd };
+    const erasure = { end: partition.logEnd, advancedAt: clock.now() };
     if (leader.closed || !leader.markErasure()) return null;
     const isErased = (): boolean => (partition.lowWatermark() ?? -1) >= erasure.end;
     this.#erasures.add(erasure);
-    for (const deadline = clock.now() + waitMs; !leader.closed && !isErased() && clock.now() < deadline;) {
+    while (!leader.closed && !isErased() && clock.now() < erasure.advancedAt + waitMs) {
       // A turn makes the reclaimer check again.
       leader.schedule();
-      await new Promise<void>((resolve) => void clock.setTimer(millis(ERASE_POLL_MS), resolve));
+      await sleep(clock, ERASE_POLL_MS);
     }
     this.#erasures.delete(erasure);
     if (leader.closed) return null;
     return isErased() ? 'erased' : 'held';
   }
+
+  async eraseStep(group: string, run: string): Promise<EraseOutcome | 'running' | null> {
+    const [runs, key] = [this.#eraseRuns, `${run} ${group}`];
+    const erasing = runs.get(key) ?? this.erase(group);
+    const [oldest = key] = runs.set(key, erasing).keys();
+    if (runs.size > ERASE_RUNS_MAX) runs.delete(oldest);
+    const outcome = await new Promise<EraseOutcome | 'running' | null>((resolve, reject) => {
+      const timer = this.#leader.clock.setTimer(ERASE_STEP, () => resolve('running'));
+      erasing.finally(() => timer.cancel()).then(resolve, reject);
+    });
+    if (outcome === null) runs.delete(key);
+    return outcome;
+  }
+
+  /** The reclaimer passes the result of each of its steps towards {@link erasedEnd} through this. */
+  readonly onEraseStep = (hasAdvanced: boolean): boolean => {
+    if (hasAdvanced) for (const erasure of this.#erasures) erasure.advancedAt = this.#leader.clock.now();
+    return hasAdvanced;
+  };
 
   /** Messages that were finished before this time are expired, even if their rows are still there. */
   #keptFrom(subscription: LedSubscription): number {

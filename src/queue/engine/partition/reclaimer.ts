@@ -200,7 +200,8 @@ export class Reclaimer {
     const retainers = this.#retainers(stored);
     // The producer state gets past its hole once that is deleted.
     const erasedEnd = Math.min(this.#leader.history.erasedEnd, this.#leader.partition.producers.holeEnd ?? Infinity);
-    if (erasedEnd > log.logStart && erasedEnd <= this.#limit()) return this.#eraseStep(stored, retainers, erasedEnd);
+    if (erasedEnd > log.logStart && erasedEnd <= this.#limit())
+      return this.#eraseStep(stored, retainers, erasedEnd)?.then(this.#leader.history.onEraseStep) ?? null;
     const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
     const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);
     const { holeEnd } = this.#leader.partition.producers;

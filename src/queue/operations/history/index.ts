@@ -7,7 +7,7 @@ import type { HistoryFilter, HistoryPosition } from '../../engine/index.ts';
 import { mapResult, notWithin, ok, OK, queueError, RESPONSE_BYTES_MAX } from '../../service/index.ts';
 import type { MessageId, QueueError, Result } from '../../service/index.ts';
 import { payloadBytes } from '../../engine/message/index.ts';
-import { hasBulkSteps } from '../bulk-run.ts';
+import { hasBulkSteps, isCursor, isRunId, newRunId } from '../bulk-run.ts';
 import { READ } from '../operation.ts';
 import type { Call, Operation, OperationContext } from '../operation.ts';
 import { onPartitions } from '../partitions.ts';
@@ -178,8 +178,18 @@ export class HistoryService {
     });
   }
 
-  async erase({ topic, group }: Call): Promise<Result> {
-    return mapResult(await onPartitions({ topic }, (to) => this.#calls.erase(to, { group })), () => null);
+  async erase(call: Call): Promise<Result> {
+    const run = hasBulkSteps(call.context) ? newRunId(call.context) : undefined;
+    for (;;) {
+      const isRunning = await this.eraseStep(call, run);
+      if (isRunning.kind === 'error' || !isRunning.value) return mapResult(isRunning, () => null);
+    }
+  }
+
+  /** Resolves to whether the run goes on. */
+  async eraseStep({ topic, group }: Call, run: string | undefined): Promise<Result<boolean>> {
+    const outcomes = await onPartitions({ topic }, (to) => this.#calls.erase(to, { group, run }));
+    return mapResult(outcomes, (each) => each.includes('running'));
   }
 
   async unblock({ topic, group, context }: Call): Promise<Result> {
@@ -238,9 +248,11 @@ export interface EraseOptions {
   readonly beforePurge?: boolean;
 }
 
+const ERASE = { topic: 'delete', topicWithGroup: 'read', group: 'delete', withoutVhostGrants: true } as const;
+
 /** Makes the finished messages unreadable. */
 export const eraseHistory: Operation<EraseOptions, null, HistoryService> = {
-  permission: { topic: 'delete', topicWithGroup: 'read', group: 'delete', withoutVhostGrants: true },
+  permission: ERASE,
   level: LEVEL,
   service: HistoryService,
   async run(call, { validateOnly, beforePurge }, service) {
@@ -248,4 +260,25 @@ export const eraseHistory: Operation<EraseOptions, null, HistoryService> = {
     return beforePurge === true ? service.unblock(call) : OK;
   },
   audit: { change: ({ validateOnly }) => (validateOnly === true ? null : 'erase the history of') },
+};
+
+/** The same in short requests. The first only names the run. Repeat it with the returned cursor until that is null. */
+export const eraseStep: Operation<
+  { readonly cursor?: string | undefined },
+  { readonly cursor: string | null },
+  HistoryService
+> = {
+  fields: { cursor: isCursor },
+  permission: ERASE,
+  level: { ...LEVEL, min: FeatureLevel.V6 },
+  service: HistoryService,
+  async run(call, { cursor }, service) {
+    const { topic, context } = call;
+    if (cursor === undefined) return ok({ cursor: `${topic.id},${newRunId(context)}` });
+    const [topicId, run] = cursor.split(',', 2);
+    if (!isRunId(run)) return BAD_CURSOR;
+    if (topicId !== topic.id) return queueError('conflict', `${topic.name} was deleted and created again meanwhile`);
+    return mapResult(await service.eraseStep(call, run), (isRunning) => ({ cursor: isRunning ? cursor : null }));
+  },
+  audit: { change: ({ cursor }) => (cursor === undefined ? null : 'erase the history of') },
 };

@@ -22,6 +22,7 @@ import {
   storedMessage,
 } from '../../service/index.ts';
 import type { LeaderCall as Call, Result, StoredMessage } from '../../service/index.ts';
+import { isRunId } from '../bulk-run.ts';
 import type { OperationContext } from '../operation.ts';
 import { replayCopier } from './replay-copy.ts';
 
@@ -53,7 +54,8 @@ export interface HistoryCalls {
     InGroup & ReplayRange & { readonly again: boolean },
     { readonly replayed: number; readonly skipped: number; readonly next: number | null }
   >;
-  readonly erase: Call<InGroup, null>;
+  /** With a `run`, which needs feature level 6, a long erasure responds early. Repeat the call then. */
+  readonly erase: Call<InGroup & { readonly run?: string | undefined }, 'running' | null>;
   /** From feature level 5. Resolves once no hole stops the index of a queue that is about to be purged and erased. */
   readonly unblock: Call<null, null>;
 }
@@ -77,7 +79,7 @@ const REQUESTS = {
     run: (run) => run === undefined || isCount(run),
     offsets: (offsets) => offsets === null || (Array.isArray(offsets) && offsets.every(isCount)),
   }),
-  'history-erase': hasFields(IN_GROUP),
+  'history-erase': hasFields({ ...IN_GROUP, run: (run) => run === undefined || isRunId(run) }),
 };
 
 export function defineHistoryCalls({ queues, engine, holes, clock, image }: OperationContext): HistoryCalls {
@@ -133,11 +135,11 @@ export function defineHistoryCalls({ queues, engine, holes, clock, image }: Oper
       const isPassing = engine.lastingDamage(partition).isLost && (await holes.beforeErasure(partition));
       return blameDamage(engine, partition, LEADERSHIP_LOST, isPassing ? 'unavailable' : 'conflict');
     }),
-    erase: define('history-erase', async (history, { group }, partition) => {
-      const outcome = await history.erase(group);
+    erase: define('history-erase', async (history, { group, run }: Parameters<HistoryCalls['erase']>[1], partition) => {
+      const outcome = await (run === undefined ? history.erase(group) : history.eraseStep(group, run));
       const advice = outcome === 'held' ? damageAdvice(engine, partition) : null;
       if (advice !== null) return queueError('conflict', `${STILL_STORED}: ${advice}`);
-      return outcome && (outcome === 'erased' ? OK : RECORDS_HELD);
+      return outcome && (outcome === 'held' ? RECORDS_HELD : ok(outcome === 'running' ? outcome : null));
     }),
   };
 }
