@@ -10,7 +10,7 @@ import { queueMode } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, errorGroupKey, filterHeaders, readDeadLetter } from '../../message/index.ts';
 import type { ErrorText } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { hasFields } from '../../replication/rpc/index.ts';
+import { hasFields, isCount } from '../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import { notedProgress, noteProgress, QUEUE_GROUP } from '../engine/index.ts';
 import type { Subscription } from '../engine/index.ts';
@@ -83,7 +83,6 @@ interface MarkRequest extends StepId {
   readonly end: number;
 }
 
-const isCount: RequestCheck = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 const isMarkRequest = hasFields({
   run: (run) => typeof run === 'string',
   offsets: (offsets) => Array.isArray(offsets) && offsets.every(isCount),

@@ -1,6 +1,6 @@
 /** The calls that the service makes to a subscription on one partition, and what the leader does for each. */
 import type { Partition } from '../../partition/index.ts';
-import { hasFields } from '../../replication/rpc/index.ts';
+import { hasFields, isCount } from '../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import type * as engine from '../engine/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
@@ -29,7 +29,6 @@ export type Selection = { readonly offset: number } | { readonly state: MessageS
 type BulkRef = SubscriptionRef & { readonly action: engine.BulkAction };
 type BulkStep = BulkRef & { readonly id: number; readonly run: string; readonly from: engine.BulkPosition };
 
-const isCount: RequestCheck = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 const isText: RequestCheck = (value) => typeof value === 'string';
 const BULK_REF = {
   group: isText,

@@ -1,5 +1,5 @@
 /** Carries the permits of rate and concurrency limits between the leader of partition 0 and the other leaders of a subscription. */
-import { hasFields } from '../../replication/rpc/index.ts';
+import { hasFields, isCount } from '../../replication/rpc/index.ts';
 import { LEDGER_PARTITION } from '../engine/flow/index.ts';
 import type { PermitHello, PermitRelay, PermitReport } from '../engine/flow/index.ts';
 import type { QueueEngine, Subscription } from '../engine/index.ts';
@@ -12,7 +12,6 @@ interface PermitRequest extends PermitHello {
   readonly group: string;
 }
 
-const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 const isReport = hasFields({
   received: isCount,
   slots: isCount,

@@ -23,6 +23,8 @@ export interface Method<Request, Response> {
 
 export type RequestCheck = (request: unknown) => boolean;
 
+export const isCount: RequestCheck = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+
 /** Accepts an object whose named fields pass their checks. Other fields are allowed, because a later release may add some. */
 export function hasFields(checks: Readonly<Record<string, RequestCheck>>): RequestCheck {
   const fields = Object.entries(checks);

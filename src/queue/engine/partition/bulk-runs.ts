@@ -3,10 +3,10 @@
  *
  * `begin` fixes the end and changes nothing. Each `step` then works for a bounded time, and may be repeated (run-notes.ts).
  */
-import { millis } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import type { Pager } from '../index-store/index.ts';
 import { UNDECIDED_OWNER } from '../machine/index.ts';
 import type { Cause, MessageState, Run, SubscriptionMachine } from '../machine/index.ts';
@@ -34,7 +34,7 @@ const VERDICT_WAIT_MS = 2000;
 const FORWARD_WAIT_MS = 2000;
 /** Below the place of every forwarding message. */
 const NO_MARK = -1;
-const POLL = millis(10);
+const POLL_MS = 10;
 const STEP_MS = 500;
 const STEP_SLICES = 40;
 const SLICE_RUNS = 500;
@@ -188,7 +188,7 @@ export class BulkRuns implements BulkSteps {
     const { clock } = this.#host.leader;
     for (const deadline = clock.now() + timeoutMs; !holds();) {
       if (this.#host.subscription.closed || clock.now() >= deadline) return false;
-      await new Promise<void>((resolve) => void clock.setTimer(POLL, resolve));
+      await sleep(clock, POLL_MS);
     }
     return true;
   }

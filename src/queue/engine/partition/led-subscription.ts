@@ -9,7 +9,7 @@ import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../mess
 import type { Partition } from '../../../partition/index.ts';
 import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
-import type { IndexDamaged, Pager } from '../index-store/index.ts';
+import type { IndexDamaged } from '../index-store/index.ts';
 import { CAUSE_CODES, hashOf, SetMap, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
 import type {
   Cause,
@@ -32,6 +32,7 @@ import { longNow } from '../../../platform/ports/index.ts';
 import { Announcements } from './announcements.ts';
 import type { Consumer, ConsumerOptions, Delivery, PeekedMessage, Subscription } from './api.ts';
 import { BulkRuns, WAITING } from './bulk-runs.ts';
+import type { BulkHost } from './bulk-runs.ts';
 import type { ControlEntry } from './control-record.ts';
 import type { DeliveryMemory, Reservation } from './delivery-memory.ts';
 import { DeliveryPipeline } from './delivery-pipeline.ts';
@@ -49,7 +50,7 @@ import { ReportWriter } from './report-writer.ts';
 /** What a subscription needs from the partition's leader. */
 export interface SubscriptionHost {
   readonly partition: Partition;
-  readonly state: { readonly applied: number; readonly pager: Pick<Pager, 'hasDirty' | 'buffersRows'> };
+  readonly state: BulkHost['leader']['state'];
   readonly clock: Clock;
   readonly term: number;
   readonly reader: MessageReader;

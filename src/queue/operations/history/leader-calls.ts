@@ -1,8 +1,7 @@
 /** The calls that the history service makes to the leader of one partition. Each may be repeated. */
 import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { hasFields } from '../../../replication/rpc/index.ts';
-import type { RequestCheck } from '../../../replication/rpc/index.ts';
+import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type {
   FinishedMessage,
@@ -66,7 +65,6 @@ const RECORDS_HELD = queueError(
   `${STILL_STORED}: an open transaction, forwarding or a slow replica holds them; try again`,
 );
 
-const isCount: RequestCheck = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 const IN_GROUP = { group: (value: unknown) => typeof value === 'string' };
 const FILTER = { ...IN_GROUP, from: isCount, to: isCount, causes: Array.isArray, max: isCount };
 const REQUESTS = {

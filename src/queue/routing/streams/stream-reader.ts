@@ -11,7 +11,7 @@ import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import { headerText } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
-import { hasFields } from '../../../replication/rpc/index.ts';
+import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../../replication/rpc/index.ts';
 import type { QueueEngine } from '../../engine/index.ts';
 import {
@@ -47,18 +47,17 @@ export interface Chunk {
   readonly next: number;
 }
 
-const isOffset = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
-const isDemand = hasFields({ from: isOffset, max: isOffset });
-const isAcknowledged = hasFields({ acknowledged: isOffset });
-const isTime = hasFields({ time: isOffset });
+const isDemand = hasFields({ from: isCount, max: isCount });
+const isAcknowledged = hasFields({ acknowledged: isCount });
+const isTime = hasFields({ time: isCount });
 const isFilter = hasFields({ values: Array.isArray });
 
 /** Needs feature level 3, as every stream does. */
 export const READ_STREAM: LeaderMethod<ReadRequest, Demand | Acknowledged, Chunk> = {
   name: 'routing-read-stream',
   isRequest: hasFields({
-    node: isOffset,
-    start: (start) => start === 'first' || start === 'last' || start === 'next' || isOffset(start) || isTime(start),
+    node: isCount,
+    start: (start) => start === 'first' || start === 'last' || start === 'next' || isCount(start) || isTime(start),
     filter: (filter) => filter === null || isFilter(filter),
   }),
 };
