@@ -57,6 +57,8 @@ export class ConsumerLane implements SettlementOwner {
   isBacklogged = false;
   /** The count of the last `take`. */
   lastTake = 0;
+  /** Asked for since it last went to the end of its consumer's rotation. */
+  takenInTurn = 0;
   /** The next ready message; null while that is not known. */
   next: Announcement | null = null;
   /** What the port knows of its close, with this lane's deliveries. Null: the consumer is lost. */

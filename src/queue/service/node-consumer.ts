@@ -33,6 +33,11 @@ import type { Settler } from './settler.ts';
 const GRANTED_MAX = 4096;
 /** So many messages make a take worth its commit. */
 const TAKE_MESSAGES = 32;
+/** A prefetch is split into so many takes from partitions with a backlog. */
+const TAKES = 3;
+/** A partition with a backlog keeps its turn for up to so many takes and messages. */
+const TURN_TAKES = 8;
+const TURN_MESSAGES = 128;
 /** How long a partition without a responding leader holds up the other partitions, and a `drain`. */
 const PROBE_TIMEOUT_MS = 2000;
 const DRAIN_TIMEOUT_MS = 3000;
@@ -505,17 +510,25 @@ export class NodeConsumer implements Consumer, LaneOwner {
   }
 
   #takeReady(ready: readonly ConsumerLane[], free: number): void {
+    if (free <= 0) return;
     let urgent = lowest(ready, ({ next }) => next?.priority ?? Infinity);
     if (this.#options.oldestFirst === true) urgent = lowest(urgent, ({ next }) => next?.appendedAt ?? 0);
     // Each take costs a commit, so a prefetch is not split among all the partitions that have a backlog.
-    const least = this.#options.oldestFirst === true ? 0 : Math.min(Math.floor(this.#prefetch / 3), TAKE_MESSAGES);
-    let left = free;
+    const least = this.#options.oldestFirst === true ? 0 : Math.min(Math.ceil(this.#prefetch / TAKES), TAKE_MESSAGES);
+    // Acknowledgements share a commit with the next take only if that goes to the same partition.
+    const turn = least > 1 && this.#sources.length === 1 ? Math.min(TURN_TAKES * least, TURN_MESSAGES) : 0;
+    let [left, takes] = [free, 0];
+    for (const lane of this.#lanes) if (lane.taking > 0 && lane.lastTake > 0) takes += 1;
     for (const [index, lane] of urgent.entries()) {
-      if (left <= 0) return;
+      // Small takes would stay small, since each frees only its own places. They wait for the next response, and merge.
+      if (left <= 0 || (lane.isBacklogged && left < least && takes >= TAKES)) return;
+      takes += 1;
       const even = Math.ceil(left / (urgent.length - index));
       const share = lane.isBacklogged ? Math.max(even, Math.min(left, least)) : even;
+      lane.takenInTurn = lane.isBacklogged && lane.takenInTurn + share < turn ? lane.takenInTurn + share : 0;
       lane.take(share);
       left -= share;
+      if (lane.takenInTurn > 0) continue;
       this.#lanes.delete(lane);
       this.#lanes.add(lane);
     }

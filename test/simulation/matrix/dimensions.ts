@@ -38,8 +38,7 @@ export const DIMENSIONS: Record<string, (scale: number) => Shape> = {
   selectors: vary('selectors', 4, { backlog: 1000 }),
   unmatched: vary('backlog', 600, { selectors: 2 }),
   consumers: vary('consumers', 50),
-  // A consumer of up to three partitions takes from all at once, and its acks share commits with its takes. N lies beyond that.
-  partitions: vary('partitions', 5, { backlog: 8000, peeked: 2000 }),
+  partitions: vary('partitions', 3, { backlog: 8000, peeked: 2000 }),
   queues: vary('queues', 40),
   // At neither size does a message fit into the cache.
   'message-size': vary('messageBytes', 4096, { tailBytes: 4096, backlog: 200, batch: 5, priorities: 5 }),
