@@ -470,7 +470,7 @@ export class ClusterNode implements NodeServices {
       commands: this.commands(),
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
-      isLowOnSpace: () => isLowOnSpace(store, this.hosting.all()),
+      isLowOnSpace: () => isLowOnSpace(store, this.hosting),
     });
   }
 
@@ -489,7 +489,7 @@ export class ClusterNode implements NodeServices {
         ready: () => this.hosting.opening === 0 && !ports.clock.isProvisional,
         hasUncheckedLogs: () => this.#found.hasUnchecked && (this.hosting.unchecked > 0 || this.failed.hasUnreported),
         space: {
-          isLow: () => isLowOnSpace(store, this.hosting.all()),
+          isLow: () => isLowOnSpace(store, this.hosting),
           isFull: () => store.status().isFull,
           isAtFloor: () => !store.space.admits('decision', SMALL_WRITE_BYTES),
           onLowNodes: (nodes, full, atFloor) => {

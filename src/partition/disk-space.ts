@@ -18,13 +18,13 @@ function queueReserveBytes({ settings }: Partition): number {
 /** Call it regularly: only this makes a store that writes nothing notice that space was freed, or taken by another program. */
 export function isLowOnSpace(
   store: Pick<Store, 'space' | 'status' | 'watchSpace'>,
-  hosted: readonly Partition[],
+  hosting: { all(): readonly Partition[] },
 ): boolean {
   store.watchSpace();
   if (store.status().isFull) return true;
   const { spareBytes } = store.space;
   if (spareBytes >= LOW_BYTES_MAX) return false;
-  return hosted.some((each) => each.queueHooks !== null && spareBytes < queueReserveBytes(each));
+  return hosting.all().some((each) => each.queueHooks !== null && spareBytes < queueReserveBytes(each));
 }
 
 /** Whether a queue partition refuses sends, because its leader or too many of its followers are short of space. */

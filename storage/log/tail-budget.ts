@@ -60,6 +60,8 @@ export class TailBudget {
     if (this.#bytes <= this.#bytesMax) return;
     for (const oldest of this.#tails.keys()) {
       while (this.#bytes > this.#bytesMax && oldest.evictable) this.#bytes -= oldest.evict();
+      // Otherwise every later append would pass all idle logs again.
+      if (oldest.bytes === 0) this.#tails.delete(oldest);
       if (this.#bytes <= this.#bytesMax) return;
     }
   }
