@@ -73,6 +73,8 @@ export interface DiskFile {
   /** Cuts or extends (with zeros) to `size` bytes. */
   truncate(size: number): Promise<void>;
   size(): Promise<number>;
+  /** `path` no longer leads to this file: it was deleted, renamed or replaced. False if that cannot be told. */
+  isUnlinked?(): boolean;
   close(): Promise<void>;
 }
 
@@ -111,4 +113,12 @@ export interface Disk {
   freeBytes(path: string): Promise<number>;
   /** Size of the file system of `path`, in bytes. */
   totalBytes(path: string): Promise<number>;
+}
+
+/** Durably creates a directory that was deleted. Rejects as `missing` if its parent is gone too, as after an unmount. */
+export async function remakeDirectory(disk: Disk, path: string): Promise<void> {
+  const parent = path.slice(0, path.lastIndexOf('/'));
+  if (!(await disk.exists(parent))) throw new DiskError('missing', parent, `${parent} is missing`);
+  await disk.makeDirectory(path);
+  await disk.syncDirectory(parent);
 }

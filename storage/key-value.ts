@@ -37,6 +37,8 @@ export interface KeyRange {
   readonly limit?: number;
 }
 
+export type KeyValueEntries = ReadonlyMap<string, Uint8Array>;
+
 export interface KeyValue {
   /** On disk, a few seconds ago. */
   readonly sizeBytes?: number;
@@ -44,6 +46,12 @@ export interface KeyValue {
   readonly needsReopen?: boolean;
   /** Closes and opens it, and lets no other process have it in between. No other call may be open. After a rejection, retry or close. */
   reopen?(): Promise<void>;
+  /** Like `reopen`, but never skipped, and it checks the files in between. Reads then return what a new process would find. */
+  reload?(): Promise<void>;
+  /** Like `reload`, with new files that hold only `entries`. The old ones may be damaged or missing. Atomic and durable. */
+  replace?(entries: KeyValueEntries): Promise<void>;
+  /** A quick look for deleted files, which writes do not notice. */
+  lacksFiles?(): Promise<boolean>;
   get(key: string): Promise<Uint8Array | null>;
   /** Ascending by key. */
   range(range: KeyRange): Promise<readonly (readonly [key: string, value: Uint8Array])[]>;

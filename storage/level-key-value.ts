@@ -6,20 +6,31 @@
  * and the node's answer to it is to stop.
  */
 import { Level } from 'level';
+import type { OpenOptions } from 'level';
 import { millis } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
+import { DiskError, remakeDirectory } from './disk.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { orDiskError } from './history-file.ts';
 import { KeyValueError } from './key-value.ts';
-import type { KeyRange, KeyValueChange, KeyValueErrorKind, KeyValueOpener, OpenedKeyValue } from './key-value.ts';
+import type {
+  KeyRange,
+  KeyValueChange,
+  KeyValueEntries,
+  KeyValueErrorKind,
+  KeyValueOpener,
+  OpenedKeyValue,
+} from './key-value.ts';
 import { LevelCompactor } from './level-compactor.ts';
 import type { LevelTables } from './level-compactor.ts';
+import { replaceFiles } from './level-replacement.ts';
+import { checkTables } from './level-tables.ts';
 import { IS_WINDOWS } from './node-disk-windows.ts';
 import { NodeDisk } from './node-disk.ts';
 import { InTurn } from './repair/in-turn.ts';
 
 type Database = Level<string, Uint8Array> & LevelTables;
-type Directory = Pick<DiskFile, 'datasync' | 'close'>;
+type Directory = Pick<DiskFile, 'datasync' | 'close' | 'isUnlinked'>;
 
 /** The store holds kilobytes: small buffers keep an idle node small. */
 const CACHE_BYTES = 1024 * 1024;
@@ -31,9 +42,12 @@ const GUARD = 'guard';
 /** Another process may take the lock for as long as it needs to find the guard. */
 const LOCK_ATTEMPTS = 100;
 const LOCK_RETRY_MS = 20;
+/** An open writes a table. Without room for it, a check would stop a store that can still append. */
+const RELOAD_FREE_BYTES_MIN = 4 * WRITE_BUFFER_BYTES;
+const NEEDED_FILES = [/^CURRENT$/, /^LOCK$/, /^MANIFEST-\d+$/, /^\d+\.log$/];
 
 function keyValueError(cause: unknown, path: string): KeyValueError {
-  let kind: KeyValueErrorKind = 'io';
+  let kind: KeyValueErrorKind = cause instanceof KeyValueError ? cause.kind : 'io';
   let message = String(cause);
   for (let error = cause; error instanceof Error; error = error.cause) {
     message = error.message;
@@ -59,17 +73,26 @@ async function refined<T>(path: string, work: Promise<T>): Promise<T> {
   }
 }
 
-function tryOpen(database: Pick<Database, 'open' | 'location'>): Promise<KeyValueError | null> {
-  return database.open().then(
+function tryOpen(
+  database: Pick<Database, 'open' | 'location'>,
+  options: OpenOptions = {},
+): Promise<KeyValueError | null> {
+  return database.open(options).then(
     () => null,
     (error: unknown) => keyValueError(error, database.location),
   );
 }
 
+/** Kept open, so that a sync needs no free descriptor. Windows cannot sync through a read-only one. */
+function openDirectory(disk: Disk, path: string): Promise<Directory> {
+  if (!IS_WINDOWS) return disk.open(path, 'read');
+  return Promise.resolve({ datasync: () => disk.syncDirectory(path), close: () => Promise.resolve() });
+}
+
 class LevelKeyValue implements OpenedKeyValue {
   readonly #path: string;
   readonly #database: Database;
-  readonly #directory: Directory;
+  #directory: Directory;
   readonly #disk: Disk;
   readonly #clock: Clock | null;
   /**
@@ -154,12 +177,54 @@ class LevelKeyValue implements OpenedKeyValue {
   }
 
   async reopen(): Promise<void> {
+    // Still open and usable, as after a check that could not begin.
+    if (this.#guard === null && !this.#isBroken && !this.needsReopen) return;
     const refusal = this.#guard === null ? await this.#takeGuard() : null;
     // Space or descriptors are short. The store keeps its own lock, and `needsReopen` stays set.
     if (refusal !== null && this.#isBroken) throw refusal;
     if (refusal !== null) return;
+    await this.#whileClosed(() => Promise.resolve());
+  }
+
+  async reload(): Promise<void> {
+    const [disk, path] = [this.#disk, this.#path];
+    if (await this.lacksFiles()) throw new KeyValueError('damaged', path, 'files are missing');
+    const free = await orDiskError(disk.freeBytes(path));
+    if (typeof free === 'number' && free < RELOAD_FREE_BYTES_MIN)
+      throw new KeyValueError('full', path, `only ${free} bytes are free`);
+    // The open writes all other files anew, so only tables can be bad on the disk and good in the page cache.
+    await this.#whileClosed(() => checkTables(disk, path));
+  }
+
+  async replace(entries: KeyValueEntries): Promise<void> {
+    const [disk, path] = [this.#disk, this.#path];
+    await refined(path, remakeDirectory(disk, path));
+    await this.#whileClosed(async () => {
+      // With LOCK deleted, another process may have the directory by now. This open always fails, just after taking the lock.
+      const probe = await tryOpen(this.#database, { createIfMissing: false, errorIfExists: true });
+      if (probe?.kind === 'locked') throw probe;
+      const before = this.#directory;
+      this.#directory = await openDirectory(disk, path);
+      await before.close();
+      await replaceFiles(disk, new LevelKeyValueOpener(disk), path, entries);
+    });
+  }
+
+  async lacksFiles(): Promise<boolean> {
+    if (this.#directory.isUnlinked?.() === true) return true;
+    const files = await orDiskError(this.#disk.list(this.#path));
+    if (files instanceof DiskError) return files.kind === 'missing';
+    return !NEEDED_FILES.every((pattern) => files.some(({ name }) => pattern.test(name)));
+  }
+
+  async #whileClosed(work: () => Promise<void>): Promise<void> {
+    const refusal = this.#guard === null ? await this.#takeGuard() : null;
+    if (refusal !== null) throw refusal;
     await this.#compactor?.close();
     await refined(this.#path, this.#database.close());
+    await refined(this.#path, work());
+    if (!(await refined(this.#path, this.#disk.exists(`${this.#path}/CURRENT`))))
+      throw new KeyValueError('damaged', this.#path, 'the file CURRENT is missing');
     for (let attempt = 1; ; attempt += 1) {
       const error = await tryOpen(this.#database);
       if (error === null) break;
@@ -173,6 +238,9 @@ class LevelKeyValue implements OpenedKeyValue {
 
   async #takeGuard(): Promise<KeyValueError | null> {
     const path = `${this.#path}/${GUARD}`;
+    // Opening the guard would create every directory above it.
+    if ((await orDiskError(this.#disk.exists(this.#path))) === false)
+      return new KeyValueError('damaged', this.#path, 'the directory is missing');
     // A power loss may have damaged the last guard.
     await orDiskError(this.#disk.removeTree(path));
     const guard = new Level(path);
@@ -224,7 +292,7 @@ export class LevelKeyValueOpener implements KeyValueOpener {
     await refined(path, database.open());
     try {
       await this.#checkGuard(`${path}/${GUARD}`);
-      return new LevelKeyValue(path, database, await this.#openDirectory(path), this.#disk, this.#clock);
+      return new LevelKeyValue(path, database, await openDirectory(this.#disk, path), this.#disk, this.#clock);
     } catch (error) {
       await database.close();
       throw keyValueError(error, path);
@@ -238,12 +306,6 @@ export class LevelKeyValueOpener implements KeyValueOpener {
     const error = await tryOpen(guard);
     await guard.close();
     if (error?.kind === 'locked') throw error;
-  }
-
-  /** Kept open, so that a sync needs no free descriptor. Windows cannot sync through a read-only one. */
-  #openDirectory(path: string): Promise<Directory> {
-    if (!IS_WINDOWS) return this.#disk.open(path, 'read');
-    return Promise.resolve({ datasync: () => this.#disk.syncDirectory(path), close: () => Promise.resolve() });
   }
 
   /** Without CURRENT, LevelDB would create an empty store and delete the tables of the old one. */

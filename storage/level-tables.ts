@@ -84,10 +84,7 @@ export function checkingTables(opener: KeyValueOpener, disk: Disk): KeyValueOpen
   return {
     async openKeyValue(path, options) {
       if (options?.large === true && !checked.has(path)) {
-        const table = await findDamagedTable(disk, path).catch((cause: unknown) => {
-          throw new KeyValueError('io', path, String(cause), { cause });
-        });
-        if (table !== null) throw new KeyValueError('damaged', path, `${table} does not match its checksums`);
+        await checkTables(disk, path, false);
         checked.add(path);
       }
       return opener.openKeyValue(path, options);
@@ -95,9 +92,17 @@ export function checkingTables(opener: KeyValueOpener, disk: Disk): KeyValueOpen
   };
 }
 
-async function findDamagedTable(disk: Disk, path: string): Promise<string | null> {
+/** For a closed store. Rejects with {@link KeyValueError}, whose cause may be the disk's error. */
+export async function checkTables(disk: Disk, path: string, isUncached = true): Promise<void> {
+  const table = await findDamagedTable(disk, path, isUncached).catch((cause: unknown) => {
+    throw new KeyValueError('io', path, String(cause), { cause });
+  });
+  if (table !== null) throw new KeyValueError('damaged', path, `${table} does not match its checksums`);
+}
+
+async function findDamagedTable(disk: Disk, path: string, isUncached: boolean): Promise<string | null> {
   if (!(await disk.exists(path))) return null;
   for (const { name } of await disk.list(path))
-    if (/^\d+\.ldb$/.test(name) && isDamaged(await readWhole(disk, `${path}/${name}`))) return name;
+    if (/^\d+\.ldb$/.test(name) && isDamaged(await readWhole(disk, `${path}/${name}`, isUncached))) return name;
   return null;
 }

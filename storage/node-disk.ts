@@ -12,10 +12,12 @@ import {
   constants,
   fdatasync,
   fstat,
+  fstatSync,
   fsync,
   ftruncate,
   open,
   read,
+  statSync,
   writev,
   writeSync,
   writevSync,
@@ -211,6 +213,15 @@ export class NodeDiskFile implements DiskFile {
         else reject(diskError(error, this.path));
       });
     });
+  }
+
+  /** The kernel keeps the name and the inode of an open file in memory, so this does not wait for a local disk. */
+  isUnlinked(): boolean {
+    try {
+      return statSync(this.path, { bigint: true }).ino !== fstatSync(this.#descriptor, { bigint: true }).ino;
+    } catch (error) {
+      return diskError(error, this.path).kind === 'missing';
+    }
   }
 
   close(): Promise<void> {

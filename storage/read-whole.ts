@@ -2,11 +2,11 @@
 import type { Disk } from './disk.ts';
 
 /** Rejects with the disk's error. */
-export async function readWhole(disk: Disk, path: string): Promise<Buffer> {
+export async function readWhole(disk: Disk, path: string, isUncached = false): Promise<Buffer> {
   const file = await disk.open(path, 'read');
   try {
     const bytes = Buffer.alloc(await file.size());
-    return bytes.subarray(0, await file.read(bytes, 0));
+    return bytes.subarray(0, await file.read(bytes, 0, isUncached));
   } finally {
     await file.close();
   }

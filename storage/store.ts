@@ -125,6 +125,11 @@ export interface Salvaged {
   readonly aside: readonly string[];
 }
 
+/** `failed`: the files could not be checked, or remain damaged. */
+export type StoreCheck =
+  | { readonly kind: 'intact' | 'repaired' }
+  | { readonly kind: 'failed'; readonly reason: string };
+
 export interface Store {
   readonly identity: Identity;
   readonly standing: Standing;
@@ -177,6 +182,8 @@ export interface Store {
   watchSpace(): void;
   /** Forces a checkpoint: dirty segments synced, ends recorded, journal recycled. */
   checkpoint(): Promise<void>;
-  /** Checkpoint, mark clean, release the lock. */
+  /** Checks and repairs what a start needs besides logs and snapshots. The result is that of the key-value store. */
+  verify(): Promise<StoreCheck>;
+  /** Checkpoint, mark clean, check the key-value store, release the lock. */
   close(): Promise<void>;
 }

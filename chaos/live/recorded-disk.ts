@@ -250,6 +250,10 @@ class RecordedFile implements DiskFile {
     return this.#file.size();
   }
 
+  isUnlinked(): boolean {
+    return this.#file.isUnlinked?.() === true;
+  }
+
   close(): Promise<void> {
     return this.#file.close();
   }

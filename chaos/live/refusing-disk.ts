@@ -48,6 +48,7 @@ function refusingFile(file: DiskFile, refusals: Refusals): DiskFile {
     truncate: (size) => denied(refusals, path, 'EROFS') ?? file.truncate(size).then(() => remap(refusals, path, size)),
     datasync: () => file.datasync(),
     size: () => file.size(),
+    isUnlinked: () => file.isUnlinked?.() === true,
     close: () => file.close(),
   };
 }

@@ -1,5 +1,6 @@
 /** The faults of the `rot` profile. Each kind of damage hits every replica of a partition, as far as `copy-budget.ts` allows. */
 import { BATCH_HEADER_SIZE, readBatchHeader } from '../../storage/batch/index.ts';
+import { DiskLog } from '../../storage/log/disk-log.ts';
 import { CLEANED_SUFFIX } from '../../storage/segment/segment-name.ts';
 import { copiesInFile, copiesInLog, LOGS, segmentsOf } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
@@ -7,6 +8,7 @@ import { duration, pick, running, shuffled } from '../nemesis/harm.ts';
 import { FAULTS } from '../nemesis/index.ts';
 import type { FaultContext } from '../nemesis/index.ts';
 import type { Deed } from '../schedule/index.ts';
+import { SILENT_DAMAGE_KINDS } from '../sim/index.ts';
 import type { ByteRange, CopyBudget } from './copy-budget.ts';
 import { GAP_TOPICS } from './gaps.ts';
 import { movesWithinGap, passesForOwn, shiftsBatch } from './undetectable.ts';
@@ -179,7 +181,7 @@ function damageReplica(context: RotContext, node: number, partition: PartitionLe
   const damage = copy && draw(context, node, copy, partition);
   if (damage === null || !budget.mayDamage(node, partition, damage)) return;
   const { deed, path } = damage;
-  if (deed.kind === 'delete-file' || deed.kind === 'cut-file') {
+  if ((deed.kind === 'delete-file' && deed.inUse !== true) || deed.kind === 'cut-file') {
     const before = disk.find(path);
     bounce(context, node);
     // A write or a rename that was in flight may have completed.
@@ -265,6 +267,31 @@ function failedWrite({ cluster, random, budget, act }: RotContext): void {
     if (random.below(2) === 0) act({ kind: 'fail', node, operation: 'write', path: `${LOGS}/${directory}/` });
 }
 
+/** It is running, and has not begun to stop. */
+function isServing({ cluster }: RotContext, node: number): boolean {
+  const process = cluster.node(node);
+  return process !== null && !cluster.stopping.has(process);
+}
+
+/** The stop must heal it, unless a scrub or a write comes first. */
+function damagedStore(context: RotContext): void {
+  const { random, act } = context;
+  for (const node of oneOrAll(context).filter((each) => isServing(context, each))) {
+    const store = { node, path: '/data/meta', inUse: true };
+    const how = pick(random, [...SILENT_DAMAGE_KINDS, null, null]);
+    if (how !== null) act({ kind: 'corrupt-store', ...store, how, where: random.fraction() });
+    else act({ kind: random.below(2) === 0 ? 'damage-store' : 'delete-tree', ...store });
+    act({ kind: 'stop', node });
+  }
+}
+
+const unlinkedFile: DrawDamage = (context, node, { path }, { id }) => {
+  const log = context.cluster.replica(node, id.topic, id.index)?.replica.log;
+  const isOpen = isServing(context, node) && log instanceof DiskLog && log.set.ports.files.isOpen(path);
+  const deed = { kind: 'delete-file', node, path, inUse: true } as const;
+  return isOpen ? { path, from: 0, to: sizeOf(context, node, path), deed } : null;
+};
+
 export const BYTE_DAMAGE = {
   'header-bit': onAllReplicas(headerBit),
   'body-bit': onAllReplicas(bodyBit),
@@ -293,6 +320,9 @@ export const DISRUPTIONS = {
   isolate: FAULTS.isolate,
 } as const;
 
-export const ROT_FAULTS = { ...BYTE_DAMAGE, ...DISRUPTIONS, 'every-copy': everyCopy } as const;
+/** Only the running process can heal these, so a storm has them instead of crashes. */
+export const LIVE_DAMAGE = { 'damaged-store': damagedStore, 'unlinked-file': onAllReplicas(unlinkedFile) } as const;
+
+export const ROT_FAULTS = { ...BYTE_DAMAGE, ...DISRUPTIONS, ...LIVE_DAMAGE, 'every-copy': everyCopy } as const;
 export type RotFaultName = keyof typeof ROT_FAULTS;
 export const ROT_FAULT_NAMES = Object.keys(ROT_FAULTS);

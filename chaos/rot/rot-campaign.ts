@@ -60,6 +60,9 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     healedAt = world.now();
     nemesis.end();
     stage.heal();
+    // `startDead` would kill a node that has yet to check its store.
+    if (shape.faults.includes('damaged-store'))
+      await cluster.until(() => cluster.stopping.size === 0, BOUNDS.inSync, 'the stops have ended');
     cluster.startDead();
     workload.stop();
     await acceptLosses(stage, BOUNDS.controller);

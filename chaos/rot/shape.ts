@@ -5,7 +5,7 @@ import { shuffled } from '../nemesis/harm.ts';
 import { drawShape, smallerShapes } from '../nemesis/index.ts';
 import type { CampaignShape, FixedShape } from '../nemesis/index.ts';
 import { NEVER_MS, segmentFor } from '../workload/index.ts';
-import { BYTE_DAMAGE, DISRUPTIONS } from './faults.ts';
+import { BYTE_DAMAGE, DISRUPTIONS, LIVE_DAMAGE } from './faults.ts';
 import type { RotFaultName } from './faults.ts';
 
 /** Parts of a campaign that this profile does not have. */
@@ -35,6 +35,7 @@ function drawFaults(random: Random): readonly RotFaultName[] {
   const damages = some(BYTE_DAMAGE, 3);
   const total: readonly RotFaultName[] = random.below(4) === 0 ? ['every-copy'] : [];
   const repeated = Array.from({ length: DAMAGES_PER_DISRUPTION }, () => [...damages, ...total]).flat();
+  if (total.length === 0 && random.fork('live').below(5) === 0) return [...damages, ...some(LIVE_DAMAGE, 2)];
   return [...repeated, ...some(DISRUPTIONS, 1 + random.below(3))];
 }
 

@@ -74,10 +74,12 @@ function atRest<Arguments extends OnFile>(
 }
 
 /** As {@link atRest}, for something else than a file. */
-function whileDown<Arguments extends OnNode>(
+function whileDown<Arguments extends OnNode & Pick<OnFile, 'inUse'>>(
   act: (machine: Machine, what: Arguments) => string | void,
 ): Act<Arguments> {
-  return onMachine<Arguments>((machine, what) => (machine.running ? `${machine.name} runs` : act(machine, what)));
+  return onMachine<Arguments>((machine, what) =>
+    machine.running && what.inUse !== true ? `${machine.name} runs` : act(machine, what),
+  );
 }
 
 const bytesEnd = ({ from, length }: OnBytes): number => from + length;

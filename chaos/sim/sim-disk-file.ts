@@ -120,6 +120,10 @@ export class SimDiskFile implements DiskFile {
     return this.#run({ operation: 'size', path: this.path, latency: this.#port.disk.latencies.entry, apply });
   }
 
+  isUnlinked(): boolean {
+    return this.#port.disk.find(this.path) !== this.#file;
+  }
+
   close(): Promise<void> {
     const { disk, life } = this.#port;
     if (!life.alive) return never();

@@ -11,6 +11,7 @@ import { assert } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { KeyValueError } from '../../storage/index.ts';
 import type { DiskError, KeyRange, KeyValueChange, KeyValueOpener, OpenedKeyValue } from '../../storage/index.ts';
+import type { KeyValueEntries } from '../../storage/key-value.ts';
 import { drawLatency } from './disk-faults.ts';
 import type { DiskOperation, Latency } from './disk-faults.ts';
 import type { CrashMode, DirectoryStore, SimDirectory } from './disk-tree.ts';
@@ -242,7 +243,7 @@ interface Queued {
 class SimKeyValue implements OpenedKeyValue {
   readonly #life: Life;
   readonly #disk: SimDisk;
-  readonly #store: Store;
+  #store: Store;
   readonly #path: string;
   readonly #batches: Queued[] = [];
   #closed = false;
@@ -276,8 +277,38 @@ class SimKeyValue implements OpenedKeyValue {
     const refused = this.#broken && (disk.refusal('open', path) ?? disk.refusal('write', path));
     if (refused !== null) throw keyValueError(refused, path);
     if (disk.isFull) throw new KeyValueError('full', path, `no space to open ${path}`);
+    if (this.#store.isDamaged) throw new KeyValueError('damaged', path, `Corruption: ${path} does not check`);
     this.#store.mergeLog();
     [this.#closed, this.#applied, this.#broken] = [false, 0, null];
+  }
+
+  async reload(): Promise<void> {
+    if (await this.lacksFiles()) throw new KeyValueError('damaged', this.#path, 'files are missing');
+    await this.reopen();
+  }
+
+  async replace(entries: KeyValueEntries): Promise<void> {
+    const [disk, path] = [this.#disk, this.#path];
+    if (!this.#life.alive) return never();
+    await new Promise<void>((resolve) => this.#later('datasync', disk.latencies.sync, resolve));
+    const refused = disk.refusal('open', path) ?? disk.refusal('write', path);
+    if (refused !== null) throw keyValueError(refused, path);
+    if (disk.isFull) throw new KeyValueError('full', path, `no space for ${path}`);
+    this.#store = new Store();
+    this.#store.holder = this.#life;
+    this.#store.apply(
+      Array.from(entries, ([key, value]) => ({ kind: 'put', key, value })),
+      true,
+    );
+    disk.makeDirectory(path).store = this.#store;
+    const { directory } = disk.parent(path);
+    directory.sync(directory.order);
+    await this.reopen();
+  }
+
+  lacksFiles(): Promise<boolean> {
+    const directory = this.#disk.find(this.#path);
+    return Promise.resolve(directory?.kind !== 'directory' || directory.store !== this.#store);
   }
 
   get(key: string): Promise<Uint8Array | null> {

@@ -67,6 +67,7 @@ export class Fuse {
       datasync: () => this.#run(() => file.datasync()),
       truncate: (size) => this.#run(() => file.truncate(size)),
       size: () => this.#run(() => file.size()),
+      isUnlinked: () => this.#released === null && file.isUnlinked?.() === true,
       close: this.#track(file),
     };
   }
@@ -77,6 +78,9 @@ export class Fuse {
         return store.needsReopen ?? false;
       },
       ...(store.reopen && { reopen: () => this.#run(async () => store.reopen?.()) }),
+      ...(store.reload && { reload: () => this.#run(async () => store.reload?.()) }),
+      ...(store.replace && { replace: (entries) => this.#run(async () => store.replace?.(entries)) }),
+      lacksFiles: () => this.#run(async () => (await store.lacksFiles?.()) === true),
       get: (key) => this.#run(() => store.get(key)),
       getSync: (key) => store.getSync(key),
       range: (range) => this.#run(() => store.range(range)),

@@ -56,6 +56,7 @@ export function makeScrubber({ rpc, ports, store, repairs }: Host, groups: Group
       // The last log is removed before the scrub saves its position.
       return peers === undefined && groups.size > 0 ? [] : [settings.id, ...(peers ?? []).map(({ node }) => node)];
     },
+    store: (id) => (id === [...groups.keys()].find((each) => serving(groups, each)) ? store : null),
     snapshots: (id) => {
       const repair = serving(groups, id)?.repair;
       return repair === undefined ? null : { store: repair.files, rewrite: () => repair.rewriteSnapshot() };

@@ -111,6 +111,7 @@ export class Checkpointer {
   async #once(extra: readonly KeyValueChange[]): Promise<void> {
     const { journal, meta, life, logOf } = this.#options;
     const isLive = (log: DiskLog): boolean => logOf(log.group) === log;
+    journal.leaveUnlinkedFiles();
     const marker = journal.marker();
     journal.allow(marker);
     const logs = [...this.#changed].flatMap((group) => logOf(group) ?? []);

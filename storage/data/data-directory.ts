@@ -67,7 +67,7 @@ async function identify(options: StoreOptions, keyValue: KeyValue): Promise<Open
   const { directory, disk } = options;
   const verified = await verifyMeta(options, keyValue, metaPath(directory));
   if ('kind' in verified) return verified;
-  const found = await getIdentity(verified.reader);
+  const found = await getIdentity(verified.entries);
   const refusal = found === null ? await refuseRest(disk, directory) : refuseForeign(options, found);
   if (refusal !== null) return refusal;
   if (found !== null) return { ...verified, keyValue, identity: found, isNew: false };

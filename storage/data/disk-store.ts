@@ -22,7 +22,16 @@ import { PLAIN_LOG } from '../replica-log.ts';
 import type { LogFailure, LogSettings, ReplicaLog } from '../replica-log.ts';
 import type { FileCache } from '../segment/file-cache.ts';
 import { SegmentSet } from '../segment/segment-set.ts';
-import type { FoundGroup, Identity, Salvaged, SnapshotStore, Standing, Store, StoreStatus } from '../store.ts';
+import type {
+  FoundGroup,
+  Identity,
+  Salvaged,
+  SnapshotStore,
+  Standing,
+  Store,
+  StoreCheck,
+  StoreStatus,
+} from '../store.ts';
 import type { Checkpointer } from './checkpointer.ts';
 import { logsPath } from './data-directory.ts';
 import { FORMAT_VERSION_MAX, putJson } from './data-keys.ts';
@@ -93,6 +102,7 @@ export class DiskStore implements Store {
   /** Of which a directory may be there, though the disk refused the rest. */
   readonly #unmade = new Map<GroupId, GroupRecord>();
   #closing = false;
+  #verifying: Promise<StoreCheck> | null = null;
   #identity: StoredIdentity;
   #stored: StoredStanding;
   #nextLog: number;
@@ -200,6 +210,7 @@ export class DiskStore implements Store {
     if (log === undefined) return;
     const { checkpointer } = this.#parts;
     await log.refuse();
+    if (log.unlinked.exist) await log.unlinked.restoreAll();
     // The retries of a log whose failure is recorded cost no checkpoint.
     if (log.record.failure === null || checkpointer.running) await checkpointer.run();
     await this.#retire(log);
@@ -369,6 +380,22 @@ export class DiskStore implements Store {
     await this.#parts.checkpointer.run();
   }
 
+  verify(): Promise<StoreCheck> {
+    if (this.#closing) return Promise.resolve({ kind: 'failed', reason: 'the node is stopping' });
+    return (this.#verifying ??= this.#verify().finally(() => (this.#verifying = null)));
+  }
+
+  async #verify(): Promise<StoreCheck> {
+    const { meta, sequences, disk, host } = this.#parts;
+    const result = await meta.verify();
+    if (result.kind === 'failed') return result;
+    await sequences.restore(disk);
+    // After a checkpoint, no start needs what the journal holds now. On a full disk it may wait for long.
+    if (host.isFull) host.requestCheckpoint();
+    else await host.checkpoint();
+    return result;
+  }
+
   async close(): Promise<void> {
     this.#closing = true;
     this.#parts.quarantine.close();
@@ -381,9 +408,10 @@ export class DiskStore implements Store {
       meta.giveUp();
       rescue.giveUp();
     });
-    await Promise.allSettled(this.#busy.values());
+    await Promise.allSettled([...this.#busy.values(), this.#verifying]);
     const logs = [...this.#logs.values()];
     await Promise.all(logs.map((log) => log.refuse()));
+    for (const log of logs) if (log.unlinked.exist) checkpointer.note(log.group);
     await checkpointer.run();
     for (const log of logs) if (!log.offline) await log.saveIndexes();
     for (const log of logs) await log.stop();
@@ -394,6 +422,7 @@ export class DiskStore implements Store {
     await journal.close(false);
     await files.closeAll();
     await this.#parts.sequences.close();
+    await meta.verify();
     await meta.close();
   }
 

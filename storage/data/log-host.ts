@@ -19,7 +19,7 @@ import { ReadAhead } from '../log/read-ahead.ts';
 import { ReferencePolicy } from '../log/reference-policy.ts';
 import { StartStates } from '../log/start-state.ts';
 import type { TailBudget } from '../log/tail-budget.ts';
-import type { StoreLimits } from '../open-store.ts';
+import type { StoreLimits, Warn } from '../open-store.ts';
 import type { LogFailure } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { SpaceAccount } from '../space-account.ts';
@@ -46,6 +46,7 @@ export interface LogHostOptions {
   readonly tails: TailBudget;
   readonly space: SpaceAccount;
   readonly quarantine: LogEnvironment['quarantine'];
+  readonly warn: Warn | undefined;
   readonly limits: StoreLimits;
   readonly ioErrorIsDamage: boolean;
   readonly checkpointer: Checkpointer;
@@ -73,6 +74,7 @@ export class LogHost implements LogEnvironment {
   readonly readAhead = new ReadAhead();
   readonly referencePolicy: ReferencePolicy;
   readonly startStates: StartStates;
+  readonly warn: Warn = (message, fields) => this.#options.warn?.(message, fields);
   formatVersion = 0;
   readonly #options: LogHostOptions;
   readonly #wiper: JournalWiper;

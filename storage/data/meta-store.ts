@@ -3,20 +3,29 @@
  *
  * A full disk breaks LevelDB until it is opened again, and that takes space too: the batch waits, the store is reopened
  * and the batch is repeated (puts and deletes can be). Any other failed write ends the process, as with the journal.
+ *
+ * All entries are also in memory. Reads are served from there, and damaged or missing files are written again from there.
  */
 import { millis } from '../../raft/index.ts';
 import type { Clock } from '../clock.ts';
 import { KeyValueError } from '../key-value.ts';
 import type { KeyRange, KeyValue, KeyValueChange, KeyValueOpener } from '../key-value.ts';
-import type { MetaChecksums } from './meta-checksums.ts';
+import { holdsExactly } from '../key-value-scan.ts';
+import type { Warn } from '../open-store.ts';
+import type { StoreCheck } from '../store.ts';
+import type { MetaEntries } from './meta-entries.ts';
 
 const RETRY_MS = 1000;
+const NO_SPACE: StoreCheck = { kind: 'failed', reason: 'the key-value store is waiting for disk space' };
 
 export interface MetaStoreOptions {
   readonly opener: KeyValueOpener;
   readonly path: string;
   readonly clock: Clock;
-  readonly checksums: MetaChecksums;
+  readonly entries: MetaEntries;
+  /** False if the data directory has been removed, unmounted or replaced by another. */
+  readonly isInPlace: () => Promise<boolean>;
+  readonly warn: Warn;
   /** The batch with this sequence number is durable. */
   readonly onDurable: (sequence: number) => void;
   /** A batch was refused for want of space, and waits; null: it has gone in. */
@@ -27,19 +36,15 @@ export interface MetaStoreOptions {
 /** One writer at a time; `apply` never rejects once the store is open: it waits, or the process ends. */
 export class MetaStore implements KeyValue {
   readonly #options: MetaStoreOptions;
-  /** Null while it could not be opened again. */
-  #keyValue: KeyValue | null;
-  /** A store whose `reopen` has failed. It still holds the lock of the directory. */
-  #locking: KeyValue | null = null;
-  #last: Promise<void> = Promise.resolve();
+  #keyValue: KeyValue;
+  /** The last operation has failed, and may have left the store closed. */
+  #mustReopen = false;
+  #last: Promise<unknown> = Promise.resolve();
   #deferred: KeyValueChange[] = [];
   #isFull = false;
   /** Not while the store is being opened: who starts it is told at once. */
   #waits = false;
   #gaveUp: KeyValueError | null = null;
-  #readers: (() => void)[] = [];
-  #openReads = 0;
-  #shrinking: Promise<void> | null = null;
 
   constructor(options: MetaStoreOptions, keyValue: KeyValue) {
     this.#options = options;
@@ -52,7 +57,7 @@ export class MetaStore implements KeyValue {
   }
 
   get sizeBytes(): number {
-    return this.#keyValue?.sizeBytes ?? 0;
+    return this.#keyValue.sizeBytes ?? 0;
   }
 
   /** From now on batches wait for space. */
@@ -63,23 +68,14 @@ export class MetaStore implements KeyValue {
   /** Nobody waits for space any more: the store closes, and what is not recorded is replayed by the next start. */
   giveUp(): void {
     this.#waits = false;
-    this.#callReaders();
   }
 
   get(key: string): Promise<Uint8Array | null> {
-    return this.#read(
-      key,
-      (store) => store.get(key),
-      (value) => this.#options.checksums.matches(key, value),
-    );
+    return this.#options.entries.get(key);
   }
 
-  range(range: KeyRange): Promise<readonly (readonly [key: string, value: Uint8Array])[]> {
-    return this.#read(
-      `${range.from}*`,
-      (store) => store.range(range),
-      (entries) => this.#options.checksums.matchesRange(range, entries),
-    );
+  range(range: KeyRange): ReturnType<KeyValue['range']> {
+    return this.#options.entries.range(range);
   }
 
   /**
@@ -90,115 +86,111 @@ export class MetaStore implements KeyValue {
     this.#deferred = this.#deferred.concat(changes);
     if (!options.sync) return Promise.resolve();
     const batch = this.#deferred.splice(0);
-    const applied = this.#last.then(() => this.#apply(this.#options.checksums.seal(batch), options));
+    const applied = this.#last.then(() => this.#apply(this.#options.entries.seal(batch)));
     this.#last = applied;
     return applied;
+  }
+
+  /** Reads the files as a start would, and replaces them unless they hold the entries. Batches wait meanwhile. */
+  verify(): Promise<StoreCheck> {
+    if (this.#isFull) return Promise.resolve(NO_SPACE);
+    const verified = this.#last.then(() => this.#verify());
+    this.#last = verified;
+    return verified;
   }
 
   async close(): Promise<void> {
     this.giveUp();
     await this.#last;
-    await (this.#keyValue ?? this.#locking)?.close();
+    await this.#keyValue.close();
   }
 
-  async #read<T>(what: string, read: (store: KeyValue) => Promise<T>, isIntact: (result: T) => boolean): Promise<T> {
-    // A read beside a write may see either state. Only a mismatch with no write in flight is damage.
-    for (let settled: Promise<void> | null = null; ;) {
-      let result: T;
-      this.#openReads += 1;
-      try {
-        result = await read(await this.#opened());
-      } finally {
-        this.#openReads -= 1;
-      }
-      if (isIntact(result) || this.#gaveUp !== null) return result;
-      if (settled === this.#last)
-        this.#options.fatal(`${this.#options.path} is damaged: ${what} does not match its checksum`);
-      settled = this.#last;
-      await settled;
-    }
-  }
-
-  async #apply(changes: readonly KeyValueChange[], options: { readonly sync: boolean }): Promise<void> {
+  async #apply(changes: readonly KeyValueChange[]): Promise<void> {
     // The seal of this batch would count the one that was given up.
     if (this.#gaveUp !== null) return;
-    if (this.#keyValue?.needsReopen === true && this.#openReads === 0) {
-      await (this.#shrinking = this.#shrink(this.#keyValue));
-      this.#shrinking = null;
-    }
-    while (!(await this.#tryApply(changes, options))) {
+    while (!(await this.#tryApply(changes))) {
       if (this.#gaveUp !== null) return;
       await new Promise<void>((resolve) => this.#options.clock.setTimer(millis(RETRY_MS), resolve));
-      await this.#reopen();
     }
-    this.#options.onDurable(this.#options.checksums.sequence);
+    this.#options.onDurable(this.#options.entries.sequence);
     if (!this.#isFull) return;
     this.#isFull = false;
     this.#options.onFull(null);
   }
 
   /** Answers false when there was no space. */
-  async #tryApply(changes: readonly KeyValueChange[], options: { readonly sync: boolean }): Promise<boolean> {
-    if (this.#keyValue === null) {
-      if (!this.#waits) this.#gaveUp = this.#noSpace();
-      return false;
-    }
-    try {
-      await this.#keyValue.apply(changes, options);
-      return true;
-    } catch (error) {
-      this.#refuse(error, 'failed');
-      return false;
-    }
+  async #tryApply(changes: readonly KeyValueChange[]): Promise<boolean> {
+    const reopens = this.#mustReopen || this.#keyValue.needsReopen === true;
+    let error = reopens ? await this.#attempt(() => this.#reopen()) : null;
+    const what = error === null ? 'failed' : 'cannot be reopened';
+    error ??= await this.#attempt(() => this.#write(changes));
+    // The entries in memory include this batch.
+    if (error?.kind === 'damaged') error = await this.#rewrite(error);
+    if (error !== null) this.#refuse(error, what);
+    return error === null;
   }
 
-  async #shrink(store: KeyValue): Promise<void> {
-    await store.reopen?.().then(undefined, (error: unknown) => {
-      this.#keyValue = null;
-      this.#locking = store;
-      this.#refuse(error, 'cannot be reopened');
-    });
+  async #write(changes: readonly KeyValueChange[]): Promise<void> {
+    const { path, isInPlace } = this.#options;
+    await this.#keyValue.apply(changes, { sync: true });
+    // A program may remove its whole directory before it closes the store.
+    if ((await this.#keyValue.lacksFiles?.()) === true && (await isInPlace()))
+      throw new KeyValueError('damaged', path, 'files are missing');
   }
 
   async #reopen(): Promise<void> {
-    const { opener, path } = this.#options;
-    const before = this.#keyValue ?? this.#locking;
-    this.#keyValue = null;
-    this.#locking = before?.reopen === undefined ? null : before;
-    try {
-      await (before?.reopen?.() ?? before?.close());
-      this.#keyValue = this.#locking ?? (await opener.openKeyValue(path));
-      this.#locking = null;
-    } catch (error) {
-      this.#refuse(error, 'cannot be reopened');
-    }
-    if (this.#keyValue !== null) this.#callReaders();
+    if (this.#keyValue.reopen !== undefined) return this.#keyValue.reopen();
+    await this.#keyValue.close();
+    this.#keyValue = await this.#options.opener.openKeyValue(this.#options.path);
   }
 
-  #refuse(error: unknown, what: string): void {
-    const isFull = error instanceof KeyValueError && error.kind === 'full';
+  async #verify(): Promise<StoreCheck> {
+    const { entries, path } = this.#options;
+    // The entries in memory include the batch that was given up.
+    if (this.#gaveUp !== null) return NO_SPACE;
+    const error = await this.#attempt(async () => {
+      await this.#keyValue.reload?.();
+      if (!(await holdsExactly(this.#keyValue, entries.all)))
+        throw new KeyValueError('damaged', path, 'entries are missing or have changed');
+    });
+    if (error === null) return { kind: 'intact' };
+    if (error.kind === 'full') return { kind: 'failed', reason: `${path} cannot be checked: ${error.message}` };
+    const failure = await this.#rewrite(error);
+    if (failure === null) return { kind: 'repaired' };
+    return { kind: 'failed', reason: `${path} failed its check and cannot be rewritten: ${failure.message}` };
+  }
+
+  async #rewrite(damage: KeyValueError): Promise<KeyValueError | null> {
+    const { entries, path, isInPlace, warn } = this.#options;
+    const failure = await this.#attempt(async () => {
+      if (!(await isInPlace())) throw new KeyValueError('io', path, 'the data directory was removed or replaced');
+      if (this.#keyValue.replace === undefined || !entries.areIntact) throw damage;
+      await this.#keyValue.replace(entries.all);
+    });
+    const fields = { path, reason: damage.message };
+    if (failure === null) warn('the key-value store was damaged and has been rewritten; check the disk', fields);
+    else warn('the key-value store failed its check and cannot be rewritten', { ...fields, error: failure.message });
+    return failure;
+  }
+
+  async #attempt(operation: () => Promise<void>): Promise<KeyValueError | null> {
+    try {
+      await operation();
+      this.#mustReopen = false;
+      return null;
+    } catch (cause) {
+      this.#mustReopen = true;
+      return cause instanceof KeyValueError
+        ? cause
+        : new KeyValueError('io', this.#options.path, String(cause), { cause });
+    }
+  }
+
+  #refuse(error: KeyValueError, what: string): void {
+    const isFull = error.kind === 'full';
     if (!isFull) return this.#options.fatal(`key-value store ${what}: ${String(error)}`);
     if (!this.#waits) this.#gaveUp = error;
     this.#isFull = true;
     this.#options.onFull(error);
-  }
-
-  #noSpace(): KeyValueError {
-    return new KeyValueError('full', this.#options.path, 'not enough disk space to reopen it');
-  }
-
-  async #opened(): Promise<KeyValue> {
-    if (this.#shrinking !== null) await this.#shrinking;
-    while (this.#keyValue === null) {
-      if (!this.#waits) throw this.#noSpace();
-      await new Promise<void>((resolve) => this.#readers.push(resolve));
-    }
-    return this.#keyValue;
-  }
-
-  #callReaders(): void {
-    const readers = this.#readers;
-    this.#readers = [];
-    for (const resolve of readers) resolve();
   }
 }

@@ -49,7 +49,7 @@ import { MetaStore } from './meta-store.ts';
 import { Quarantine } from './quarantine.ts';
 import { journalLoss, metaLoss } from './replay-checks.ts';
 import { removeStaleRescued } from './rescued-records.ts';
-import { SequenceFile, sequencePath } from './sequence-file.ts';
+import { readSequences, SequenceFile, sequencePath } from './sequence-file.ts';
 import { snapshotDirectory, SnapshotFiles } from './snapshot-files.ts';
 import { clearUnknownLogs } from './unknown-logs.ts';
 import { WaitingDisk } from './waiting-disk.ts';
@@ -200,7 +200,7 @@ function isEmpty(facts: {
 }
 
 async function readFound(opened: OpenedDirectory): Promise<Found | StoreRefusal> {
-  const { reader: keyValue } = opened;
+  const { entries: keyValue } = opened;
   const records = new Map<GroupId, GroupRecord>();
   for (const [key, value] of await keyValue.range({ from: GROUP_PREFIX, to: GROUP_PREFIX_END })) {
     const record = decodeGroupRecord(value);
@@ -280,14 +280,19 @@ async function makeDurable(options: StoreOptions, paths: ReadonlySet<string>): P
 }
 
 function constructMeta(
-  { keyValues, directory, clock, fatal, warn = () => undefined }: StoreOptions,
-  { identity, checksums, keyValue }: OpenedDirectory,
+  { keyValues, disk, directory, clock, fatal, warn = () => undefined }: StoreOptions,
+  { identity, entries, keyValue }: OpenedDirectory,
   life: number,
   onFull: (error: KeyValueError | null) => void,
 ): { readonly meta: MetaStore; readonly sequences: SequenceFile } {
   const sequences = new SequenceFile(identity.salt, life, warn);
   const onDurable = (sequence: number): void => sequences.recordMeta(sequence);
-  const options = { opener: keyValues, path: metaPath(directory), clock, checksums, onDurable, onFull, fatal };
+  const isInPlace = async (): Promise<boolean> => {
+    const found = await readSequences(disk, sequencePath(directory));
+    return found === null ? disk.exists(logsPath(directory)) : found.salt === identity.salt && found.life <= life;
+  };
+  const path = metaPath(directory);
+  const options = { opener: keyValues, path, clock, entries, isInPlace, onDurable, onFull, warn, fatal };
   return { meta: new MetaStore(options, keyValue), sequences };
 }
 
@@ -301,8 +306,8 @@ async function construct(
   const { disk, clock, limits, directory, fatal } = options;
   const life = found.checkpoint.life + 1;
   const { meta, sequences } = constructMeta(options, opened, life, (error) => host.noteSpace('key-value store', error));
-  const segments = new FileCache(disk, limits.openFilesMax);
   const logs = new Map<GroupId, DiskLog>();
+  const segments = new FileCache(disk, limits.openFilesMax, (path) => restoreSegment(options, logs, path));
   const listeners: StoreListeners = { failure: [], heldUp: [], holes: [], rewritten: [] };
   const journal: Journal = new Journal({
     files,
@@ -333,6 +338,7 @@ async function construct(
   const host: LogHost = new LogHost({
     quarantine,
     space,
+    warn: options.warn,
     directory,
     ports: { disk, clock, files: segments, buffers, newSalt, isRepairable: options.isRepairable },
     clock,
@@ -359,6 +365,14 @@ async function construct(
     listeners,
     files: { segments, journal: files, names: await journalNames(options) },
   };
+}
+
+/** False: no log has a segment at `path`. */
+function restoreSegment({ clock }: StoreOptions, logs: ReadonlyMap<GroupId, DiskLog>, path: string): boolean {
+  const owner = [...logs.values()].find(({ set }) => set.segments.some((each) => each.path === path && !each.removed));
+  // Later, because the cache may be called from within this log's writes.
+  if (owner !== undefined) clock.defer(() => void owner.unlinked.restoreAll());
+  return owner !== undefined;
 }
 
 /** What the logs' host finds out goes to who uses the store. */

@@ -88,6 +88,18 @@ export class SequenceFile {
     if (isNew) await disk.syncDirectory(path.slice(0, path.lastIndexOf('/')));
   }
 
+  /** Creates the file again if it was deleted. Other damage ends with the next update. */
+  async restore(disk: Disk): Promise<void> {
+    const old = this.#file;
+    if (old?.isUnlinked?.() !== true) return;
+    const create = async (): Promise<void> => {
+      if (await disk.exists(old.path)) return;
+      await this.open(disk, old.path);
+      await old.close();
+    };
+    await this.#warnOnFailure(create());
+  }
+
   recordMeta(sequence: number): void {
     this.#sequences.meta = sequence;
     this.#write();

@@ -10,7 +10,9 @@
  * It is synced, and its name too, before its first record: else a crash could take records that were synced with it.
  */
 import { assert } from '../../raft/index.ts';
+import { DiskError, remakeDirectory } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
+import { orDiskError } from '../history-file.ts';
 import { checksum } from '../segment/batch-header.ts';
 
 export const JOURNAL_HEADER_BYTES = 16;
@@ -123,6 +125,17 @@ export class JournalFiles {
       this.#full.splice(this.#full.indexOf(file), 1);
       this.#spares.push(file);
     }
+    this.dropUnlinked();
+  }
+
+  /** Closes the spares that were deleted: no start would find what is written to them. */
+  dropUnlinked(): void {
+    for (const spare of this.#spares.filter(({ file }) => file.isUnlinked?.() === true)) {
+      this.#spares.splice(this.#spares.indexOf(spare), 1);
+      this.#stale.delete(spare);
+      this.#blank.delete(spare);
+      void orDiskError(spare.file.close());
+    }
   }
 
   get hasStale(): boolean {
@@ -183,7 +196,11 @@ export class JournalFiles {
   async #make(): Promise<void> {
     this.#lastNumber += 1;
     const path = `${this.#directory}/${String(this.#lastNumber).padStart(8, '0')}.journal`;
-    const file = await this.#disk.open(path, 'create');
+    const file = await this.#disk.open(path, 'create').then(undefined, async (error: unknown) => {
+      if (!(error instanceof DiskError && error.kind === 'missing')) throw error;
+      await remakeDirectory(this.#disk, this.#directory);
+      return this.#disk.open(path, 'create');
+    });
     const reserved = Math.min(RESERVED_BYTES, this.#fileBytes);
     const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, reserved));
     try {

@@ -82,6 +82,8 @@ export class Journal {
   #lastRoundBytes = 0;
   #waiters: (() => void)[] = [];
   /** Set while {@link leaveFile} waits for the running round. */
+  /** The active file was deleted, so the next round goes to another. */
+  #isUnlinked = false;
   #onLeft: (() => void) | null = null;
   /** Write and sync of the running round. */
   #inFlight: Promise<void> | null = null;
@@ -166,6 +168,12 @@ export class Journal {
     this.#schedule();
   }
 
+  /** Call it with a checkpoint's marker: later records then go to files that have a name. */
+  leaveUnlinkedFiles(): void {
+    this.files.dropUnlinked();
+    this.#isUnlinked = this.files.active?.file.isUnlinked?.() === true;
+  }
+
   /** Continues in a spare file, if there is one, so that the next checkpoint frees the active one. One call at a time. */
   leaveFile(): Promise<void> {
     return new Promise((resolve) => {
@@ -236,7 +244,7 @@ export class Journal {
     const active = files.active;
     const fits =
       this.#position + first.prepared.length <= this.#options.fileBytes || this.#position === JOURNAL_HEADER_BYTES;
-    if (active === null || !fits) {
+    if (active === null || !fits || this.#isUnlinked) {
       if (!this.#switchFile()) return;
     }
     this.#writeRound();
@@ -246,6 +254,7 @@ export class Journal {
   #switchFile(): boolean {
     const { files, onPressure } = this.#options;
     if (files.next() !== null) {
+      this.#isUnlinked = false;
       this.#generationFile += 1;
       this.#position = JOURNAL_HEADER_BYTES;
       return true;

@@ -13,6 +13,7 @@ import type { LogIntegrity } from '../log-integrity.ts';
 import { holdAll } from '../receive-buffers.ts';
 import { DiskIntegrity } from '../repair/disk-integrity.ts';
 import { LogHoles } from '../repair/log-holes.ts';
+import { UnlinkedSegments } from '../repair/unlinked-segments.ts';
 import type {
   BatchPlace,
   BatchRun,
@@ -67,6 +68,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   readonly set: SegmentSet;
   readonly pipeline: LogPipeline;
   readonly holes: LogHoles = new LogHoles(this);
+  readonly unlinked: UnlinkedSegments;
   #integrity: DiskIntegrity | null = null;
   readonly #environment: LogEnvironment;
   readonly #tail: Tail;
@@ -137,6 +139,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const whileReadsWait = (cut: () => Promise<void>): Promise<void> =>
       this.#moves.during(cut).then(() => this.holes.onFilesCut());
     this.pipeline = new LogPipeline({ environment, owner: this, group, log, set, onWritten, whileReadsWait, onError });
+    this.unlinked = new UnlinkedSegments(environment, set, this.pipeline);
     this.#cleaner = new LogCleaner(this, this.#moves, environment, {
       closed: () => this.#closed || !this.isChecked || this.#policy.copy !== null,
       store: (changed, move) => this.#store(changed, move),
@@ -480,6 +483,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
     };
     const wasOffline = this.offline;
     this.pipeline.forgetMark();
+    // Ahead of the barrier, so that the journal keeps its records until then.
+    if (this.unlinked.exist) void this.unlinked.restoreAll();
     // What is moved from the barrier on is not in its list of segments.
     const segments = this.health.halted ? null : await this.pipeline.barrier(() => this.#moves.forget());
     return captureOf(

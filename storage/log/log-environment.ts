@@ -5,6 +5,7 @@ import type { Clock } from '../clock.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValue } from '../key-value.ts';
 import type { GroupId, LogPosition, Offset } from '../../raft/index.ts';
+import type { Warn } from '../open-store.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { SpaceAccount } from '../space-account.ts';
@@ -65,6 +66,7 @@ export interface LogEnvironment {
     ): Promise<boolean>;
     release(log: string, position: LogPosition): Promise<void>;
   };
+  readonly warn: Warn;
   /** Calls `log.pipeline.flush()` at the end of this turn. */
   touch(log: HostedLog): void;
   /** Calls `log.pipeline.flush()` some time later: the journal has what waits, and one write of a batch is as dear as one of ten. */

@@ -1,6 +1,7 @@
 /** The known holes of one log: finding them, and the readers that wait for them. */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import type { DiskError } from '../disk.ts';
 import type { Hole, OffsetRange } from '../log-integrity.ts';
 import type { LogFailed } from '../log/log-failed.ts';
 import type { LogPipeline } from '../log/log-pipeline.ts';
@@ -13,6 +14,7 @@ import type { Survey, SurveyOptions } from '../segment/segment-survey.ts';
 import { HOLE_MARK_REASON } from '../segment/segment.ts';
 import type { Segment } from '../segment/segment.ts';
 import { InTurn } from './in-turn.ts';
+import type { UnlinkedSegments } from './unlinked-segments.ts';
 
 /** After this many read errors in one segment that no survey confirms, the log fails. */
 const UNCONFIRMED_MAX = 8;
@@ -20,6 +22,7 @@ const UNCONFIRMED_MAX = 8;
 export interface HoledLog {
   readonly set: SegmentSet;
   readonly pipeline: LogPipeline;
+  readonly unlinked: UnlinkedSegments;
   readonly facts: LogFacts;
   readonly moving: Promise<void> | null;
   /** Null while the log is open and online. */
@@ -130,20 +133,29 @@ export class LogHoles {
     this.requireUsable();
   }
 
-  /** Updates the segment's holes. Null: it was truncated or removed meanwhile, and what `visit` saw is void. */
+  /** Updates the segment's holes. Null: it was truncated, removed or written back meanwhile, and what `visit` saw is void. */
   survey(segment: Segment, request: SurveyRequest): Promise<Survey | null> {
     const { cuts } = segment;
     return this.#surveys.run(async () => {
       await this.untilSteady();
       const { set, facts } = this.#log;
       const logCuts = this.cuts;
-      const isVoid = (): boolean => segment.removed || segment.cuts !== cuts || this.cuts !== logCuts;
+      const { restored } = this.#log.unlinked;
+      const isVoid = (): boolean =>
+        segment.removed || segment.cuts !== cuts || this.cuts !== logCuts || this.#log.unlinked.restored !== restored;
       if (isVoid()) return null;
       let survey = await surveySegment(set, segment, { ...request, terms: facts });
       if (request.checksCacheToo === true && survey.holes.length === 0)
         survey = await surveySegment(set, segment, { ...request, terms: this.#log.facts, isUncached: false });
       this.requireUsable();
       if (isVoid()) return null;
+      if (this.#log.unlinked.has(segment)) {
+        const failure = await this.#log.unlinked.restoreAll();
+        this.requireUsable();
+        if (isVoid()) return null;
+        // A hole would stop the reads that the handle still serves. Cached surveys follow a read that has failed already.
+        if (failure !== null && request.isUncached === true) throw failure;
+      }
       const before = segment.holes;
       segment.setHoles(survey);
       if (!sameRanges(before, segment.holes)) this.version += 1;
@@ -176,9 +188,12 @@ export class LogHoles {
 
   /** Runs `action` while nothing else writes the segment, and no handle of it is cached. It must not reject. */
   async withoutHandle(segment: Segment, action: () => Promise<void>): Promise<void> {
-    const { set, pipeline } = this.#log;
+    const { set, pipeline, unlinked } = this.#log;
+    let failure = null as DiskError | null;
     await pipeline.exclusively(async () => {
       if (segment.removed) return;
+      failure = unlinked.has(segment) ? await unlinked.restore(segment) : null;
+      if (failure !== null) return;
       // Only the open handle would report a failed write-back.
       await set.sync();
       set.ports.files.forget(segment.path);
@@ -187,6 +202,7 @@ export class LogHoles {
     });
     this.version += 1;
     this.requireUsable();
+    if (failure !== null) throw failure;
   }
 }
 

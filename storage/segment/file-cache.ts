@@ -24,6 +24,8 @@ export class OpenFile {
   /** Written since its last sync. */
   dirty = false;
   doomed = false;
+  /** It has lost its name, and stays open until its log has written it back. */
+  isKept = false;
   readonly #onIdle: (file: OpenFile) => void;
 
   constructor(file: DiskFile, onIdle: (file: OpenFile) => void) {
@@ -44,6 +46,7 @@ export class OpenFile {
 export class FileCache {
   readonly #disk: Disk;
   readonly #openMax: number;
+  readonly #onUnlinked: (path: string) => boolean;
   /** In order of use, least recent first. */
   readonly #open = new Map<string, OpenFile>();
   readonly #opening = new Map<string, Promise<OpenFile>>();
@@ -54,9 +57,11 @@ export class FileCache {
   #turns: number;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(disk: Disk, openMax: number) {
+  /** @param onUnlinked called before a file without a name is evicted; true keeps it open until {@link forget} */
+  constructor(disk: Disk, openMax: number, onUnlinked: (path: string) => boolean = () => false) {
     assert(openMax >= 1, 'at least one file must be allowed to be open');
     this.#disk = disk;
+    this.#onUnlinked = onUnlinked;
     this.#openMax = openMax;
     this.#turns = Math.min(READS_MAX, Math.ceil(openMax / 2));
   }
@@ -84,6 +89,15 @@ export class FileCache {
   /** False once the file is closed, or about to be. */
   has(open: OpenFile): boolean {
     return this.#open.get(open.file.path) === open;
+  }
+
+  isOpen(path: string): boolean {
+    return this.#open.has(path);
+  }
+
+  /** Whether a file is open that `path` no longer leads to. */
+  isUnlinked(path: string): boolean {
+    return this.#open.get(path)?.file.isUnlinked?.() === true;
   }
 
   /** The file when it is open already; null otherwise. Counts as a use: release it. */
@@ -187,6 +201,8 @@ export class FileCache {
     for (const [path, file] of this.#open) {
       if (this.#open.size <= openMax) return;
       if (file.users > 0) continue;
+      file.isKept ||= this.isUnlinked(path) && this.#onUnlinked(path);
+      if (file.isKept) continue;
       this.#open.delete(path);
       if (file.dirty) this.#syncAndClose(path, file);
       else this.#close(file);

@@ -26,6 +26,7 @@ export class FileWindow {
   readonly #buffers: BufferPool;
   readonly #isUncached: boolean;
   #file: DiskFile | null = null;
+  #isBorrowed = false;
   #whyShort = 'the file is truncated';
   #buffer: Buffer = Buffer.alloc(0);
   #from = 0;
@@ -51,6 +52,15 @@ export class FileWindow {
     return window;
   }
 
+  /** Reads through a handle that stays the caller's. */
+  static over({ buffers }: WindowPorts, file: DiskFile, size: number): FileWindow {
+    const window = new FileWindow(buffers, false);
+    window.#file = file;
+    window.#isBorrowed = true;
+    window.size = size;
+    return window;
+  }
+
   /** Runs `work`, and closes the file. */
   async use<T>(work: (window: FileWindow) => Promise<T>): Promise<T> {
     try {
@@ -65,7 +75,7 @@ export class FileWindow {
     this.#file = null;
     this.#buffers.give(this.#buffer);
     this.#buffer = Buffer.alloc(0);
-    await file?.close();
+    if (!this.#isBorrowed) await file?.close();
   }
 
   async read(position: number, length: number): Promise<Buffer | string> {

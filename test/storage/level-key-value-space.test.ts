@@ -4,6 +4,7 @@ import { Level } from 'level';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { millis, seededRandom } from '../../raft/index.ts';
 import { NodeClock } from '../../src/platform/runtime/index.ts';
+import { MetaEntries } from '../../storage/data/meta-entries.ts';
 import { MetaStore } from '../../storage/data/meta-store.ts';
 import type { OpenedKeyValue } from '../../storage/index.ts';
 import { LevelKeyValueOpener } from '../../storage/level-key-value.ts';
@@ -98,10 +99,11 @@ test('a failed check fails one write, and later checks run', async () => {
   await expect.poll(() => checks, PATIENT).toHaveBeenCalledTimes(2);
 });
 
-test('the store of a data directory is reopened while reads wait and other openers are refused', async () => {
+test('the store of a data directory is reopened while reads go on and other openers are refused', async () => {
   const { store, directory, bytes } = await reopened(() => Promise.resolve());
-  const checksums = { seal: (batch) => batch, matches: () => true };
-  const meta = new MetaStore({ checksums, onDurable: () => {}, fatal: expect.unreachable }, store);
+  const entries = new MetaEntries();
+  await entries.load(store);
+  const meta = new MetaStore({ entries, onDurable: () => {}, fatal: expect.unreachable }, store);
   const change = (): Promise<void> => meta.apply([{ kind: 'delete', key: 'a' }], { sync: true });
   truncateSync(`${directory}/LOG`, 17 * MIB);
   await change();

@@ -17,7 +17,7 @@ function resultTable({ checkedBytes, checkedReplicas, damaged, mismatches, unche
       each.topic,
       each.partition,
       each.node,
-      offsetsText(each),
+      each.endOffset === 0 ? 'key-value store' : offsetsText(each),
       each.repaired ? 'repaired' : 'damaged',
     ]),
     ...mismatches.map((each) => [each.topic, each.partition, each.nodes, offsetsText(each), 'valid copies differ']),

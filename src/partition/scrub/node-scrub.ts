@@ -69,6 +69,7 @@ export function nodeScrubber(node: ScrubbedNode): Scrubber {
     groups: () => allGroups(node.image()).filter((group) => groupNodes(node.image(), group).includes(config.node)),
     nodes: (group) => groupNodes(node.image(), group),
     snapshots: (group) => (group === METADATA_GROUP ? snapshots : null),
+    store: (group) => (group === METADATA_GROUP ? store : null),
     replica(group) {
       if (group === METADATA_GROUP) return node.metadata?.replica ?? 'the node is starting';
       const partition = node.hosting.partition(...partitionOf(group));

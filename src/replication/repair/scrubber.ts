@@ -172,7 +172,8 @@ export class Scrubber {
     const isDone =
       !this.#isHosted(group) ||
       ((await this.#scrubLog(entry, silent)) &&
-        !('offline' in (await this.#service.checkSnapshot(group, (bytes) => this.#pace(bytes)))));
+        !('offline' in (await this.#service.checkSnapshot(group, (bytes) => this.#pace(bytes)))) &&
+        (await this.#service.checkStore(group)) === null);
     if (this.#stage !== 'running') return false;
     if (isDone) this.#state.unfinished = this.#state.unfinished.filter((each) => each !== entry);
     return this.#pace(GROUP_BYTES);

@@ -1,8 +1,8 @@
 /** Reads this node's replicas for a `Verification`, and keeps track of the damage in their logs and snapshots. */
-import { offset, termBefore } from '../../../raft/index.ts';
+import { METADATA_GROUP, offset, termBefore } from '../../../raft/index.ts';
 import type { GroupId, SnapshotMeta } from '../../../raft/index.ts';
 import { covers, describeFailure, failureOf } from '../../../storage/index.ts';
-import type { OffsetRange, SnapshotPace, SnapshotStore } from '../../../storage/index.ts';
+import type { OffsetRange, SnapshotPace, SnapshotStore, Store } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Replica } from '../replica/index.ts';
 import type { Rpc } from '../rpc/index.ts';
@@ -23,6 +23,8 @@ export interface VerifyServicePorts {
   /** The group's replica on this node, or why it cannot be read. */
   readonly replica: (group: GroupId) => Replica | string;
   readonly snapshots: (group: GroupId) => GroupSnapshots | null;
+  /** The data directory, for the one group with which its other files are checked. */
+  readonly store: (group: GroupId) => Pick<Store, 'verify'> | null;
 }
 
 export interface GroupRange extends OffsetRange {
@@ -68,6 +70,8 @@ export class VerifyService {
       const remaining = request.repair
         ? await this.repair(group)
         : { holes: this.#holes(group), unasked: [], error: null };
+      const store = await this.checkStore(group);
+      if (store !== null) return store;
       // A replica that has gone offline lists no holes.
       return this.#using(group, async () => ({ ...remaining, ...this.#since(request, read.bytes) }));
     });
@@ -85,8 +89,7 @@ export class VerifyService {
   onHoles(group: GroupId): void {
     const [before, holes] = [this.#known.get(group) ?? [], this.#holes(group)];
     const fresh = holes.filter((hole) => !before.some((old) => covers(old, hole)));
-    for (const hole of fresh) this.#found.push({ group, ...hole, count: (this.#foundCount += 1) });
-    this.#found.splice(0, this.#found.length - RANGES_MAX);
+    this.#noteFound(group, fresh);
     if (holes.length > 0) this.#known.set(group, holes);
     else if (!this.#known.delete(group)) return;
     this.#onDamage();
@@ -108,6 +111,14 @@ export class VerifyService {
     });
   }
 
+  /** Null: the key-value store is intact now. On a broker, its repair is reported as an empty range of the metadata log. */
+  async checkStore(group: GroupId): Promise<Offline | null> {
+    const result = await this.#ports.store(group)?.verify();
+    if (result?.kind === 'repaired' && group === METADATA_GROUP)
+      this.#noteFound(group, [{ base: offset(0), end: offset(0) }]);
+    return result?.kind === 'failed' ? { offline: result.reason } : null;
+  }
+
   /** One attempt: from the other replicas, and failing that by a new snapshot. */
   async repair(group: GroupId): Promise<Remaining> {
     if (this.#holes(group).length === 0) return { holes: [], unasked: [], error: null };
@@ -118,6 +129,11 @@ export class VerifyService {
       if (this.#holes(group).length === 0) this.onHoles(group);
     }
     return { holes: this.#holes(group), unasked, error };
+  }
+
+  #noteFound(group: GroupId, ranges: readonly OffsetRange[]): void {
+    for (const range of ranges) this.#found.push({ group, ...range, count: (this.#foundCount += 1) });
+    this.#found.splice(0, this.#found.length - RANGES_MAX);
   }
 
   #holes(group: GroupId): readonly OffsetRange[] {

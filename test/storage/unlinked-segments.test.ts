@@ -1,0 +1,75 @@
+/** A segment that loses its name under a running node is written back from the open file. */
+import { expect, it } from 'vitest';
+import { removeAtRest, removeTreeAtRest } from '../../chaos/sim/index.ts';
+import { makeBatch, OTHER, StoreRig } from './store-rig.ts';
+
+const DIRECTORY = '/data/logs/topic-a-0';
+const SEGMENT = `${DIRECTORY}/${'0'.repeat(20)}.log`;
+const BATCHES = Array.from({ length: 9 }, (_, base) => makeBatch(base, 1));
+
+async function running(limits = {}) {
+  const rig = new StoreRig('unlinked');
+  const store = await rig.tryOpen({ openFilesMax: 1, ...limits }, { isRepairable: () => true });
+  await rig.run(store.setFeatureLevel(5));
+  const log = await rig.openLog(store);
+  await rig.persist(log, { append: BATCHES.slice(0, 6) });
+  await rig.run(store.checkpoint());
+  return { rig, store, log, disk: rig.machine.disk };
+}
+
+async function expectKept(rig: StoreRig, end: number) {
+  rig.powerLoss('lose-all');
+  expect(await rig.readAll(await rig.openLog(await rig.open()))).toEqual(BATCHES.slice(0, end));
+}
+
+const verify = ({ rig, log }) => rig.run(log.integrity.verify({ base: 0, end: log.logEnd }, Infinity));
+const LOSSES = {
+  deleted: ({ disk }) => removeAtRest(disk, SEGMENT),
+  'deleted with its directory': ({ disk }) => removeTreeAtRest(disk, DIRECTORY),
+  replaced: ({ disk }) => disk.find(DIRECTORY).damage(SEGMENT.slice(DIRECTORY.length + 1), disk.newFile()),
+};
+const OCCASIONS = {
+  checkpoint: async ({ rig, store, log }) => {
+    await rig.persist(log, { append: BATCHES.slice(6) });
+    await rig.run(store.checkpoint());
+  },
+  verification: verify,
+  stop: ({ rig, store }) => rig.run(store.close()),
+  'closing of the log': ({ rig, store, log }) => rig.run(store.closeLog(log.group)),
+  eviction: async ({ rig, store }) => {
+    await rig.persist(await rig.openLog(store, {}, OTHER), { append: BATCHES });
+    await rig.world.runFor(1000);
+  },
+};
+
+it.each(Object.keys(LOSSES).flatMap((loss) => Object.keys(OCCASIONS).map((occasion) => [loss, occasion])))(
+  'a segment that was %s is back after the next %s',
+  async (loss, occasion) => {
+    const node = await running();
+    LOSSES[loss](node);
+    await OCCASIONS[occasion](node);
+    expect(node.log.integrity.holes).toEqual([]);
+    await expectKept(node.rig, node.log.logEnd);
+  },
+);
+
+it('without space, the open file is still read, and new records go to a file with a name', async () => {
+  const node = await running({ freeBytesMin: 1000 });
+  const { rig, log, disk } = node;
+  LOSSES.deleted(node);
+  disk.capacityBytes = disk.usedBytes() + 1100;
+  await expect(verify(node)).rejects.toThrow('bytes are free');
+  expect(await rig.readAll(log)).toEqual(BATCHES.slice(0, 6));
+  expect(log.closedSegmentEnds()).toEqual([6]);
+  disk.capacityBytes = Infinity;
+  await OCCASIONS.checkpoint(node);
+  await expectKept(rig, 9);
+});
+
+it('a checkpoint leaves a deleted journal file', async () => {
+  const { rig, store, log, disk } = await running();
+  removeAtRest(disk, '/data/journal/00000001.journal');
+  await rig.run(store.checkpoint());
+  await rig.persist(log, { append: BATCHES.slice(6) });
+  await expectKept(rig, 9);
+});
