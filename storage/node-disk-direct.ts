@@ -7,7 +7,7 @@
  * The caller writes the head and the rest through the page cache. So a direct write never touches a block that holds older bytes,
  * and the file gets no padding. It is durable only after `fdatasync`, like any other write.
  */
-import { closeSync, constants, openSync, read, statfsSync, write } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, read, statfsSync, write } from 'node:fs';
 import { present } from '../raft/index.ts';
 
 declare const WebAssembly: {
@@ -18,6 +18,7 @@ export const DIRECT_BLOCK_BYTES = 4096;
 /** Below this, two more requests to the disk cost more than the page cache. */
 export const DIRECT_BYTES_MIN = 256 * 1024;
 
+const IS_LINUX = process.platform === 'linux';
 const WASM_PAGE_BYTES = 64 * 1024;
 const STAGE_BYTES = 2 << 20;
 /** As many as the thread pool runs at once. */
@@ -31,15 +32,17 @@ export const DIRECT_FILE_SYSTEMS = [0xef53, 0x5846_5342];
 
 /** One per disk. */
 export class DirectIo {
-  #isAvailable = process.platform === 'linux';
+  /** By device number. Reads need no coherent writes: the kernel writes dirty pages back before a direct read. */
+  readonly #support = new Map<number, 'all' | 'reads' | 'none'>();
   /** The aligned buffers that are not in use. */
   #stages: Uint8Array[] | null = null;
   #readStage: Uint8Array = new Uint8Array(0);
   /** Reads take turns, which bounds their memory and leaves the thread pool to writes. */
   #lastRead: Promise<unknown> = Promise.resolve();
 
-  get isAvailable(): boolean {
-    return this.#isAvailable;
+  /** False once the file's device is known to take no direct writes. */
+  mayWrite(descriptor: number): boolean {
+    return IS_LINUX && (this.#support.get(deviceOf(descriptor)) ?? 'all') === 'all';
   }
 
   /**
@@ -57,7 +60,7 @@ export class DirectIo {
           if (error === null) return resolve(written);
           if (error.code !== 'EINVAL') return reject(error);
           // The device has larger blocks.
-          this.#isAvailable = false;
+          this.#support.set(deviceOf(direct), 'none');
           resolve(0);
         });
       });
@@ -77,16 +80,19 @@ export class DirectIo {
 
   /** Opens the file again, for direct I/O. Null: use the page cache. */
   open(descriptor: number, access: number): number | null {
-    if (!this.#isAvailable) return null;
+    if (!IS_LINUX) return null;
     const path = descriptorPath(descriptor);
+    const device = deviceOf(descriptor);
     try {
-      if (this.#stages === null) this.#isAvailable = DIRECT_FILE_SYSTEMS.includes(statfsSync(path).type);
-      if (!this.#isAvailable) return null;
+      const support =
+        this.#support.get(device) ?? (DIRECT_FILE_SYSTEMS.includes(statfsSync(path).type) ? 'all' : 'reads');
+      this.#support.set(device, support);
+      if (support === 'none' || (support === 'reads' && access !== constants.O_RDONLY)) return null;
       if (this.#stages === null) this.#allocate();
       return openSync(path, access | constants.O_DIRECT);
     } catch (error) {
       // No WebAssembly, no /proc, or a file system without O_DIRECT. The buffered call reports any fault of the disk.
-      if (!TRANSIENT_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) this.#isAvailable = false;
+      if (!TRANSIENT_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) this.#support.set(device, 'none');
       return null;
     }
   }
@@ -98,6 +104,15 @@ export class DirectIo {
       (_, index) => new Uint8Array(buffer, index * STAGE_BYTES, STAGE_BYTES),
     );
     this.#readStage = new Uint8Array(buffer, STAGES * STAGE_BYTES, READ_STAGE_BYTES);
+  }
+}
+
+/** -1 if the descriptor is unusable, which the read or write then reports. */
+function deviceOf(descriptor: number): number {
+  try {
+    return fstatSync(descriptor).dev;
+  } catch {
+    return -1;
   }
 }
 

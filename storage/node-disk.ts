@@ -117,7 +117,7 @@ export class NodeDiskFile implements DiskFile {
     let length = 0;
     for (const buffer of buffers) length += buffer.length;
     if (length === 0) return undefined;
-    if (isUncached && length >= DIRECT_BYTES_MIN && this.#direct.isAvailable)
+    if (isUncached && length >= DIRECT_BYTES_MIN && this.#direct.mayWrite(this.#descriptor))
       return this.#writeDirectly(buffers, position, length);
     if (length > WRITE_NOW_MAX) return this.#writeLater(buffers, position, length);
     try {

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import type * as Ffi from 'ffi-rs';
 
 const LIBC = 'libc.so.6';
-/** The package's entry adds this tag. Its addon does not export it. */
+/** The addon's `FFITypeTag.Array`, which the package's entry would add to each array type. */
 const ARRAY_TAG = 997;
 
 /** A number is passed in 64 bits, and a buffer as a pointer to its bytes. */

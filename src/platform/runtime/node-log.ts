@@ -65,7 +65,7 @@ class Lines {
       levels: severity,
       level: 'debug',
       format: format.printf((info) => String(info.message)),
-      transports: [new transports.Stream({ stream: this.#stream })],
+      transports: [new transports.Stream({ stream: this.#stream, eol: '\n' })],
     });
     // winston buffers lines until its internal pipe starts to flow, which takes a turn of the event loop.
     await new Promise((resolve) => setImmediate(resolve));
