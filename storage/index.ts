@@ -70,3 +70,4 @@ export { LATENCY_BOUNDS_MS, LatencyHistogram } from './latency-histogram.ts';
 export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.ts';
 export { batchesOf } from './batches-of.ts';
 export type { FilePages, FileRegion, RegionLoss, Sendable, SocketSink } from './zero-copy.ts';
+export { DamagedDirectory } from './salvage/damaged-directory.ts';

@@ -21,6 +21,7 @@ export async function scan(
   return true;
 }
 
+/** Whether the store has these entries and no others. */
 export async function holdsExactly(store: KeyValueReader, entries: KeyValueEntries): Promise<boolean> {
   let count = 0;
   const isEqual = await scan(store, (key, value) => {

@@ -6,7 +6,7 @@
  */
 import type { Disk } from './disk.ts';
 import { KeyValueError } from './key-value.ts';
-import type { KeyValueEntries, KeyValueOpener } from './key-value.ts';
+import type { KeyValue, KeyValueEntries, KeyValueOpener } from './key-value.ts';
 import { holdsExactly } from './key-value-scan.ts';
 import { checkTables } from './level-tables.ts';
 
@@ -40,9 +40,15 @@ export async function replaceFiles(
 /** The second open moves the entries from the write-ahead file into a table. */
 async function fill(opener: KeyValueOpener, path: string, entries: KeyValueEntries): Promise<void> {
   const puts = Array.from(entries, ([key, value]) => ({ kind: 'put', key, value }) as const);
-  const written = await opener.openKeyValue(path);
-  await written.apply(puts, { sync: true }).finally(() => written.close());
-  const reopened = await opener.openKeyValue(path);
-  if (!(await holdsExactly(reopened, entries).finally(() => reopened.close())))
+  const opened = async <T>(work: (store: KeyValue) => Promise<T>): Promise<T> => {
+    const store = await opener.openKeyValue(path);
+    try {
+      return await work(store);
+    } finally {
+      await store.close();
+    }
+  };
+  await opened((store) => store.apply(puts, { sync: true }));
+  if (!(await opened((store) => holdsExactly(store, entries))))
     throw new KeyValueError('io', path, 'the new store does not read back as it was written');
 }

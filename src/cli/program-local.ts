@@ -1,6 +1,7 @@
 /** The commands of this machine: up, down, node, and the tools that need no cluster (wire, log, chaos). */
 import { Command } from 'commander';
 import type { RecoverOptions } from './commands/cluster-recover.ts';
+import type { SalvageOptions } from './commands/cluster-salvage.ts';
 import type { LocalNodeOptions } from './commands/local-nodes.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { LOCAL_NODES_MAX } from './local-cluster.ts';
@@ -198,6 +199,19 @@ export function recoverCommand(): Command {
     .option('--accept-loss', 'rebuild the quorum; without it, only show what may be lost')
     .action(async (flags: RecoverOptions) => {
       const failure = await (await import('./commands/tools.ts')).clusterRecover(flags);
+      if (failure !== null) throw new CliError(failure.exitCode, failure.message, failure.next);
+    });
+}
+
+export function salvageCommand(): Command {
+  return withOutput(new Command('salvage').description('build a new data directory from a damaged one (offline)'))
+    .requiredOption('--data-dir <directory>', 'data directory of a stopped node; it is only read')
+    .requiredOption('--node <id>', 'id of that node', wholeNumber('--node', 0, 2 ** 31 - 1))
+    .option('--to <directory>', 'directory to create (default: the old name with .salvaged)')
+    .option('--new-quorum', 'make it the only voter; use it on one node, and only if no node can start')
+    .option('--metadata-from <dirs...>', 'with --new-quorum: data directories of other nodes, to complete the metadata')
+    .action(async (flags: SalvageOptions) => {
+      const failure = await (await import('./commands/tools.ts')).clusterSalvage(flags);
       if (failure !== null) throw new CliError(failure.exitCode, failure.message, failure.next);
     });
 }

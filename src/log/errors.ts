@@ -70,7 +70,8 @@ export function failureError(failure: LogFailure): LogError {
 }
 
 export function damagedError(what: string): LogError {
-  const next = 'if this persists, move the directory away and open an empty one, which is filled from the other voters';
+  const next =
+    'if this persists while a majority of the voters runs, move the directory away and open an empty one; otherwise keep it';
   return new LogError('damaged', `stored data is damaged: ${what}; ${next}`);
 }
 

@@ -17,3 +17,5 @@ export type {
   NodeLaunch,
 } from './fault-plugin.ts';
 export type { NodeReport } from './node-report.ts';
+export { salvageMachine } from './salvage/salvage-machine.ts';
+export type { SalvageReport } from './salvage/salvage-machine.ts';

@@ -48,7 +48,7 @@ import { listenRefusal } from './listen-refusal.ts';
 import { CONFIG, DATA, refuse, report, shutdownOnSignals, USAGE } from './node-process.ts';
 import { realPorts } from './real-ports.ts';
 import type { RealPorts } from './real-ports.ts';
-import { startNode } from './start-node.ts';
+import { DAMAGE_ADVICE, startNode } from './start-node.ts';
 import type { RunningNode } from './start-node.ts';
 import { tellOtherVoters, tellWaiting } from './tell-voters.ts';
 import { WORKER_FLAG } from './workers/messages.ts';
@@ -354,10 +354,7 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
     if (end.kind === 'claimed') refuse(DATA, end.message, end.next, real);
     const message =
       end.kind === 'damaged' ? `damaged data: ${end.reason}` : `another process has registered as node ${config.node}`;
-    const next =
-      end.kind === 'damaged'
-        ? 'move the data directory away and start with an empty one: the node copies everything from its peers'
-        : 'give each node its own node.id';
+    const next = end.kind === 'damaged' ? DAMAGE_ADVICE : 'give each node its own node.id';
     refuse(end.kind === 'damaged' ? DATA : CONFIG, message, next, real);
   });
   await watchVoters(running, config, real.ports.log);

@@ -23,7 +23,7 @@ import { METADATA_LOG } from './node-groups.ts';
 import { openDataDirectory } from './start-node.ts';
 import type { StartRefused } from './start-node.ts';
 
-const TERM_JUMP = 100_000;
+export const TERM_JUMP = 100_000;
 const PROBE_TIMEOUT = millis(2000);
 
 export interface RecoveryRequest {
@@ -122,7 +122,7 @@ async function recoverStore(
   return { applied: request.apply, lostNodes: lostNodes.sort((left, right) => left - right), quorums, atRisk };
 }
 
-function refused(message: string, next: string): StartRefused {
+export function refused(message: string, next: string): StartRefused {
   return { kind: 'refused', exitCode: 65, message, next };
 }
 
@@ -156,7 +156,7 @@ async function runningLostNode(
   );
 }
 
-function isListening({ network, clock }: Ports, { host, port }: Endpoint): Promise<boolean> {
+export function isListening({ network, clock }: Ports, { host, port }: Endpoint): Promise<boolean> {
   return new Promise((resolve) => {
     const settle = (listening: boolean): void => {
       timer.cancel();

@@ -42,6 +42,10 @@ export interface RunningNode {
 
 export type StartResult = { readonly kind: 'running'; readonly running: RunningNode } | StartRefused;
 
+export const DAMAGE_ADVICE =
+  'keep the data directory: `flotilla cluster salvage` builds a new one from its intact records. ' +
+  'Start with an empty one only while a majority of the voters runs and other nodes have all partitions; see docs/operate/durability.md';
+
 /** Journal and checkpoint limits relate: a checkpoint needs room to run while appends go on. */
 const TAIL_SHARE = 4;
 const TAIL_RETAINED_BYTES = 4 << 20;
@@ -89,8 +93,12 @@ function storeOptions(config: NodeConfig, ports: Ports): StoreOptions {
 }
 
 /** Locks and recovers the data directory. */
-export async function openDataDirectory(config: NodeConfig, ports: Ports): Promise<Store | StartRefused> {
-  const opened = await openStore(storeOptions(config, ports));
+export async function openDataDirectory(
+  config: NodeConfig,
+  ports: Ports,
+  isRepairable: () => boolean = () => false,
+): Promise<Store | StartRefused> {
+  const opened = await openStore({ ...storeOptions(config, ports), isRepairable });
   return 'kind' in opened ? refusalOf(opened) : opened;
 }
 
@@ -202,20 +210,19 @@ function refusalOf(refusal: StoreRefusal): StartRefused {
       return refused(
         65,
         `${refusal.path} has format ${refusal.found}; this version reads format ${refusal.supported}`,
-        'run the version of flotilla that wrote it, or begin with an empty data.dir and let the node copy everything from its peers',
+        'run the version of flotilla that wrote it',
       );
     case 'not-a-data-directory':
       return refused(
         78,
         `${refusal.path} is not a data directory of flotilla: ${refusal.reason}`,
-        'name an empty or missing directory as data.dir',
+        'name an empty or missing directory as data.dir; if this one has lost its meta/, see `flotilla cluster salvage --help`',
       );
     case 'damaged':
       return refused(
         65,
         `${refusal.path}${refusal.position === null ? '' : ` at byte ${refusal.position}`} is damaged: ${refusal.reason}`,
-        'move the data directory away and start with an empty one: the node copies everything from its peers. ' +
-          'Without peers, restore a backup or see docs/operate/durability.md',
+        DAMAGE_ADVICE,
       );
     case 'disk':
       return refused(

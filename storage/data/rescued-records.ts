@@ -26,7 +26,7 @@ import { journalPath } from './data-directory.ts';
 const NAME = 'rescued.journal';
 const PREFIX = 'rescued-';
 /** The file is read by nobody who does not know what it is. */
-const SALT = 0;
+export const SALT = 0;
 /** Two buffers each. */
 const RECORDS_PER_WRITE = 256;
 

@@ -41,7 +41,8 @@ export async function readSequences(disk: Disk, path: string): Promise<DurableSe
   }
 }
 
-function decode(bytes: Buffer): DurableSequences | null {
+/** Null when the bytes are damaged. */
+export function decode(bytes: Buffer): DurableSequences | null {
   if (bytes.length < FILE_BYTES || bytes.readUInt32BE(0) !== MAGIC) return null;
   if (checksum(bytes.subarray(0, CRC_AT)) !== bytes.readUInt32BE(CRC_AT)) return null;
   return {

@@ -157,7 +157,11 @@ export function compareGenerations(left: Generation, right: Generation): number 
 }
 
 /** Every valid record, including those after the first bad byte, whose position is stored in `validBytes`. */
-function* allRecords(file: JournalFileBytes, salt: number, validBytes: Map<string, number>): Generator<PlacedRecord> {
+export function* allRecords(
+  file: JournalFileBytes,
+  salt: number,
+  validBytes: Map<string, number>,
+): Generator<PlacedRecord> {
   let end = JOURNAL_HEADER_BYTES;
   for (const placed of leadingRecords(file, salt)) {
     end += placed.record.length;

@@ -67,9 +67,14 @@ describe('the command line', () => {
       expect(leaf.description(), `${group} ${leaf.name()}`).not.toBe('');
       if (
         !local.includes(group) &&
-        !['config describe', 'cluster recover', 'backup list', 'backup verify', 'backup prune'].includes(
-          `${group} ${leaf.name()}`,
-        )
+        ![
+          'config describe',
+          'cluster recover',
+          'cluster salvage',
+          'backup list',
+          'backup verify',
+          'backup prune',
+        ].includes(`${group} ${leaf.name()}`)
       ) {
         expect(options, `${group} ${leaf.name()}`).toEqual(
           expect.arrayContaining(['--bootstrap', '--output', '--timeout']),

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeId } from '../../../raft/index.ts';
 import { nodeConfig, readSettings, workerDirectory, workerNodeId } from '../../config/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
 import { existingWorkers, recoverMachine } from '../../node/index.ts';
 import type { RecoveryReport } from '../../node/index.ts';
 import { realPorts } from '../../node/real-ports.ts';
@@ -25,24 +26,25 @@ const RISKS = {
   'unreadable-here': 'the log on this node is missing or damaged',
 } as const;
 
+export function offlineConfig(node: number, directory: string): NodeConfig | CliError {
+  const read = readSettings({ file: null, environment: {}, flags: [`node.id=${node}`, `data.dir=${directory}`] });
+  const made = read.kind === 'invalid' ? read : nodeConfig(read);
+  return made.kind === 'invalid' ? new CliError(EXIT.usage, made.problems.join('; ')) : made.config;
+}
+
 /** Returns its failure: this runs in the tools bundle, whose `CliError` is another class than the program's. */
 export async function clusterRecover(options: RecoverOptions): Promise<CliError | null> {
   const directory = absolutePath(options.dataDir);
   if (!existsSync(join(directory, 'meta')))
     return new CliError(EXIT.data, `${directory} is not a data directory`, 'pass the data.dir of a surviving node');
-  const read = readSettings({
-    file: null,
-    environment: {},
-    flags: [`node.id=${options.node}`, `data.dir=${directory}`],
-  });
-  const made = read.kind === 'invalid' ? read : nodeConfig(read);
-  if (made.kind === 'invalid') return new CliError(EXIT.usage, made.problems.join('; '));
+  const config = offlineConfig(options.node, directory);
+  if (config instanceof CliError) return config;
   const { ports } = realPorts({ level: 'warn', format: 'human' });
   const survivors = [...new Set(options.survivors)].sort((left, right) => left - right).map((node) => nodeId(node));
   const workers = await existingWorkers(ports.disk, directory);
   if ('kind' in workers) return new CliError(workers.exitCode, workers.message, workers.next);
   const configs = [0, ...workers].map((worker) => ({
-    ...made.config,
+    ...config,
     node: workerNodeId(options.node, worker),
     dataDirectory: workerDirectory(directory, worker),
   }));

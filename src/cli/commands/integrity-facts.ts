@@ -7,7 +7,7 @@ const RANGES_SHOWN = 10;
 
 type Fact = readonly [string, string];
 
-export function offsetsText({ firstOffset, endOffset }: NamedRange): string {
+export function offsetsText({ firstOffset, endOffset }: Pick<NamedRange, 'firstOffset' | 'endOffset'>): string {
   return `${firstOffset} to ${endOffset - 1}`;
 }
 

@@ -1,0 +1,77 @@
+/** `flotilla cluster salvage`: builds a new data directory from the segments of a damaged one, offline. */
+import { salvageMachine } from '../../node/index.ts';
+import type { SalvageReport } from '../../node/index.ts';
+import { realPorts } from '../../node/real-ports.ts';
+import { absolutePath } from '../../platform/runtime/index.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+import { asTyped, render, table } from '../output.ts';
+import type { Format } from '../output.ts';
+import { offlineConfig } from './cluster-recover.ts';
+import { offsetsText } from './integrity-facts.ts';
+
+const METADATA_SOURCES_MAX = 8;
+
+export interface SalvageOptions {
+  readonly dataDir: string;
+  readonly node: number;
+  readonly to?: string;
+  readonly newQuorum?: boolean;
+  readonly metadataFrom?: readonly string[];
+  readonly output: Format;
+}
+
+/** Returns its failure, as `clusterRecover` does. */
+export async function clusterSalvage(options: SalvageOptions): Promise<CliError | null> {
+  const { newQuorum = false, metadataFrom = [] } = options;
+  if (metadataFrom.length > (newQuorum ? METADATA_SOURCES_MAX : 0))
+    return new CliError(
+      EXIT.usage,
+      `--metadata-from needs --new-quorum, and takes at most ${METADATA_SOURCES_MAX} directories`,
+    );
+  const config = offlineConfig(options.node, absolutePath(options.dataDir));
+  if (config instanceof CliError) return config;
+  const { ports } = realPorts({ level: 'warn', format: 'human' });
+  const to = absolutePath(options.to ?? `${config.dataDirectory}.salvaged`);
+  const result = await salvageMachine(config, ports, {
+    to,
+    newQuorum,
+    metadataFrom: metadataFrom.map((path) => absolutePath(path)),
+  });
+  if ('kind' in result) return new CliError(result.exitCode, result.message, result.next);
+  process.stdout.write(await render({ value: result, table: () => asTyped(reportText(result)) }, options.output));
+  return null;
+}
+
+function metadataText({ metadata, newQuorum }: SalvageReport): string {
+  const { end, term, missing, skippedRecords, skippedBytes, recreatedTopics } = metadata;
+  const lines = [
+    `metadata: ends at offset ${end} in term ${term}; missing offsets: ${missing.map(offsetsText).join(', ') || 'none'}; ` +
+      `skipped: ${skippedRecords} records, ${skippedBytes} bytes`,
+    newQuorum
+      ? 'Missing and later metadata changes are lost: check users, ACLs and topic configs.'
+      : 'It was not copied. The node needs a running quorum; if no node can start, use --new-quorum on one.',
+  ];
+  if (recreatedTopics.length > 0)
+    lines.push(`Recreated without their configs, with unlimited retention: ${recreatedTopics.join(', ')}`);
+  return lines.join('\n');
+}
+
+function reportText(report: SalvageReport): string {
+  const rows = report.logs.map((log) => [
+    `${log.topic}-${log.partition}`,
+    log.logStart,
+    log.logEnd,
+    log.holes.map(offsetsText).join(', ') || '-',
+    log.skippedBytes,
+  ]);
+  return [
+    table(['partition', 'log start', 'log end', 'missing offsets', 'skipped bytes'], rows, {
+      wrap: ['missing offsets'],
+    }),
+    metadataText(report),
+    'Unknown: whether records followed these log ends, which of the last ones were committed,\n' +
+      'and which of the first ones had been deleted.',
+    `Wrote ${report.directory}. Use it as data.dir, and keep the old directory.\n` +
+      'When all nodes run, use `flotilla cluster elect --unclean` for partitions without a leader.',
+  ].join('\n\n');
+}

@@ -1,0 +1,78 @@
+/** Copies the partitions of a damaged data directory into a new store. */
+import { term } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import { isHoleMark } from '../../../storage/batch/index.ts';
+import { DiskError, lastingFailure, PLAIN_LOG } from '../../../storage/index.ts';
+import type { DamagedDirectory, LogChange, ReplicaLog, Store, StoredBatch } from '../../../storage/index.ts';
+import { partitionGroup } from '../../partition/index.ts';
+import { controlOf } from '../../replication/replica/index.ts';
+
+const STEP_BYTES = 4 << 20;
+const NO_CHANGE: LogChange = {
+  hardState: null,
+  truncateTo: null,
+  reset: null,
+  openTerms: [],
+  append: [],
+  logStart: null,
+};
+
+export interface LogName {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+export interface MissingRange {
+  readonly firstOffset: number;
+  readonly endOffset: number;
+}
+
+export interface SalvagedLog extends LogName {
+  readonly node: NodeId;
+  readonly logStart: number;
+  readonly logEnd: number;
+  readonly lastTerm: number;
+  readonly holes: readonly MissingRange[];
+  /** Of its segments, which held no usable batch. */
+  readonly skippedBytes: number;
+}
+
+export async function logNames(source: DamagedDirectory): Promise<readonly LogName[]> {
+  return (await source.names()).flatMap((name) => {
+    const [, topic, index, topicId] = /^(.+)-(0|[1-9]\d{0,4})\.([\w-]{22})$/.exec(name) ?? [];
+    return topic === undefined || topicId === undefined ? [] : { topic, topicId, partition: Number(index) };
+  });
+}
+
+/** Never resolves if the log fails. */
+function persist(log: ReplicaLog, change: Partial<LogChange>): Promise<void> {
+  return new Promise((done) => log.persist({ ...NO_CHANGE, ...change }, done));
+}
+
+export async function copyLog(source: DamagedDirectory, store: Store, name: LogName): Promise<SalvagedLog> {
+  const [group, directory] = [
+    partitionGroup(name.topicId, name.partition),
+    `${name.topic}-${name.partition}.${name.topicId}`,
+  ];
+  const log = await store.openLog(group, directory, { ...PLAIN_LOG, flush: 'always' });
+  const failure = lastingFailure(log);
+  if (failure !== null) throw new DiskError('io', failure.path, failure.reason);
+  const holes: MissingRange[] = [];
+  const append: StoredBatch[] = [];
+  let [skippedBytes, waitingBytes, lastTerm] = [0, 0, term(0)];
+  for await (const { position, bytes } of source.batches(group, directory, (count) => (skippedBytes += count))) {
+    if (log.logEnd === 0 && append.length === 0 && position.base > 0)
+      await persist(log, { reset: { end: position.base, term: position.term } });
+    if (isHoleMark(bytes)) holes.push({ firstOffset: position.base, endOffset: position.end });
+    append.push({ position: { ...position, control: controlOf(bytes) }, bytes });
+    lastTerm = position.term;
+    waitingBytes += bytes.length;
+    if (waitingBytes < STEP_BYTES) continue;
+    await persist(log, { append: append.splice(0) });
+    waitingBytes = 0;
+  }
+  await persist(log, { append, hardState: { term: lastTerm, votedFor: null } });
+  const { logStart, logEnd } = log;
+  return { ...name, node: store.identity.node, logStart, logEnd, lastTerm, holes, skippedBytes };
+}

@@ -1,0 +1,97 @@
+/** Reads the logs of a data directory without its key-value store, and changes nothing in it. Rejects with the disk's error. */
+import type { GroupId, Offset, SnapshotMeta } from '../../raft/index.ts';
+import { holeMark } from '../batch/index.ts';
+import { logsPath } from '../data/data-directory.ts';
+import { decodeSnapshot } from '../data/snapshot-files.ts';
+import type { Disk } from '../disk.ts';
+import type { StoredBatch } from '../replica-log.ts';
+import { readBatchHeader } from '../segment/batch-header.ts';
+import { BufferPool } from '../segment/buffer-pool.ts';
+import type { ReadPorts } from '../segment/checksum-entries.ts';
+import { segmentBaseOf } from '../segment/segment-name.ts';
+import { positionOf } from '../segment/segment-read.ts';
+import { RELATIVE_MAX } from '../segment/segment.ts';
+import { readJournalBatches, readRemains } from './journal-batches.ts';
+import { segmentBatches } from './segment-batches.ts';
+import type { IntactBatch } from './segment-batches.ts';
+
+const BUFFER_BYTES = 1 << 20;
+
+/** Holds the journal in memory, and no file open. */
+export class DamagedDirectory {
+  readonly #ports: ReadPorts;
+  readonly #logs: string;
+  readonly #journal: ReadonlyMap<GroupId, readonly Buffer[]>;
+
+  private constructor(ports: ReadPorts, logs: string, journal: ReadonlyMap<GroupId, readonly Buffer[]>) {
+    this.#ports = ports;
+    this.#logs = logs;
+    this.#journal = journal;
+  }
+
+  static async open(disk: Disk, directory: string): Promise<DamagedDirectory> {
+    const ports = { disk, buffers: new BufferPool(BUFFER_BYTES, 2, BUFFER_BYTES) };
+    return new DamagedDirectory(ports, logsPath(directory), await readJournalBatches(ports, directory));
+  }
+
+  /** The entries of `logs/`, or of one directory in it. */
+  async names(below?: string): Promise<readonly string[]> {
+    const [{ disk }, path] = [this.#ports, below === undefined ? this.#logs : `${this.#logs}/${below}`];
+    return (await disk.exists(path)) ? (await disk.list(path)).map(({ name }) => name) : [];
+  }
+
+  /** The newest intact snapshot of a log. */
+  async snapshot(log: string): Promise<{ readonly meta: SnapshotMeta; readonly state: Buffer } | null> {
+    for (const name of (await this.names(log)).filter((each) => each.endsWith('.snapshot')).reverse()) {
+      const bytes = await readRemains(this.#ports, `${this.#logs}/${log}/${name}`);
+      const meta = decodeSnapshot(bytes);
+      if (typeof meta !== 'string') return { meta, state: bytes.subarray(0, meta.bytes) };
+    }
+    return null;
+  }
+
+  /** The batches of the segments and the journal, ascending, with hole marks for the offsets that are missing between them. */
+  async *batches(group: GroupId, log: string, onSkipped: (bytes: number) => void): AsyncGenerator<StoredBatch> {
+    const bases = await this.#bases(log);
+    const stored = segmentBatches(this.#ports, `${this.#logs}/${log}`, bases, onSkipped);
+    let end: number | undefined = bases[0];
+    let term = 0;
+    for await (const { header, bytes, from } of withJournal(stored, this.#journal.get(group) ?? [])) {
+      end ??= header.base;
+      if (header.base < end || header.term < term) continue;
+      term = header.term;
+      // Only a gap that compaction left is too wide for a batch.
+      if (from > end && header.base - end <= RELATIVE_MAX) {
+        const mark = holeMark({ base: end, end: header.base }, term, header.maxTimestamp);
+        yield { position: positionOf(readBatchHeader(mark, 0)), bytes: mark };
+      }
+      yield { position: positionOf(header), bytes };
+      end = header.end;
+    }
+  }
+
+  async #bases(log: string): Promise<readonly Offset[]> {
+    return (await this.names(log)).flatMap((name) => segmentBaseOf(name) ?? []);
+  }
+}
+
+/** The journal fills what the segments lack, but not what compaction removed. Where both have an offset, the later term wins. */
+async function* withJournal(
+  stored: AsyncIterable<IntactBatch>,
+  journal: readonly Buffer[],
+): AsyncGenerator<IntactBatch> {
+  const journaled = (bytes: Buffer): IntactBatch => {
+    const header = readBatchHeader(bytes, 0);
+    return { header, bytes, from: header.base };
+  };
+  let at = 0;
+  for await (const batch of stored) {
+    for (let bytes = journal[at]; bytes !== undefined; bytes = journal[(at += 1)]) {
+      const other = journaled(bytes);
+      if (other.header.base > batch.header.base) break;
+      if (other.header.end <= batch.from || other.header.term > batch.header.term) yield other;
+    }
+    yield batch;
+  }
+  for (const bytes of journal.slice(at)) yield journaled(bytes);
+}

@@ -1,0 +1,122 @@
+/**
+ * The intact batches in a log's directory, without its group record.
+ *
+ * A batch's CRC covers neither its offset nor its term. So it must also agree with `.checksums`, where that lists it, and with its
+ * neighbours.
+ */
+import { present } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import { checksumsPath } from '../segment/batch-checksums.ts';
+import { isDistinctive } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
+import { ENTRY_BYTES, FIELD_BYTES } from '../segment/checksum-entries.ts';
+import type { ReadPorts } from '../segment/checksum-entries.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
+import { segmentFileName } from '../segment/segment-name.ts';
+import { RELATIVE_MAX } from '../segment/segment.ts';
+import { readRemains } from './journal-batches.ts';
+
+/** Several batches have this CRC, or none. */
+const AMBIGUOUS = -1;
+
+export interface IntactBatch {
+  readonly header: BatchHeader;
+  readonly bytes: Buffer;
+  /** No record is missing between this offset and the batch. */
+  readonly from: number;
+}
+
+interface Candidate extends IntactBatch {
+  /** Null: `.checksums` says nothing about it. */
+  readonly isListed: boolean | null;
+}
+
+/** @param onSkipped gets the number of bytes that are left out */
+export async function* segmentBatches(
+  ports: ReadPorts,
+  directory: string,
+  bases: readonly Offset[],
+  onSkipped: (bytes: number) => void,
+): AsyncGenerator<IntactBatch> {
+  let [term, hasGaps, isAfterSkipped] = [0, false, false];
+  const ahead: Candidate[] = [];
+  const fits = ({ header, from, isListed }: Candidate): boolean => {
+    const next = ahead[0]?.header;
+    const isAboveLater =
+      next !== undefined && next.term >= term && ahead.every((each) => each.header.term < header.term);
+    if (header.term < term || isAboveLater) return false;
+    if (isListed !== null || header.base === from) return isListed ?? true;
+    return header.base > from && (next === undefined ? hasGaps : header.end <= next.base);
+  };
+  function* judge(keptAhead: number): Generator<IntactBatch> {
+    while (ahead.length > keptAhead) {
+      const found = present(ahead.shift(), 'a batch');
+      const batch = isAfterSkipped ? { ...found, from: found.header.base } : found;
+      isAfterSkipped = !fits(batch);
+      if (isAfterSkipped) onSkipped(batch.bytes.length);
+      else {
+        term = batch.header.term;
+        hasGaps ||= batch.header.base > batch.from;
+        yield batch;
+      }
+    }
+  }
+  for (const base of bases)
+    for await (const batch of fileBatches(ports, directory, base, onSkipped)) {
+      ahead.push(batch);
+      // With one, a term that has risen looks like a next one that has fallen.
+      yield* judge(2);
+    }
+  yield* judge(0);
+}
+
+/** The end offsets of the listed batches, by CRC. The entries' own checks need the salt in the lost group record. */
+async function listedEnds(ports: ReadPorts, directory: string, base: Offset): Promise<ReadonlyMap<number, number>> {
+  const bytes = await readRemains(ports, checksumsPath(directory, base));
+  const ends = new Map<number, number>();
+  for (let at = 0; at + ENTRY_BYTES <= bytes.length; at += ENTRY_BYTES) {
+    const [end, crc] = [base + bytes.readUInt32BE(at + FIELD_BYTES), bytes.readUInt32BE(at + 2 * FIELD_BYTES)];
+    ends.set(crc, (ends.get(crc) ?? end) === end ? end : AMBIGUOUS);
+  }
+  return ends;
+}
+
+async function* fileBatches(
+  ports: ReadPorts,
+  directory: string,
+  base: Offset,
+  onSkipped: (bytes: number) => void,
+): AsyncGenerator<Candidate> {
+  const ends = await listedEnds(ports, directory, base);
+  const file = await FileWindow.open(ports, `${directory}/${segmentFileName(base, 'log')}`);
+  try {
+    for (let position = 0, from: number | null = base; position < file.size;) {
+      const header = await file.batchAt(position, file.size);
+      if (typeof header === 'string' || header.end <= base || header.end - 1 - base > RELATIVE_MAX) {
+        const next = await nextBatch(file, position + 1);
+        onSkipped(next - position);
+        [position, from] = [next, null];
+        continue;
+      }
+      const listed = isDistinctive(header) ? (ends.get(header.crc) ?? AMBIGUOUS) : AMBIGUOUS;
+      // One that continues its predecessor outweighs an entry that cannot be checked.
+      const isListed = listed === AMBIGUOUS || header.base === from ? null : listed === header.end;
+      yield { header, bytes: Buffer.from(file.view(position, header.bytes)), from: from ?? header.base, isListed };
+      [position, from] = [position + header.bytes, header.end];
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+/** A batch that a payload contains is followed by neither a header nor the end of the file. */
+async function nextBatch(file: FileWindow, from: number): Promise<number> {
+  for await (const position of headerLookalikes(file, from, file.size)) {
+    const header = await file.batchAt(position, file.size);
+    if (typeof header === 'string') continue;
+    const next = position + header.bytes;
+    if (next === file.size || ((await headerAt(file, next))?.base ?? -1) >= header.end) return position;
+  }
+  return file.size;
+}
