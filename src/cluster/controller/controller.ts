@@ -316,7 +316,11 @@ export class Controller {
       policy,
       backoff,
       balancing: new LeaderBalancing(policy, { interval, backoff, transfer }, now),
-      autopilot: new Autopilot(policy, { clock, rpc, presence: this.#presence }, this.#settings.autopilot),
+      autopilot: new Autopilot(
+        policy,
+        { clock, rpc, presence: this.#presence, impairments: this.#impairments },
+        this.#settings.autopilot,
+      ),
       lossyWait: new LossyWait(lossyWait, awaitsLossy),
       compareWait: new LossyWait(this.#settings.compareWait, awaitsComparison),
       leftAt: new Map(leaving.map(({ node }) => [node, this.#applied.end])),

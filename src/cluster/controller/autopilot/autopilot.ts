@@ -17,6 +17,7 @@ import {
   maintenanceEnd,
 } from '../../metadata/index.ts';
 import type { AutopilotMode, MetadataImage, Partition } from '../../metadata/index.ts';
+import type { Impairments } from '../membership/impairments.ts';
 import { planInSlices } from '../placement/index.ts';
 import type { Goal, Step } from '../placement/index.ts';
 import type { PolicyContext } from '../policy.ts';
@@ -41,6 +42,7 @@ interface Ports {
   readonly clock: Clock;
   readonly rpc: RpcClient;
   readonly presence: Presence;
+  readonly impairments: Pick<Impairments, 'isRecovering'>;
 }
 
 const LIMITS = { stepsMax: 100, copiesPerMachineMax: 4 };
@@ -182,7 +184,7 @@ export class Autopilot {
   }
 
   #factsOf(image: MetadataImage, node: NodeId, now: number): NodeFacts {
-    const { clock, presence } = this.#ports;
+    const { clock, presence, impairments } = this.#ports;
     const times = presenceTimes(image, this.#settings);
     const { stableMs, deadMs } = times;
     const maintenanceUntil = maintenanceEnd(image, node, clock.wallNow());
@@ -199,7 +201,7 @@ export class Autopilot {
     if (responds) presence.onContact(node, now, times);
     const hasWatched = now - this.#startedAt >= WATCH_STABLE_TIMES * stableMs;
     const isDead = hasWatched && presence.unstableMs(node, now, times) >= deadMs && maintenanceUntil === null;
-    if (responds) return facts(isDead ? 'dead' : 'settling', null);
+    if (responds) return facts(isDead && !impairments.isRecovering(node, clock.now()) ? 'dead' : 'settling', null);
     return facts(isDead ? 'dead' : 'absent', Math.floor(presence.duration(node, 'absent', now) ?? 0));
   }
 

@@ -90,6 +90,13 @@ export class Impairments {
     return now - (this.#demoted.get(node)?.since ?? now) >= this.#sessionMs;
   }
 
+  /** It is demoted for a fault that has ended, or has just been released and may still be fenced. */
+  isRecovering(node: NodeId, now: number): boolean {
+    const demoted = this.#demoted.get(node);
+    if (demoted !== undefined) return now - demoted.faultyAt >= this.#sessionMs;
+    return now - (this.#released.get(node)?.at ?? -Infinity) < HEALTHY_BEFORE_RELEASE * this.#sessionMs;
+  }
+
   links({ brokers }: MetadataImage, level: 'silent' | 'broken'): readonly Link[] {
     const links = [...this.#reports].flatMap(([node, report]) => report[level].map((peer): Link => [node, peer]));
     return links.filter((link) => link.every((end) => brokers.has(end)));
