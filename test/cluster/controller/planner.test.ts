@@ -1,5 +1,6 @@
 /** Examples of the planner's choices: balance, drains, replication factors, workers, space, limits and obstacles. */
 import { expect, it } from 'vitest';
+import { isUneven } from '../../../src/cluster/controller/autopilot/situation.ts';
 import { planInSlices, planMoves } from '../../../src/cluster/controller/placement/index.ts';
 import { ALL_GOALS, bytesOn, MIB, nameOf, node, settled, topic } from './planning.ts';
 
@@ -136,6 +137,19 @@ it('moves a partition that was just balanced only to relieve a disk', () => {
   const resting = topic('t', [60 * MIB, 50 * MIB], [1], { isResting: true });
   const moves = (goal) => plan([node(1, disk(900)), node(2, disk(100))], resting, { goals: [goal] }).steps.length;
   expect([moves('disks'), moves('balance')]).toEqual([2, 0]);
+});
+
+it('copies a replica unasked only if that evens out the machines, and not just one topic', () => {
+  const partitions = [...topic('a', [10, 10], [1]), ...topic('b', [10, 10], [2], { isResting: true })];
+  const moves = (automatic) => plan([node(1, disk(0)), node(2, disk(0))], partitions, { automatic }).steps.length;
+  expect([moves(true), moves(false)]).toEqual([0, 1]);
+});
+
+it('calls the counts on unequal disks even from an equal share to that of the disk', () => {
+  const nodes = [node(1, disk(0, 1000)), node(2, disk(0, 4000))];
+  const onFirst = (count) => [...topic('a', Array(count).fill(0), [1]), ...topic('b', Array(20 - count).fill(0), [2])];
+  const verdicts = [0, 4, 7, 10, 14].map((count) => isUneven({ nodes, partitions: onFirst(count) }, MIB));
+  expect(verdicts).toEqual([true, false, false, false, true]);
 });
 
 it('balances unasked only onto disks that are known to have room', () => {

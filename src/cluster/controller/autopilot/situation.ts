@@ -179,15 +179,22 @@ export function isUneven({ nodes, partitions }: Snapshot, negligibleBytes: numbe
     return { capacity: workers[0]?.disk?.capacityBytes ?? 1, bytes: sumOf(each('bytes')), counts: each('count') };
   });
   const [bytes, capacities] = [machines.map((each) => each.bytes), machines.map(({ capacity }) => capacity)];
-  const counts = [machines.map((each) => sumOf(each.counts)), ...machines.map((each) => each.counts)];
-  return isOffShare(bytes, negligibleBytes, capacities) || counts.some((each) => isOffShare(each, 1));
+  const counts = machines.map((each) => sumOf(each.counts));
+  const byCapacity = offShare(counts, 1, capacities);
+  return (
+    offShare(bytes, negligibleBytes, capacities).some(Boolean) ||
+    // Even bytes on unequal disks mean uneven counts, so anything between an equal share and the disk's share is fine.
+    offShare(counts, 1).some((side, at) => side !== 0 && side === byCapacity[at]) ||
+    machines.some((each) => offShare(each.counts, 1).some(Boolean))
+  );
 }
 
-function isOffShare(values: readonly number[], negligible: number, weights = values.map(() => 1)): boolean {
+/** For each value: 1 if it is too far above its share, -1 if too far below, and otherwise 0. */
+function offShare(values: readonly number[], negligible: number, weights = values.map(() => 1)): readonly number[] {
   const perWeight = sumOf(values) / sumOf(weights);
-  return values.some((value, at) => {
+  return values.map((value, at) => {
     const share = perWeight * (weights[at] ?? 0);
-    return Math.abs(value - share) > Math.max(UNEVEN_SHARE * share, negligible);
+    return Math.abs(value - share) > Math.max(UNEVEN_SHARE * share, negligible) ? Math.sign(value - share) : 0;
   });
 }
 

@@ -14,11 +14,14 @@ interface Evening<Holder extends Load> {
 
 /** Each of these returns whether it changed anything. */
 export function evenReplicas(draft: Draft, bytes: ByteBalance): Work<boolean> {
+  // A copy that evens out only its topic needs a second to make up for it, whose partition may be resting.
+  const isWorthwhile = (from: Machine, to: Machine): boolean =>
+    !draft.options.automatic || from.count('replicas') - to.count('replicas') >= 2;
   return evenOut<Machine>(draft, {
     holders: draft.machines,
     measure: 'replicas',
     allows: (partition, from, to) =>
-      bytes.gain(from, to, partition.info.bytes) >= 0 && draft.mayMove(partition, from, to),
+      isWorthwhile(from, to) && bytes.gain(from, to, partition.info.bytes) >= 0 && draft.mayMove(partition, from, to),
     move: (partition, from, to) => draft.move(partition, from, to, 'balance'),
   });
 }

@@ -67,7 +67,7 @@ export type Goal = 'copies' | 'drains' | 'shrink' | 'racks' | 'disks' | 'balance
 
 export interface PlanOptions {
   readonly goals: readonly Goal[];
-  /** Nobody asked for this plan: racks and balance use only disks that are known to stay below 75%. */
+  /** Nobody asked for this plan: racks and balance use only disks that are known to stay below 75%, and no copy evens out only a topic. */
   readonly automatic?: boolean;
   readonly stepsMax?: number;
   /** How many copies a machine may receive at a time, including those of running moves. */
