@@ -12,6 +12,7 @@ import {
   listOf,
   REASSIGNMENT_RATE,
   reassigningPartitions,
+  setBrokerConfig,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../cluster/metadata/index.ts';
 import type { RateLimit, SendThrottle } from '../replication/replica/index.ts';
@@ -26,6 +27,8 @@ interface Transfer {
   readonly isQuorum: boolean;
   readonly follower: NodeId;
   readonly config: string;
+  /** Autopilot moves it only for balance. */
+  readonly isBalancing: boolean;
   /** Whose budget it uses. */
   readonly side: 'leader' | 'follower';
 }
@@ -59,8 +62,15 @@ function limitsOf(image: MetadataImage, self: NodeId): Limits {
     const key = keyOf(transfer);
     const bytesPerSecond = integerOf(rate) / new Set(senders.get(key)).add(self).size;
     const limit = { key, bytesPerSecond, ...(config === AUTOPILOT_RATE && { exemptsWrites: true }) };
+    // A rate that an operator has set holds whatever the load. The yielding budget is apart, so that it slows no repair.
+    const yields =
+      transfer.isBalancing &&
+      side === 'leader' &&
+      config === AUTOPILOT_RATE &&
+      setBrokerConfig(image, self, config) === null;
+    const added = yields ? [limit, { ...limit, key: `${key} balance`, yields }] : [limit];
     const peers = limits.get(group) ?? new Map<NodeId, readonly RateLimit[]>();
-    limits.set(group, peers.set(follower, [...(peers.get(follower) ?? []), limit]));
+    limits.set(group, peers.set(follower, [...(peers.get(follower) ?? []), ...added]));
   }
   return limits;
 }
@@ -72,9 +82,10 @@ function* transfersOf(image: MetadataImage, topic: Topic): Generator<Transfer> {
       const { leader, index, replicas, reassignment } = partition;
       const isQuorum = partition.replication === 'quorum';
       if (leader === null && !isQuorum) continue;
+      const isBalancing = reassignment?.goal === 'balance';
       const counting = countingReplicas(image, partition);
       for (const follower of replicas.filter((node) => !counting.includes(node))) {
-        const stream = { group: partitionGroup(topic.id, index), leader, isQuorum, follower, side };
+        const stream = { group: partitionGroup(topic.id, index), leader, isQuorum, isBalancing, follower, side };
         const isNew = reassignment?.original.includes(follower) === false;
         if (isNew) yield { ...stream, config: REASSIGNMENT_RATE };
         if (isNew && reassignment.goal !== undefined) yield { ...stream, config: AUTOPILOT_RATE };

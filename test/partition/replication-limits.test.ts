@@ -3,18 +3,49 @@ import { expect, it } from 'vitest';
 import { emptyImage } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
 import { replicationLimits } from '../../src/partition/replication-limits.ts';
+import { SendThrottle } from '../../src/replication/replica/send-throttle.ts';
+import { ManualClock } from '../cluster/controller/manual-clock.ts';
 
-function limitsOfNode1(replication, leader) {
-  const reassignment = { original: [1, 2, 3], target: [1, 2, 4], goal: 'balance' };
+function limitsOf(replication, leader, goal, configs) {
+  const reassignment = { original: [1, 2, 3], target: [1, 2, 4], goal };
   const partition = { index: 0, replication, leader, replicas: [1, 2, 4, 3], isr: [1, 2, 3], reassignment };
   const image = {
     ...emptyImage(),
     featureLevel: 6,
-    clusterConfigs: new Map([['autopilot.throttled.rate', '1000']]),
+    clusterConfigs: new Map(configs),
     topicsById: new Map([['id', { id: 'id', configs: new Map(), partitions: [partition] }]]),
   };
-  return replicationLimits(1, () => image)(partitionGroup('id', 0), 4)?.map(({ bytesPerSecond }) => bytesPerSecond);
+  return replicationLimits(1, () => image)(partitionGroup('id', 0), 4);
 }
+
+const SET_RATE = [['autopilot.throttled.rate', '1000']];
+const limitsOfNode1 = (replication, leader) =>
+  limitsOf(replication, leader, 'balance', SET_RATE)?.map(({ bytesPerSecond }) => bytesPerSecond);
+
+/** MiB that a copy sends in a second, after 15 s in which each timer was `lateMs` late. */
+async function copyRate(goal, configs, lateMs) {
+  const clock = new ManualClock();
+  const limits = limitsOf('isr', 1, goal, configs);
+  const from = clock.now() + 15_000;
+  let sent = 0;
+  const send = () => {
+    for (let next; (next = throttle.reserve(limits, 1 << 20)) !== null;) if (clock.now() > from) sent += next.bytesMax;
+  };
+  const throttle = new SendThrottle(clock, () => limits, send);
+  send();
+  while (clock.now() < from + 6000) {
+    clock.stall(20 + lateMs);
+    await clock.advance(0);
+  }
+  return Math.round(sent / 6 / 2 ** 20);
+}
+
+it('slows a copy on a busy node, unless it restores redundancy or an operator has set the rate', async () => {
+  expect(await copyRate('balance', [], 0)).toBe(64);
+  expect(await copyRate('balance', [], 10)).toBe(4);
+  expect(await copyRate('copies', [], 10)).toBe(64);
+  expect(await copyRate('balance', [['autopilot.throttled.rate', String(32 << 20)]], 10)).toBe(32);
+});
 
 it('throttles the copy of a quorum partition before the metadata records its new leader', () => {
   expect(limitsOfNode1('quorum', 1)).toEqual([1000, 1000]);

@@ -8,6 +8,11 @@ const RETRY_INTERVAL = millis(20);
 const BURST_SECONDS = 0.2;
 /** One append takes at most this much of the budget, unless a single batch is larger. */
 const APPEND_SECONDS = 0.02;
+/** A timer that is this late has waited for other work, or for a core. */
+const BUSY_LATENESS_MS = 5;
+/** The share of its rate that a yielding limit always has, and what each punctual timer adds. A late one halves the share. */
+const SHARE_MIN = 1 / 16;
+const SHARE_STEP = 1 / 512;
 
 export interface RateLimit {
   /** Limits with the same key share one budget. */
@@ -15,6 +20,8 @@ export interface RateLimit {
   readonly bytesPerSecond: number;
   /** What is appended meanwhile is added to the budget, so that a copy gains on a log that grows faster than the rate. */
   readonly exemptsWrites?: boolean;
+  /** The copy is not urgent, so it starts slowly and slows down while this node is busy. */
+  readonly yields?: boolean;
 }
 
 /** Reads are asynchronous, so the budget is reserved first and corrected afterwards. */
@@ -36,6 +43,7 @@ export class SendThrottle {
   readonly #retry: () => void;
   readonly #buckets = new Map<string, Bucket>();
   #waiting = false;
+  #share = SHARE_MIN;
 
   constructor(clock: Clock, limitsOf: SendThrottle['limitsOf'], retry: () => void) {
     this.#clock = clock;
@@ -50,8 +58,10 @@ export class SendThrottle {
       this.#retryLater();
       return null;
     }
+    // The timer also measures the load.
+    if (limits.some(({ yields }) => yields === true)) this.#retryLater();
     const bytesMax = byteCount(
-      Math.min(wanted, ...limits.map((limit) => Math.ceil(limit.bytesPerSecond * APPEND_SECONDS))),
+      Math.min(wanted, ...limits.map((limit) => Math.ceil(this.#rateOf(limit) * APPEND_SECONDS))),
     );
     const charge = (bytes: number): void => {
       for (const bucket of buckets) bucket.balance -= bytes;
@@ -60,7 +70,12 @@ export class SendThrottle {
     return { bytesMax, settle: (sentBytes) => charge(sentBytes - bytesMax) };
   }
 
-  #refill({ key, bytesPerSecond, exemptsWrites }: RateLimit, written: number): Bucket {
+  #rateOf({ bytesPerSecond, yields }: RateLimit): number {
+    return yields === true ? this.#share * bytesPerSecond : bytesPerSecond;
+  }
+
+  #refill(limit: RateLimit, written: number): Bucket {
+    const [{ key, exemptsWrites }, bytesPerSecond] = [limit, this.#rateOf(limit)];
     const now = this.#clock.now();
     const bucket = this.#buckets.get(key) ?? { balance: 0, refilledAt: now };
     const earned = (bytesPerSecond * (now - bucket.refilledAt)) / 1000;
@@ -75,7 +90,10 @@ export class SendThrottle {
   #retryLater(): void {
     if (this.#waiting) return;
     this.#waiting = true;
+    const dueAt = this.#clock.now() + RETRY_INTERVAL;
     this.#clock.setTimer(RETRY_INTERVAL, () => {
+      const isBusy = this.#clock.now() - dueAt > BUSY_LATENESS_MS;
+      this.#share = isBusy ? Math.max(SHARE_MIN, this.#share / 2) : Math.min(1, this.#share + SHARE_STEP);
       this.#waiting = false;
       this.#retry();
     });

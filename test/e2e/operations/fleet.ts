@@ -48,8 +48,8 @@ export class Fleet {
   }
 
   /** Waits until the running nodes are stable, all others are dead, and Autopilot has met these goals, or else all. */
-  settled(names?) {
-    return until('Autopilot meets its goals', PATIENCE_MS, async () => {
+  settled(names?, patienceMs = PATIENCE_MS) {
+    return until('Autopilot meets its goals', patienceMs, async () => {
       const { nodes, goals } = await this.autopilot();
       const { ids } = this.nodes;
       const open = [

@@ -20,6 +20,7 @@ const SETTINGS = { 'autopilot.stable.ms': 3000, 'autopilot.interval.ms': INTERVA
 const SEND_EVERY_MS = 10;
 const WARM_UP_MS = 5000;
 const POLL_MS = 200;
+const BALANCED_MS = 600_000;
 
 /** The sizes follow Zipf's law with an offset, so the largest partition has 20 times the bytes of the smallest. */
 async function fill(client, bytes) {
@@ -128,7 +129,7 @@ export function balance({ megabytes, seconds, rate }) {
     const before = await pause(1000 * Number(seconds));
     for (const id of [4, 5, 6]) await fleet.start(id);
     console.log('three more nodes are ready');
-    const during = await watchMoves(client, fleet.settled());
+    const during = await watchMoves(client, fleet.settled(undefined, BALANCED_MS));
     console.log('Autopilot has met its goals');
     const placed = await until('the last move is in the metadata', PATIENCE_MS, async () => {
       const replicas = await replicasOf(client);
