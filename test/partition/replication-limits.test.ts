@@ -53,3 +53,23 @@ it('throttles the copy of a quorum partition before the metadata records its new
   expect(limitsOfNode1('quorum', 2)).toEqual([1000, 500]);
   expect(limitsOfNode1('isr', 2)).toBeUndefined();
 });
+
+it('saves no budget while a sender has nothing to copy, and others have its share', () => {
+  const clock = new ManualClock();
+  const limits = limitsOf('isr', 1, 'copies', SET_RATE);
+  const throttle = new SendThrottle(
+    clock,
+    () => limits,
+    () => undefined,
+  );
+  const sendsAfter = (ms) => {
+    clock.stall(ms);
+    let sends = 0;
+    while (throttle.reserve(limits, 20) !== null) sends += 1;
+    return sends;
+  };
+  throttle.reserve(limits, 20);
+  expect(sendsAfter(1000)).toBe(1);
+  // Now it waits, and its timer is late.
+  expect(sendsAfter(1000)).toBe(11);
+});

@@ -279,11 +279,13 @@ export class Replica {
   }
 
   /** Undefined: not throttled. Null: it must wait. */
-  #reserve({ peer, bytesMax }: SendBatches): Reservation | null | undefined {
+  #reserve({ peer, header, bytesMax }: SendBatches): Reservation | null | undefined {
     const { throttle } = this.#options;
     const limits = throttle?.limitsOf(this.group, peer);
     if (limits === undefined || this.hasVoter(peer)) return undefined;
     const size = this.log.sizeBytes;
+    // A new copy gets no credit for what was written since an earlier one.
+    if (header.prevOffset <= this.log.logStart) this.#throttledAt?.delete(peer);
     const written = Math.max(0, size - (this.#throttledAt?.get(peer) ?? size));
     (this.#throttledAt ??= new Map()).set(peer, size);
     return throttle?.reserve(limits, bytesMax, written);

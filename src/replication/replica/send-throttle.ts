@@ -34,6 +34,8 @@ interface Bucket {
   /** Negative after a batch that exceeded the budget. */
   balance: number;
   refilledAt: number;
+  /** The last send had to wait. */
+  isAwaited: boolean;
 }
 
 export class SendThrottle {
@@ -54,7 +56,9 @@ export class SendThrottle {
   /** Null if a budget is used up. `retry` is then called a little later. `written`: the log's growth since the stream's last call. */
   reserve(limits: readonly RateLimit[], wanted: ByteCount, written = 0): Reservation | null {
     const buckets = limits.map((limit) => this.#refill(limit, written));
-    if (buckets.some(({ balance }) => balance < 0)) {
+    const mustWait = buckets.some(({ balance }) => balance < 0);
+    for (const bucket of buckets) bucket.isAwaited = mustWait;
+    if (mustWait) {
       this.#retryLater();
       return null;
     }
@@ -77,11 +81,13 @@ export class SendThrottle {
   #refill(limit: RateLimit, written: number): Bucket {
     const [{ key, exemptsWrites }, bytesPerSecond] = [limit, this.#rateOf(limit)];
     const now = this.#clock.now();
-    const bucket = this.#buckets.get(key) ?? { balance: 0, refilledAt: now };
+    const bucket = this.#buckets.get(key) ?? { balance: 0, refilledAt: now, isAwaited: false };
     const earned = (bytesPerSecond * (now - bucket.refilledAt)) / 1000;
     const burst = bytesPerSecond * BURST_SECONDS;
     const exempt = exemptsWrites === true ? Math.min(written, Math.floor(burst)) : 0;
-    bucket.balance = Math.min(bucket.balance + earned + exempt, burst);
+    // While this node had nothing to send, the other senders had its share of the receiver's rate.
+    const wasIdle = !bucket.isAwaited && earned > burst;
+    bucket.balance = Math.min(bucket.balance + earned + exempt, wasIdle ? exempt : burst);
     bucket.refilledAt = now;
     this.#buckets.set(key, bucket);
     return bucket;
