@@ -38,6 +38,7 @@ class Drill {
   readonly #jobs: Jobs;
   readonly #watch: NodeWatch;
   readonly #clients: Client[] = [];
+  readonly #trips: Trip[] = [];
   readonly #startedAt = performance.now();
   #killedAt = Infinity;
 
@@ -51,7 +52,7 @@ class Drill {
   async run(baseline: number | null): Promise<boolean> {
     const [jobs, watch] = [this.#jobs, this.#watch];
     const queue = await this.#openQueue();
-    const stopQuietQueue = await startQuietQueue(this.#cluster.bootstrap);
+    const stopQuietQueue = await startQuietQueue(this.#cluster.bootstrap, this.#trips);
     await watch.countElections();
     const progress = this.#showProgress();
     try {
@@ -63,9 +64,9 @@ class Drill {
         await Promise.race([this.#untilDone(1), events.then(() => this.#untilDone(1))]);
       });
       await events;
-      const trips = await stopQuietQueue();
+      await stopQuietQueue();
       await watch.countElections();
-      return this.#report(rate, baseline, await this.#unfinished(queue), trips, drainedFrom);
+      return this.#report(rate, baseline, await this.#unfinished(queue), this.#trips, drainedFrom);
     } finally {
       clearInterval(progress);
     }
@@ -162,6 +163,7 @@ class Drill {
 
   #showProgress(): NodeJS.Timeout {
     let last = 0;
+    let shownTrips = 0;
     return setInterval(() => {
       const { sent, done } = this.#jobs;
       this.#watch.sample();
@@ -169,7 +171,11 @@ class Drill {
         [...this.#watch.usage.values()].map((usage) => usage[field]).join(' ');
       const rate = Math.round((1000 * (sent + done - last)) / PROGRESS_MS);
       last = sent + done;
-      this.#say(`  sent ${sent}, done ${done}, ${rate}/s; MiB resident ${all('resident')}, on disk ${all('disk')}`);
+      const quiet = `quiet p99 ${p99(this.#trips.slice(shownTrips))} ms`;
+      shownTrips = this.#trips.length;
+      this.#say(
+        `  sent ${sent}, done ${done}, ${rate}/s; ${quiet}; MiB resident ${all('resident')}, on disk ${all('disk')}`,
+      );
     }, PROGRESS_MS);
   }
 
@@ -192,6 +198,7 @@ class Drill {
       );
     }
     check(watch.elections.length === 0, `elections other than the kill's: ${watch.elections.join('; ') || 'none'}`);
+    console.log(`       handed back to the restarted node: ${watch.handedBack.join(', ') || 'nothing'}`);
     const outside = trips.filter(([sent, handled]) => handled < this.#killedAt || sent > this.#killedAt + DOWN_MS);
     const ofDrain = outside.filter(([sent]) => sent >= drainedFrom);
     const [sending, draining] = [p99(outside.filter(([sent]) => sent < drainedFrom)), p99(ofDrain)];

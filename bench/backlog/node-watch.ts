@@ -22,11 +22,15 @@ export class NodeWatch {
   readonly usage = new Map<number, { resident: number; peak: number; disk: number; peakDisk: number }>();
   /** Those that the kill does not explain. */
   readonly elections: string[] = [];
+  /** The partitions that the controller has handed back to the restarted node, each at most once. */
+  readonly handedBack: string[] = [];
   /** The node that the drill has killed, until it runs again. */
   down: number | null = null;
   readonly #cluster: RealCluster;
   readonly #client: KafkaClient;
   readonly #cpuByPid = new Map<number, number>();
+  /** The killed node, by what it had led. */
+  readonly #lostBy = new Map<string, number>();
   #terms: Terms = new Map();
 
   constructor(cluster: RealCluster) {
@@ -56,13 +60,17 @@ export class NodeWatch {
     }
   }
 
-  /** Notes each term that has risen since the last call, unless the node that is down had led it. */
+  /** Notes each term that has risen since the last call, unless the killed node has lost it or got it back. */
   async countElections(): Promise<void> {
     const terms = await this.#readTerms();
     for (const [name, before] of this.#terms) {
-      const { term } = terms.get(name) ?? before;
-      if (term > before.term && (this.down === null || before.leader !== this.down))
-        this.elections.push(`${name} from term ${before.term} to ${term}`);
+      const { term, leader } = terms.get(name) ?? before;
+      if (term <= before.term) continue;
+      if (this.down !== null && before.leader === this.down) this.#lostBy.set(name, this.down);
+      else if (term === before.term + 1 && leader === this.#lostBy.get(name) && this.#wasRebalanced(name, leader)) {
+        this.#lostBy.delete(name);
+        this.handedBack.push(name);
+      } else this.elections.push(`${name} from term ${before.term} to ${term}`);
     }
     this.#terms = terms;
   }
@@ -84,6 +92,17 @@ export class NodeWatch {
 
   close(): void {
     this.#client.close();
+  }
+
+  #wasRebalanced(partition: string, to: number): boolean {
+    const lines = this.running.flatMap((id) => readFileSync(logFileOf(this.#cluster.dataDir, id), 'utf8').split('\n'));
+    return lines
+      .filter((line) => line.includes('"reason":"leader-rebalance"'))
+      .map((line) => JSON.parse(line) as { topic: string; to: number; partitions: string })
+      .some(
+        (change) =>
+          change.to === to && change.partitions.split(/\D+/).some((index) => `${change.topic}-${index}` === partition),
+      );
   }
 
   async #controllerView(id: number): Promise<{ id: number; term: number; isController: boolean }> {
