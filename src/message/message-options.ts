@@ -87,8 +87,15 @@ const LEVEL_3_HEADERS: readonly string[] = [HEADERS.attempts, HEADERS.backoff, H
 /** No valid value is longer. */
 const VALUE_BYTES_MAX = HEADER_LIMITS.lookupKeys * (HEADER_LIMITS.keyBytes + 1);
 const QUOTED_MAX = 48;
+/** ASCII up to this length, such as a priority, is decoded faster without a native call. */
+const SHORT_BYTES_MAX = 8;
 
 export function decodeHeader(value: Uint8Array): string {
+  if (value.length <= SHORT_BYTES_MAX) {
+    let text = '';
+    for (const byte of value) if (byte < 0x80) text += String.fromCharCode(byte);
+    if (text.length === value.length) return text;
+  }
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('utf8');
 }
 
@@ -114,8 +121,9 @@ function readHeader({ key, value }: RecordHeader, options: ParsedOptions): strin
       ? null
       : `${quote(key)}: unknown header; expected one of ${[...OPTION_OF_HEADER.keys()].join(', ')}`;
   }
-  const text = value === null ? '' : decodeHeader(value.subarray(0, VALUE_BYTES_MAX + 1));
-  const parsed = (value?.length ?? 0) > VALUE_BYTES_MAX ? null : FORMATS[name].parse(text);
+  const isTooLong = value !== null && value.length > VALUE_BYTES_MAX;
+  const text = value === null ? '' : decodeHeader(isTooLong ? value.subarray(0, VALUE_BYTES_MAX + 1) : value);
+  const parsed = isTooLong ? null : FORMATS[name].parse(text);
   if (parsed === null) return `${key}: invalid value ${quote(text)}; expected ${FORMATS[name].expected}`;
   (options as Record<OptionName, unknown>)[name] = parsed;
   return null;
@@ -176,10 +184,12 @@ function optionText(value: NonNullable<MessageOptions[OptionName]>): string {
 
 /** The headers for these options. Check the result with {@link invalidHeaders}. */
 export function optionHeaders(options: MessageOptions): RecordHeader[] {
-  return OPTION_NAMES.flatMap((name) => {
+  const headers: RecordHeader[] = [];
+  for (const name of OPTION_NAMES) {
     const value = options[name];
-    if (value === undefined) return [];
+    if (value === undefined) continue;
     const text = optionText(value);
-    return [textHeader(HEADERS[name], FORMATS[name].portable?.(text) ?? text)];
-  });
+    headers.push(textHeader(HEADERS[name], FORMATS[name].portable?.(text) ?? text));
+  }
+  return headers;
 }

@@ -122,15 +122,16 @@ export function queueRecord(
   if (options.jobId !== undefined) checkedJobId(options.jobId);
   const headers = encodeHeaders(options.headers);
   if (Object.keys(options).some((name) => name !== 'key' && name !== 'headers'))
-    headers.push(
-      ...optionHeaders({
-        ...options,
-        backoff: options.backoff === undefined ? undefined : backoffText(options.backoff),
-      }),
-    );
+    headers.push(...optionHeaders(withBackoffText(options)));
   const fault = headers.length === 0 ? null : invalidHeaders(headers, kafka.ports.clock.wallNow());
   if (fault !== null) throw new TypeError(fault);
   return { topic, key: encodeKey(options.key), value: values.message(topic, value), headers };
+}
+
+/** A spread that adds a field would give each message a hidden class of its own. */
+function withBackoffText(options: SendOptions): Parameters<typeof optionHeaders>[0] {
+  const others: Omit<SendOptions, 'backoff'> = options;
+  return options.backoff === undefined ? others : { ...options, backoff: backoffText(options.backoff) };
 }
 
 /** Every message of `send` and `sendBulk` passes through here. */
