@@ -70,5 +70,8 @@ export interface OpenedKeyValue extends KeyValue {
 
 export interface KeyValueOpener {
   /** Opens or creates the store in directory `path`. `large`: it may hold gigabytes. */
-  openKeyValue(path: string, options?: { readonly large: boolean }): Promise<OpenedKeyValue>;
+  openKeyValue(
+    path: string,
+    options?: { readonly large: boolean; readonly compression?: boolean },
+  ): Promise<OpenedKeyValue>;
 }

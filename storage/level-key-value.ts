@@ -45,6 +45,7 @@ const LOCK_RETRY_MS = 20;
 /** An open writes a table. Without room for it, a check would stop a store that can still append. */
 const RELOAD_FREE_BYTES_MIN = 4 * WRITE_BUFFER_BYTES;
 const NEEDED_FILES = [/^CURRENT$/, /^LOCK$/, /^MANIFEST-\d+$/, /^\d+\.log$/];
+const CHANGES_PER_STEP = 512;
 
 function keyValueError(cause: unknown, path: string): KeyValueError {
   let kind: KeyValueErrorKind = cause instanceof KeyValueError ? cause.kind : 'io';
@@ -165,7 +166,10 @@ class LevelKeyValue implements OpenedKeyValue {
   async #write(changes: readonly KeyValueChange[], sync: boolean): Promise<void> {
     this.#compactor?.throwFailure();
     const batch = this.#database.batch();
-    for (const change of changes) {
+    const clock = this.#clock;
+    for (const [index, change] of changes.entries()) {
+      if (index > 0 && index % CHANGES_PER_STEP === 0 && clock !== null)
+        await new Promise<void>((resolve) => clock.defer(resolve));
       if (change.kind === 'put') batch.put(change.key, change.value);
       else batch.del(change.key);
     }
@@ -279,12 +283,16 @@ export class LevelKeyValueOpener implements KeyValueOpener {
     this.#disk = disk;
   }
 
-  async openKeyValue(path: string, options?: { readonly large: boolean }): Promise<OpenedKeyValue> {
+  async openKeyValue(
+    path: string,
+    options?: { readonly large: boolean; readonly compression?: boolean },
+  ): Promise<OpenedKeyValue> {
     if (await refined(path, this.#lacksCurrent(path)))
       throw new KeyValueError('damaged', path, 'the file CURRENT is missing');
     const database = new Level<string, Uint8Array>(path, {
       keyEncoding: 'utf8',
       valueEncoding: 'view',
+      compression: options?.compression ?? true,
       cacheSize: CACHE_BYTES,
       writeBufferSize: WRITE_BUFFER_BYTES,
       ...(options?.large === true ? LARGE_STORE : {}),

@@ -332,12 +332,13 @@ export class PartitionWrites {
 
   #acknowledge(acks: Acknowledgement, appended: Appended, done: Done, waitsForSpace = false): void {
     const { replica, highWatermark } = this.#partition;
-    const finish = (result: 'reached' | 'lost'): void =>
-      done(
-        result === 'reached'
-          ? { kind: 'acknowledged', ...appended, logStart: this.#partition.logStart }
-          : this.#partition.notServing(),
-      );
+    const acknowledge = (): void => done({ kind: 'acknowledged', ...appended, logStart: this.#partition.logStart });
+    const finish = (result: 'reached' | 'lost'): void => {
+      const { queueHooks } = this.#partition;
+      if (result === 'lost') done(this.#partition.notServing());
+      else if (queueHooks === null) acknowledge();
+      else queueHooks.whenIndexed(appended.end, acknowledge);
+    };
     const refuse = (reason: string): void => done({ kind: 'storage', reason });
     const { end } = appended;
     const reached = acks === 'all' ? highWatermark : replica.durableEnd;

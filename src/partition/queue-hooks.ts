@@ -6,6 +6,8 @@ import type { PartitionRefusal } from './outcome.ts';
 export interface QueueHooks {
   /** Runs a client's publish at once, or later and in order if the engine is not ready for it. */
   whenWritable(publish: () => void): void;
+  /** Acknowledges a write at once, or later and in order if the engine is still indexing the log below `end` in slices. */
+  whenIndexed(end: number, acknowledge: () => void): void;
   /** Called just before a batch that is no duplicate is appended. */
   refuse(admitted: Admitted, origin: BatchOrigin): PartitionRefusal | null;
   /** A Kafka client or the forwarder uses the partition, without the queue service. */

@@ -1,7 +1,7 @@
 /** What the queue index reads, writes and keeps in memory, counted in pages. */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../raft/index.ts';
-import { BufferedLine, Pager } from '../../src/queue/engine/index-store/index.ts';
+import { BufferedLine, Decoder, Encoder, Pager, Table } from '../../src/queue/engine/index-store/index.ts';
 
 /** A line on small pages, with a cache of 600 and a checkpoint at 1,000 changed ones. */
 function storedLine(buffersRows) {
@@ -92,6 +92,39 @@ it('deletes scattered rows with few reads and writes, and finds what is left', (
   for (const [a, b] of rows.slice(15_000)) rig.line.delete(a, b);
   rig.checkpoint();
   expect([rig.line.seek(), rig.stored.size]).toEqual([null, 0]);
+});
+
+it('stores cells as the varints of their differences, whatever their size and sign', () => {
+  const powers = Array.from({ length: 54 }, (_, bits) => 2 ** bits);
+  const sizes = powers.flatMap((power) => [power - 1, power, power + 1]).filter(Number.isSafeInteger);
+  const cells = Float64Array.from(sizes.flatMap((size) => [size, 0, 0 - size, 0]));
+  const [packed, plain, read] = [new Encoder(), new Encoder(), new Float64Array(cells.length)];
+  packed.cells(cells, cells.length, 1);
+  for (const [at, cell] of cells.entries()) plain.number(cell - (cells[at - 1] ?? 0));
+  new Decoder(plain.finish()).cells(read, cells.length, 1);
+  expect([packed.finish(), read]).toEqual([plain.finish(), cells]);
+});
+
+it('writes pages as they were at the checkpoint, although they are changed or freed before the write', () => {
+  const pager = new Pager(undefined, undefined, 16);
+  const table = new Table(pager, 2);
+  for (let key = 0; key < 200; key += 1) table.put([key, 0]);
+  const [{ position, writes }, { root }, cells] = [pager.checkpoint(), table, table.cells()];
+  for (let key = 199; key >= 100; key -= 1) table.delete(key, 0);
+  for (let key = 0; key < 50; key += 1) table.put([key, 1]);
+  const stored = new Map(writes);
+  expect(new Table(new Pager((id) => stored.get(id), position, 16), 2, root).cells()).toEqual(cells);
+});
+
+it("gives the node's extra pages out only once", () => {
+  const account = { pages: 0, extra: 100 };
+  const areFull = [60, 60].map((pages) => {
+    const pager = new Pager();
+    pager.useAccount(account);
+    for (let page = 0; page < pages; page += 1) pager.create(true, 2, []);
+    return pager.hasDirty(10);
+  });
+  expect(areFull).toEqual([false, true]);
 });
 
 it('limits the changed pages of a node as well as those of a partition', () => {

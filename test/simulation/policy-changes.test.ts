@@ -201,7 +201,7 @@ it('goes on freeing a deleted subscription after a restart', () =>
     expect((await stored()).length).toBeGreaterThan(40);
     const { pager } = rig.leader.state;
     vi.spyOn(pager, 'freeDiscarded').mockImplementation(() => {
-      vi.spyOn(pager, 'dirtyPages', 'get').mockReturnValue(3000);
+      vi.spyOn(pager, 'hasDirty').mockImplementation((limit) => limit <= 3000);
     });
     await cluster.wait(internal.run('unsubscribe', { topic: 'q', group: 'g' }));
     await cluster.run(50);
@@ -221,7 +221,7 @@ it.each([
     await rig.publish(Array.from({ length: 500 }, (_, id) => ({ text: `${id}`, key: `k${id % 3}`, priority: id })));
     await cluster.run(7000);
     // A checkpoint is due at once, before any upkeep.
-    const isBusy = vi.spyOn(rig.leader.state.pager, 'dirtyPages', 'get').mockReturnValue(3000);
+    const isBusy = vi.spyOn(rig.leader.state.pager, 'hasDirty').mockImplementation((limit) => limit <= 3000);
     const { mock } = vi.spyOn(PartitionState.prototype, 'checkpoint');
     await cluster.wait(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key, value }]));
     await cluster.until(() => mock.results.length > 0, 1000, 'a checkpoint is taken');

@@ -126,7 +126,8 @@ export class BufferedLine {
 
   /** Includes deleted rows. */
   #stored(a = 0, b = 0): Row | null {
-    const [row, added] = [this.#main.seek(a, b), this.#added.table.seek(a, b)];
+    const row = this.#main.seek(a, b);
+    const added = this.#added.table.seek(a, b);
     return added !== null && (row === null || compare(added, row) < 0) ? added : row;
   }
 

@@ -1,5 +1,6 @@
 /** Varint encoding for index pages and control records. Every number is a safe integer. */
 import { VarintCursor, writeVarint } from '../../../../storage/batch/index.ts';
+import { CELL_BYTES_MAX, readCells, writeCells } from './cells.ts';
 
 const VARINT_BYTES_MAX = 10;
 
@@ -54,16 +55,10 @@ export class Encoder {
     for (const value of values) this.number(value);
   }
 
-  /** Rows of `width` cells. Each is written as its difference to the cell above it, which mostly takes one byte. */
-  differences(cells: readonly number[], width: number): void {
-    this.#reserve(cells.length);
-    for (let at = 0; at < cells.length; at += 1) {
-      const value = (cells[at] ?? 0) - (at < width ? 0 : (cells[at - width] ?? 0));
-      if (value >= -64 && value < 64 && this.#length < this.#buffer.length) {
-        this.#buffer[this.#length] = (value << 1) ^ (value >> 31);
-        this.#length += 1;
-      } else this.number(value);
-    }
+  /** The first `length` cells, as rows of `width`. */
+  cells(cells: Float64Array, length: number, width: number): void {
+    this.#reserve(CELL_BYTES_MAX * length);
+    this.#length = writeCells(this.#buffer, this.#length, cells, length, width);
   }
 
   bytes(value: Uint8Array): void {
@@ -79,6 +74,11 @@ export class Encoder {
 
   finish(): Buffer {
     return this.#buffer.subarray(0, this.#length);
+  }
+
+  /** Starts again, over the bytes that `finish` has returned. */
+  reset(): void {
+    this.#length = 0;
   }
 
   #reserve(size: number): void {
@@ -113,16 +113,9 @@ export class Decoder {
     return this.list(() => this.number());
   }
 
-  differences(length: number, width: number): number[] {
+  cells(target: Float64Array, length: number, width: number): void {
     const cursor = this.#cursor;
-    const cells: number[] = [];
-    for (let at = 0; at < length; at += 1) {
-      const byte = cursor.bytes[cursor.position] ?? 0x80;
-      if (byte < 0x80) cursor.position += 1;
-      const value = byte < 0x80 ? (byte >>> 1) ^ -(byte & 1) : cursor.varlong();
-      cells.push(value + (at < width ? 0 : (cells[at - width] ?? 0)));
-    }
-    return cells;
+    cursor.position = readCells(cursor.bytes, cursor.position, target, length, width);
   }
 
   /** A view of the input. */

@@ -5,6 +5,7 @@
  * a lost or outdated page is detected like a corrupt one. A page stays in memory until its checkpoint is written.
  */
 import { crc32c } from '../../../../storage/batch/index.ts';
+import { allocateCells, releaseCells, SPARE_ARRAYS_MAX } from './cells.ts';
 import { Decoder, Encoder } from './encoding.ts';
 
 /** The index cannot be trusted. Its owner rebuilds it from the log. */
@@ -28,12 +29,20 @@ export interface Page {
   /** Numbers per row. */
   readonly width: number;
   version: number;
-  /** The rows, one after another. */
-  cells: number[];
+  /** The rows, one after another, up to `length`. A page that is evicted or freed loses them. */
+  cells: Float64Array;
+  length: number;
   /** The contents of a page that has no rows. They are replaced, never changed in place. */
   blob: Uint8Array | null;
   /** Used since the last eviction pass. */
   used: boolean;
+  /** Set while a checkpoint needs these contents, and has not encoded them. */
+  write: PageWrite | null;
+}
+
+interface PageWrite {
+  readonly page: Page;
+  bytes: Uint8Array | null;
 }
 
 /** Changed pages by id; null deletes. They are encoded during the one iteration, so that the writer can spread the work. */
@@ -48,6 +57,8 @@ export interface PagerPosition {
 /** The changed pages of all pagers of a node. */
 export interface DirtyAccount {
   pages: number;
+  /** So many more than any limit may be changed, by whichever pagers need them. */
+  readonly extra?: number;
 }
 
 export function withChecksum(bytes: Uint8Array): Uint8Array {
@@ -64,24 +75,43 @@ export function checked(sealed: Uint8Array | null): Uint8Array | null {
   return new DataView(sealed.buffer, sealed.byteOffset).getUint32(0) === crc32c(bytes) ? bytes : null;
 }
 
-function encodePage({ id, version, leaf, width, cells, blob }: Page): Uint8Array {
-  const encoder = new Encoder(2 * cells.length + (blob?.length ?? 0) + 64);
-  encoder.numbers([id, version, Number(leaf), width, cells.length]);
-  encoder.differences(cells, width);
-  if (blob !== null) encoder.bytes(blob);
-  return withChecksum(encoder.finish());
+const NO_CELLS = new Float64Array(0);
+const pageEncoder = new Encoder();
+
+function encodePage({ id, version, leaf, width, cells, length, blob }: Page): Uint8Array {
+  pageEncoder.reset();
+  pageEncoder.numbers([id, version, Number(leaf), width, length]);
+  pageEncoder.cells(cells, length, width);
+  if (blob !== null) pageEncoder.bytes(blob);
+  return withChecksum(pageEncoder.finish());
 }
 
-function* encodePages(freed: readonly number[], copies: Page[]): PageWrites {
+/** Lets the page change without changing its checkpoint. */
+function detachWrite(page: Page): void {
+  if (page.write !== null) page.write.bytes = encodePage(page);
+  page.write = null;
+}
+
+function* encodePages(freed: readonly number[], writes: PageWrite[]): PageWrites {
   for (const id of freed) yield [id, null];
-  for (let page = copies.pop(); page !== undefined; page = copies.pop()) yield [page.id, encodePage(page)];
+  for (let write = writes.pop(); write !== undefined; write = writes.pop()) {
+    if (write.bytes === null) detachWrite(write.page);
+    yield [write.page.id, write.bytes];
+  }
+}
+
+function newPage(id: number, version: number, leaf: boolean, width: number, length: number): Page {
+  return { id, version, leaf, width, cells: allocateCells(length), length, blob: null, used: true, write: null };
 }
 
 function decodePage(bytes: Uint8Array): Page {
   const decoder = new Decoder(bytes);
   const [id = 0, version = 0, leaf = 0, width = 0, length = 0] = decoder.numbers();
-  const cells = decoder.differences(length, width);
-  return { id, version, leaf: leaf === 1, width, cells, blob: decoder.done ? null : decoder.bytes(), used: true };
+  // As integers, they keep V8 from computing every position in a page with floating point.
+  const page = newPage(id, version, leaf === 1, width | 0, length | 0);
+  decoder.cells(page.cells, page.length, page.width);
+  if (!decoder.done) page.blob = decoder.bytes();
+  return page;
 }
 
 export class Pager {
@@ -89,6 +119,8 @@ export class Pager {
   readonly pageCells: number;
   /** Grows with every change of a page. */
   changes = 0;
+  /** Pages that it has read into the cache. */
+  loads = 0;
   /** The roots of the trees that nobody uses any more, and that have yet to be freed. */
   discarded: (readonly [id: number, version: number])[] = [];
   /** Whether a `BufferedLine` may use its buffers, which needs feature level 6. */
@@ -104,6 +136,8 @@ export class Pager {
   #firstNewId: number;
   #writtenVersion: number;
   #cachedMax = Infinity;
+  /** While changes keep coming, the pages of the last checkpoint stay cached until new ones need their memory. */
+  #borrowed = 0;
   #evictAt = Infinity;
   #caches = true;
 
@@ -125,8 +159,9 @@ export class Pager {
     return this.#dirty.size;
   }
 
-  /** Whether it has `limit` changed pages, or a sixteenth of that while the node has twice as many. */
+  /** Whether it has `limit` changed pages, or a sixteenth of that while the node has twice as many, and no extra ones are left. */
   hasDirty(limit: number): boolean {
+    if (this.#account.pages < limit + (this.#account.extra ?? 0)) return false;
     return this.dirtyPages >= limit || (this.#account.pages >= 2 * limit && 16 * this.dirtyPages >= limit);
   }
 
@@ -166,9 +201,14 @@ export class Pager {
     if (page?.id !== id || page.version !== version)
       throw new IndexDamaged(`index page ${id} is ${page === null ? 'missing or corrupt' : 'outdated'}`);
     if (!this.#caches) return page;
-    if (this.#pages.size >= this.#evictAt) this.#evict();
+    this.loads += 1;
     this.#pages.set(id, page);
     return page;
+  }
+
+  /** Evicts pages if the cache is full. The caller must not be using the cells of any page. */
+  trim(): void {
+    if (this.#pages.size > this.#evictAt) this.#evict();
   }
 
   /** What `read` reads leaves no trace in the cache. */
@@ -181,26 +221,27 @@ export class Pager {
     }
   }
 
-  create(leaf: boolean, width: number, cells: number[]): Page {
-    const page: Page = { id: this.#nextId, leaf, width, version: 0, cells, blob: null, used: true };
+  create(leaf: boolean, width: number, cells: ArrayLike<number>): Page {
+    const page = newPage(this.#nextId, 0, leaf, width, cells.length);
+    page.cells.set(cells);
     this.#nextId += 1;
     this.touch(page);
     return page;
   }
 
-  /** Call this for every page that is changed. */
+  /** Call this before every change of a page. */
   touch(page: Page): void {
     this.changes += 1;
     if (page.version === this.#version) return;
+    detachWrite(page);
     page.version = this.#version;
     this.#dirty.add(page);
     this.#account.pages += 1;
-    // It may have been evicted while its children were loaded.
     this.#pages.set(page.id, page);
   }
 
   free(page: Page): void {
-    this.#pages.delete(page.id);
+    this.#drop(page);
     if (this.#dirty.delete(page)) this.#account.pages -= 1;
     if (page.id < this.#firstNewId) this.#freed.push(page.id);
   }
@@ -211,8 +252,8 @@ export class Pager {
       const root = this.discarded.pop();
       if (root === undefined) return;
       const page = this.withoutCaching(() => this.get(...root));
-      const { cells, width, leaf } = page;
-      for (let end = width; !leaf && end <= cells.length; end += width)
+      const { cells, length, width, leaf } = page;
+      for (let end = width; !leaf && end <= length; end += width)
         this.discarded.push([cells[end - 2] ?? 0, cells[end - 1] ?? 0]);
       this.free(page);
     }
@@ -220,8 +261,9 @@ export class Pager {
 
   /** Ends the current version. The caller stores the result atomically and then calls {@link written}. */
   checkpoint(): { readonly position: PagerPosition; readonly writes: PageWrites } {
-    const copies = Array.from(this.#dirty, (page) => ({ ...page, cells: page.cells.slice() }));
-    const writes = encodePages(this.#freed, copies);
+    const changed = Array.from(this.#dirty, (page): PageWrite => (page.write = { page, bytes: null }));
+    const writes = encodePages(this.#freed, changed);
+    this.#borrowed = changed.length;
     const position = { version: this.#version, nextId: this.#nextId };
     this.#account.pages -= this.#dirty.size;
     this.#dirty = new Set();
@@ -234,8 +276,8 @@ export class Pager {
   written({ version }: PagerPosition): void {
     this.#writtenVersion = version;
     // Most blobs are never read, and would push the pages of tables out of the cache.
-    for (const page of this.#pages.values())
-      if (page.blob !== null && page.version === version) this.#pages.delete(page.id);
+    for (const page of this.#pages.values()) if (page.blob !== null && page.version === version) this.#drop(page);
+    if (this.#dirty.size === 0) this.#borrowed = 0;
     this.#evict();
   }
 
@@ -245,15 +287,25 @@ export class Pager {
     this.#evict();
   }
 
+  #drop(page: Page): void {
+    detachWrite(page);
+    this.#pages.delete(page.id);
+    releaseCells(page.cells);
+    page.cells = NO_CELLS;
+    page.length = 0;
+  }
+
   /** Second-chance eviction, oldest first. */
   #evict(): void {
-    for (let pass = 0; pass < 2 && this.#pages.size > this.#cachedMax; pass += 1) {
+    const most = this.#cachedMax + Math.max(this.#borrowed, this.#dirty.size);
+    for (let pass = 0; pass < 2 && this.#pages.size > most; pass += 1) {
       for (const page of this.#pages.values()) {
-        if (this.#pages.size <= this.#cachedMax) break;
+        if (this.#pages.size <= most) break;
         if (page.used) page.used = false;
-        else if (page.version <= this.#writtenVersion) this.#pages.delete(page.id);
+        else if (page.version <= this.#writtenVersion) this.#drop(page);
       }
     }
-    this.#evictAt = Math.max(this.#pages.size, this.#cachedMax) * 1.25;
+    const kept = Math.max(this.#pages.size, most);
+    this.#evictAt = kept + Math.min(kept / 4, SPARE_ARRAYS_MAX);
   }
 }

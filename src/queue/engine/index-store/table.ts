@@ -4,6 +4,7 @@
  * The key is the first two or three columns. A row of an inner page is (key, child id, child version), where the key is a lower
  * bound of the child; that of the first row is never compared. Pages are not merged, only freed when they are empty.
  */
+import { allocateCells, releaseCells } from './cells.ts';
 import type { Page, Pager } from './pager.ts';
 
 export type Row = readonly number[];
@@ -14,9 +15,9 @@ export type TableRoot = readonly [id: number, version: number];
 const POINTER_WIDTH = 2;
 
 /** The position of the first row from `from` whose key is at least (a, b, c). With a key of two columns, `c` is 0. */
-function lowerBound({ cells, width }: Page, a: number, b: number, c = 0, from = 0): number {
+function lowerBound({ cells, length, width }: Page, a: number, b: number, c = 0, from = 0): number {
   let low = from;
-  let high = cells.length / width;
+  let high = (length / width) | 0;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const at = middle * width;
@@ -35,12 +36,52 @@ function childPosition(page: Page, a: number, b: number, c = 0): number {
   return (hasThird ? lowerBound(page, a, b, c + 1, 1) : lowerBound(page, a, b + 1, 0, 1)) - page.width;
 }
 
+/** Whether (a, b) lies between the first and the last key of a leaf. */
+function covers({ cells, length, width }: Page, a: number, b: number): boolean {
+  if (length === 0) return false;
+  const first = cells[0] ?? 0;
+  const last = cells[length - width] ?? 0;
+  if (a < first || a > last) return false;
+  return (a > first || b >= (cells[1] ?? 0)) && (a < last || b <= (cells[length - width + 1] ?? 0));
+}
+
+function rowAt({ cells, width }: Page, at: number): Row {
+  if (width === 2) return [cells[at] ?? 0, cells[at + 1] ?? 0];
+  const row = new Array<number>(width);
+  for (let column = 0; column < width; column += 1) row[column] = cells[at + column] ?? 0;
+  return row;
+}
+
+function setRow({ cells, width }: Page, at: number, row: Row): void {
+  for (let column = 0; column < width; column += 1) cells[at + column] = row[column] ?? 0;
+}
+
+function insertRow(page: Page, at: number, row: Row): void {
+  const { cells, length, width } = page;
+  if (length + width > cells.length) {
+    page.cells = allocateCells(length + width);
+    page.cells.set(cells);
+    releaseCells(cells);
+  }
+  if (at < length) page.cells.copyWithin(at + width, at, length);
+  page.length += width;
+  setRow(page, at, row);
+}
+
+function removeRow(page: Page, at: number): void {
+  const { cells, length, width } = page;
+  if (at + width < length) cells.copyWithin(at, at + width, length);
+  page.length -= width;
+}
+
 export class Table {
   readonly #pager: Pager;
   readonly #width: number;
   readonly #keyWidth: 2 | 3;
   #rootId: number;
   #rootVersion: number;
+  /** The leaf of the last operation. The next one is often for the same row, or a neighbour. */
+  #recent: Page | null = null;
 
   constructor(pager: Pager, width: number, [id, version]: TableRoot = [0, 0], keyWidth: 2 | 3 = 2) {
     this.#pager = pager;
@@ -56,7 +97,7 @@ export class Table {
 
   /** A copy of the first row whose key is at least (a, b, c). */
   seek(a = 0, b = 0, c = 0): Row | null {
-    return this.#rootId === 0 ? null : this.#seek(this.#rootPage(), a, b, c);
+    return this.#rootId === 0 ? null : this.#seek(this.#recentLeaf(a, b) ?? this.#rootPage(), a, b, c);
   }
 
   /** A copy of the last row whose key is below (a, b). */
@@ -71,7 +112,11 @@ export class Table {
 
   /** Inserts the row, or replaces the one with its key. */
   put(row: Row): void {
-    if (this.#rootId === 0) return this.#setRoot(this.#pager.create(true, this.#width, [...row]));
+    if (this.#rootId === 0) return this.#setRoot(this.#pager.create(true, this.#width, row));
+    const leaf = this.#recentLeaf(row[0] ?? 0, row[1] ?? 0);
+    // The parents of a changed page have its version already.
+    if (leaf !== null && this.#pager.isDirty(leaf) && leaf.length + leaf.width <= this.#pager.pageCells)
+      return void this.#put(leaf, row);
     const root = this.#rootPage();
     const sibling = this.#put(root, row);
     if (sibling === null) return this.#setRoot(root);
@@ -90,13 +135,16 @@ export class Table {
   /** Returns whether the row existed. */
   delete(a: number, b: number, c = 0): boolean {
     if (this.#rootId === 0) return false;
+    const leaf = this.#recentLeaf(a, b);
+    if (leaf !== null && this.#pager.isDirty(leaf) && leaf.length > leaf.width) return this.#delete(leaf, a, b, c);
     let root = this.#rootPage();
     if (!this.#delete(root, a, b, c)) return false;
-    while (!root.leaf && root.cells.length === root.width) {
+    while (!root.leaf && root.length === root.width) {
+      const child = this.#child(root, 0);
       this.#pager.free(root);
-      root = this.#child(root, 0);
+      root = child;
     }
-    if (root.cells.length > 0) this.#setRoot(root);
+    if (root.length > 0) this.#setRoot(root);
     else {
       this.#pager.free(root);
       this.#rootId = 0;
@@ -108,9 +156,18 @@ export class Table {
   clear(): void {
     if (this.#rootId !== 0) this.#pager.discarded.push(this.root);
     this.#rootId = 0;
+    this.#recent = null;
+  }
+
+  #recentLeaf(a: number, b: number): Page | null {
+    const leaf = this.#recent;
+    if (leaf === null || this.#keyWidth === 3 || !covers(leaf, a, b)) return null;
+    // One that was read without caching may be outdated.
+    return this.#pager.isDirty(leaf) || this.#pager.cached(leaf.id) === leaf ? leaf : null;
   }
 
   #rootPage(): Page {
+    this.#pager.trim();
     return this.#pager.get(this.#rootId, this.#rootVersion);
   }
 
@@ -127,21 +184,23 @@ export class Table {
     return [...cells.slice(0, this.#keyWidth), id, version];
   }
 
-  #hasKey({ cells }: Page, at: number, a: number, b: number, c: number): boolean {
-    return at < cells.length && cells[at] === a && cells[at + 1] === b && (this.#keyWidth === 2 || cells[at + 2] === c);
+  #hasKey({ cells, length }: Page, at: number, a: number, b: number, c: number): boolean {
+    return at < length && cells[at] === a && cells[at + 1] === b && (this.#keyWidth === 2 || cells[at + 2] === c);
   }
 
   #cells(page: Page): readonly number[] {
-    if (page.leaf) return page.cells;
-    return page.cells.flatMap((_cell, at) => (at % page.width === 0 ? this.#cells(this.#child(page, at)) : []));
+    const cells = Array.from(page.cells.subarray(0, page.length));
+    if (page.leaf) return cells;
+    return cells.flatMap((_cell, at) => (at % page.width === 0 ? this.#cells(this.#child(page, at)) : []));
   }
 
   #seek(page: Page, a: number, b: number, c: number): Row | null {
     if (page.leaf) {
       const at = lowerBound(page, a, b, c);
-      return at < page.cells.length ? page.cells.slice(at, at + page.width) : null;
+      this.#recent = page;
+      return at < page.length ? rowAt(page, at) : null;
     }
-    for (let at = childPosition(page, a, b, c); at < page.cells.length; at += page.width) {
+    for (let at = childPosition(page, a, b, c); at < page.length; at += page.width) {
       const row = this.#seek(this.#child(page, at), a, b, c);
       if (row !== null) return row;
     }
@@ -151,7 +210,7 @@ export class Table {
   #seekBefore(page: Page, a: number, b: number): Row | null {
     if (page.leaf) {
       const at = lowerBound(page, a, b);
-      return at > 0 ? page.cells.slice(at - page.width, at) : null;
+      return at > 0 ? rowAt(page, at - page.width) : null;
     }
     for (let at = childPosition(page, a, b); at >= 0; at -= page.width) {
       const row = this.#seekBefore(this.#child(page, at), a, b);
@@ -169,8 +228,9 @@ export class Table {
     this.#pager.touch(page);
     if (page.leaf) {
       const at = lowerBound(page, a, b, c);
+      this.#recent = page;
       if (!this.#hasKey(page, at, a, b, c)) return this.#insert(page, at, row);
-      for (let column = 2; column < row.length; column += 1) cells[at + column] = row[column] ?? 0;
+      setRow(page, at, row);
       return null;
     }
     const at = childPosition(page, a, b, c);
@@ -181,34 +241,26 @@ export class Table {
   }
 
   #insert(page: Page, at: number, row: Row): Page | null {
-    const { cells, width, leaf } = page;
-    const appends = at === cells.length;
-    if (appends) cells.push(...row);
-    else cells.splice(at, 0, ...row);
-    const rows = cells.length / width;
-    if (cells.length <= this.#pager.pageCells || rows < 4) return null;
+    const appends = at === page.length;
+    insertRow(page, at, row);
+    const { cells, length, width, leaf } = page;
+    const rows = length / width;
+    if (length <= this.#pager.pageCells || rows < 4) return null;
     // Ascending inserts leave full pages behind.
-    const kept = appends ? rows - 1 : rows >>> 1;
-    return this.#pager.create(leaf, width, cells.splice(kept * width));
+    page.length = appends ? length - width : (rows >>> 1) * width;
+    return this.#pager.create(leaf, width, cells.subarray(page.length, length));
   }
 
   /** Returns whether the row existed. */
   #delete(page: Page, a: number, b: number, c: number): boolean {
-    const { cells, width } = page;
     const at = page.leaf ? lowerBound(page, a, b, c) : childPosition(page, a, b, c);
-    if (page.leaf) {
-      if (!this.#hasKey(page, at, a, b, c)) return false;
-      cells.splice(at, width);
-    } else {
-      const child = this.#child(page, at);
-      if (!this.#delete(child, a, b, c)) return false;
-      cells[at + this.#keyWidth + 1] = child.version;
-      if (child.cells.length === 0) {
-        this.#pager.free(child);
-        cells.splice(at, width);
-      }
-    }
+    const child = page.leaf ? null : this.#child(page, at);
+    if (child === null ? !this.#hasKey(page, at, a, b, c) : !this.#delete(child, a, b, c)) return false;
     this.#pager.touch(page);
+    if (child === null) this.#recent = page;
+    else if (child.length === 0) this.#pager.free(child);
+    if (child === null || child.length === 0) removeRow(page, at);
+    else page.cells[at + this.#keyWidth + 1] = child.version;
     return true;
   }
 }

@@ -7,7 +7,7 @@
 import { present } from '../../../../raft/index.ts';
 import { Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, Pager, Row, TableRoot } from '../index-store/index.ts';
-import { CAUSE_CODES } from './run.ts';
+import { CAUSE_CODES, storedBytesOf } from './run.ts';
 import type { Run } from './run.ts';
 import { CAUSES } from './types.ts';
 import type { Cause, Change } from './types.ts';
@@ -193,7 +193,7 @@ export class History {
     this.#runs.put(rowOf(run));
     this.#byTime.put([run.finishedAt, run.last]);
     this.#byLocation.put([run.location, run.last]);
-    this.#bytes += (run.last - run.first + 1) * run.size;
+    this.#bytes += storedBytesOf(run);
   }
 
   #cut(run: FinishedRun, first: number, last: number): void {

@@ -27,7 +27,16 @@ export type { Mobility } from './holders.ts';
 export { among } from './locks.ts';
 export { packBackoff } from './packed-backoff.ts';
 export type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';
-export { CAUSE_CODES, hashOf, plainRun, rowOf, runOf, UNDECIDED_OWNER } from './run.ts';
+export {
+  CAUSE_CODES,
+  hashOf,
+  plainRun,
+  rowOf,
+  runOf,
+  storedBytesOf,
+  totalStoredBytes,
+  UNDECIDED_OWNER,
+} from './run.ts';
 export type { Run } from './run.ts';
 export { SubscriptionMachine } from './subscription-machine.ts';
 export type { Grant, Head } from './subscription-machine.ts';

@@ -72,6 +72,14 @@ export function codesOf<Name extends string>(names: readonly Name[]): Readonly<R
 export const STATE_CODES = codesOf(MESSAGE_STATES);
 export const CAUSE_CODES = codesOf(CAUSES);
 
+export function storedBytesOf({ first, last, size }: Pick<Run, 'first' | 'last' | 'size'>): number {
+  return (last - first + 1) * size;
+}
+
+export function totalStoredBytes(runs: readonly Pick<Run, 'first' | 'last' | 'size'>[]): number {
+  return runs.reduce((sum, run) => sum + storedBytesOf(run), 0);
+}
+
 /** Ready messages without attributes. */
 export function plainRun(first: number, last: number, size: number): Run {
   return runOf([last, 0, last - first, 0, 0, 0, DEFAULT_PRIORITY, 0, 0, 0, 0, 0, 0, first, size]);

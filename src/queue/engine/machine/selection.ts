@@ -30,6 +30,8 @@ export type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
 
 /** Runs or filtered messages that one call handles, so that a large backlog cannot block the event loop. */
 export const STEPS_MAX = 2000;
+/** In a large backlog, each due or expired run is on a page of its own, and every replica loads them in one turn. */
+const PAGE_LOADS_MAX = 96;
 
 type Verdict = 'unknown' | 'filtered' | 'unwanted' | 'wanted';
 
@@ -104,11 +106,13 @@ export class Selection {
 
   /** Handles runs until there is none, or until the turn has done enough. */
   drain(next: () => Run | null, handle: (run: Run) => void): void {
+    const { pager } = this.#transitions.state;
+    const loadsMax = pager.loads + PAGE_LOADS_MAX;
     let steps = STEPS_MAX;
     for (let run = next(); run !== null; run = next()) {
       handle(run);
       steps -= 1;
-      if (steps > 0) continue;
+      if (steps > 0 && pager.loads < loadsMax) continue;
       this.steps = 0;
       return;
     }

@@ -13,6 +13,7 @@ import type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './
 import { graceOf, isWorker, ownerOf, succeeds } from './holders.ts';
 import { among } from './locks.ts';
 import { FRONT } from './ready-line.ts';
+import { totalStoredBytes } from './run.ts';
 import type { Run } from './run.ts';
 import { Selection, STEPS_MAX } from './selection.ts';
 import type { HeaderTest, MachineEnvironment } from './selection.ts';
@@ -450,12 +451,14 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   /** Shares the ready messages among the consumers with credit, then applies expiry and the length limit to the rest. */
-  dispatch(bytesMax = Infinity): Push[] {
+  dispatch(bytesMax = Infinity, runsMax = Infinity): Push[] {
     const pushes: Push[] = [];
     const { credited } = this.#consumers;
     if (credited.size > 0) this.#surplus.beforeAcquiring();
     let bytesLeft = bytesMax;
-    const mayPush = (): boolean => bytesLeft > 0 && this.permits?.available !== 0 && this.#hasDeliverable();
+    let runsLeft = runsMax;
+    const mayPush = (): boolean =>
+      bytesLeft > 0 && runsLeft > 0 && this.permits?.available !== 0 && this.#hasDeliverable();
     for (let before = -1; pushes.length > before && credited.size > 0 && mayPush();) {
       before = pushes.length;
       const line = this.#eligible(credited);
@@ -472,7 +475,8 @@ export class SubscriptionMachine extends SubscriptionView {
           const held = consumer.heldCount;
           const grants = this.#take(consumer, Math.min(share, consumer.credit), bytesLeft, false, groupsMax);
           if (grants.length > 0) {
-            for (const { first, last, size } of grants) bytesLeft -= (last - first + 1) * size;
+            bytesLeft -= totalStoredBytes(grants);
+            runsLeft -= grants.length;
             pushes.push([consumer, grants]);
             credited.delete(consumer);
             this.setCredit(consumer, consumer.credit - (consumer.heldCount - held));

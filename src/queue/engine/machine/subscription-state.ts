@@ -127,12 +127,15 @@ export class SubscriptionState {
   /** Null unless the policy has changed lately. */
   outdated: OutdatedRuns | null = null;
   shortened: ShortenedTtl | null = null;
+  readonly pager: Pick<Pager, 'loads'>;
   readonly #runs: Table;
   readonly #lines: Readonly<Record<Line, Table | BufferedLine>>;
   /** By state code. */
   readonly #counts: number[];
   readonly #bytes: number[];
   #urgent: number;
+  /** Consecutive acquisitions mostly have one holder. */
+  #recent: { readonly holder: string; readonly owner: number } | null = null;
 
   static inMemory(): SubscriptionState {
     return new SubscriptionState(new Pager());
@@ -141,6 +144,7 @@ export class SubscriptionState {
   /** `saved` reads what {@link save} wrote. */
   constructor(pager: Pager, saved?: Decoder, hasHistory = true) {
     const root = (): TableRoot => [saved?.number() ?? 0, saved?.number() ?? 0];
+    this.pager = pager;
     this.history = new History(pager, hasHistory ? saved : undefined);
     this.#runs = new Table(pager, RUN_WIDTH, root());
     const tableOf = (line: Line): Table | BufferedLine =>
@@ -344,8 +348,8 @@ export class SubscriptionState {
   /** Adds messages in any state without counting an event. None of their offsets may be present. */
   restore(run: Run): void {
     if (run.key !== 0) {
-      const head = this.first('keys', run.key);
-      if (head?.key === run.key && head.last > run.last) this.ready.delete(head);
+      const head = this.#headOf(run.key);
+      if (head !== null && head > run.last) this.ready.delete(present(this.from(head), 'the run of a line entry'));
       this.#lines.keys.put([run.key, run.last]);
     }
     this.#insert(run);
@@ -357,7 +361,7 @@ export class SubscriptionState {
   apply(change: Change): void {
     const { state, cause, mark, yields = false } = change;
     if (state !== 'delayed' && state !== 'done' && !yields && mark > this.totals.sequence) this.totals.sequence = mark;
-    const owner = change.holder === null ? 0 : ownerOf(change.holder);
+    const owner = change.holder === null ? 0 : this.#ownerOf(change.holder);
     for (let next = change.first; next <= change.last;) {
       const run = this.#extract(next, change.last, state === 'done');
       if (run === null) return;
@@ -393,14 +397,32 @@ export class SubscriptionState {
     }
   }
 
+  #ownerOf(holder: string): number {
+    if (this.#recent?.holder !== holder) this.#recent = { holder, owner: ownerOf(holder) };
+    return this.#recent.owner;
+  }
+
   /** Records that the messages from `first` to `last` are now stored at `location`. */
   relocate(first: number, last: number, location: number, size: number): void {
+    const whole = this.from(first);
+    if (whole?.first === first && whole.last === last) return this.#relocateRun(whole, location, size);
     for (let run = this.#extract(first, last, false); run !== null; run = this.#extract(run.last + 1, last, false)) {
       run.location = location;
       run.size = size;
       this.#insert(run);
       this.#account(run, 1);
     }
+  }
+
+  /** It keeps its place in the other lines, so their pages are not read. */
+  #relocateRun(run: Run, location: number, size: number): void {
+    if (run.location > run.last) this.#lines.copied.delete(run.location, run.last);
+    this.#account(run, -1);
+    run.location = location;
+    run.size = size;
+    this.#account(run, 1);
+    this.#runs.put(rowOf(run));
+    if (location > run.last) this.#lines.copied.put([location, run.last]);
   }
 
   /** Applies a transaction marker to the producer's open messages. */
@@ -497,8 +519,15 @@ export class SubscriptionState {
   #leaveKey({ key, last }: Run): void {
     if (key === 0) return;
     this.#lines.keys.delete(key, last);
-    const head = this.first('keys', key);
-    if (head?.key === key && head.state === 'ready') this.#offer(head);
+    const offset = this.#headOf(key);
+    const head = offset === null ? null : this.from(offset);
+    if (head?.state === 'ready') this.#offer(head);
+  }
+
+  /** The offset of the first message with this key. */
+  #headOf(key: number): number | null {
+    const entry = this.#lines.keys.seek(key);
+    return entry?.[0] === key ? (entry[1] ?? null) : null;
   }
 
   #account(run: Run, sign: 1 | -1): void {

@@ -1,8 +1,11 @@
 /** Turns acquisitions into deliveries: in their order, once they are committed, and within the node's delivery memory. */
+import type { WorkBudget } from '../../../../storage/index.ts';
+import { totalStoredBytes } from '../machine/index.ts';
 import type { Grant, Receipt } from '../machine/index.ts';
 import { payloadBytes } from '../message/index.ts';
 import type { Delivery } from './api.ts';
 import type { DeliveryMemory, Reservation } from './delivery-memory.ts';
+import { DeliveryWindow } from './delivery-window.ts';
 import { HeldMessages, MESSAGE_HEAP_BYTES } from './held-messages.ts';
 import { PREFETCH_RANGES } from './message-reader.ts';
 import type { Found, MessageReader } from './message-reader.ts';
@@ -10,6 +13,7 @@ import type { Found, MessageReader } from './message-reader.ts';
 export interface DeliveryHost {
   readonly reader: MessageReader;
   readonly memory: DeliveryMemory;
+  readonly budget: WorkBudget;
   commit(): Promise<boolean>;
   schedule(): void;
   isClosed(): boolean;
@@ -32,6 +36,9 @@ function receiptsOf({ first, last, token }: Grant): Receipt[] {
 
 export class DeliveryPipeline {
   readonly #host: DeliveryHost;
+  readonly #window: DeliveryWindow;
+  /** The pushes have waited for the window, and are next. */
+  #hasTurn = false;
   #last: Promise<unknown> = Promise.resolve();
   #lastToken = 0;
   /** Estimated payload bytes that are acquired but not handed out yet. */
@@ -47,28 +54,46 @@ export class DeliveryPipeline {
 
   constructor(host: DeliveryHost) {
     this.#host = host;
+    this.#window = new DeliveryWindow(host.budget);
   }
 
   /**
-   * Calls `dispatch` with the stored bytes that it may acquire now, and `onPush` for each push that it returns.
+   * Calls `dispatch` with the stored bytes and the runs that it may acquire now, and `onPush` for each push that it returns.
    * @param size the stored size of the next message; null if nobody waits for one
    */
   push<Consumer>(
     size: number | null,
-    dispatch: (bytesMax: number) => readonly (readonly [Consumer, readonly Grant[]])[],
+    dispatch: (bytesMax: number, runsMax: number) => readonly (readonly [Consumer, readonly Grant[]])[],
     onPush: (consumer: Consumer, grants: readonly Grant[], loaded: Promise<Loaded>) => void,
   ): void {
-    const claim = this.#claimFor(size);
+    let runsLeft = this.#hasTurn || this.#window.isOpen ? Math.max(1, this.#window.room) : 0;
+    const claim = this.#claimFor(runsLeft > 0 ? size : null);
     const before = this.#bytes;
     const bytesMax = claim === null ? 0 : Math.max(1, Math.round(this.storedBytes(claim.bytes)));
-    for (const [consumer, grants] of dispatch(bytesMax))
+    for (const [consumer, grants] of dispatch(bytesMax, runsLeft)) {
       if (claim !== null) onPush(consumer, grants, this.deliver(grants, claim));
+      runsLeft -= grants.length;
+    }
+    if (claim !== null || size === null) this.#hasTurn = false;
+    if (size !== null && runsLeft <= 0) this.#window.wait(Infinity, this.#onTurn);
     this.#isLimited = size !== null && 2 * (this.#bytes - before) >= (claim?.bytes ?? 0);
     claim?.release();
   }
 
+  readonly #onTurn = (): void => {
+    this.#hasTurn = true;
+    this.#host.schedule();
+  };
+
   /** Memory for taking `count` messages of this stored size, or for as many as its share allows. */
   reserve(size: number, count: number, bytesMax = Infinity): Reservation | Promise<Reservation> {
+    if (this.#window.isOpen) return this.#reserve(size, count, bytesMax);
+    return new Promise<void>((resolve) => this.#window.wait(count, resolve)).then(() =>
+      this.#reserve(size, count, bytesMax),
+    );
+  }
+
+  #reserve(size: number, count: number, bytesMax: number): Reservation | Promise<Reservation> {
     const { memory } = this.#host;
     const messageBytes = size * this.#expansion;
     // Later messages may be larger, so only a single one is asked for by its size.
@@ -82,12 +107,12 @@ export class DeliveryPipeline {
 
   /** The caller releases `claim`, under which it has acquired the messages. */
   deliver(grants: readonly Grant[], claim: Reservation, keepsBatches = false): Promise<Loaded> {
-    let [count, storedBytes] = [0, 0];
-    for (const { first, last, size } of grants) {
-      count += last - first + 1;
-      storedBytes += (last - first + 1) * size;
-    }
-    const bytes = Math.ceil(storedBytes * this.#expansion);
+    const count = grants.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+    const bytes = Math.ceil(totalStoredBytes(grants) * this.#expansion);
+    const runs = this.#window.enter(grants);
+    // Deliveries are loaded in order, and each would wait for the disk by itself.
+    if (this.#window.runs > runs && 2 * runs > grants.length)
+      this.#host.reader.prefetchBlocks(grants, this.#window.runs);
     let reservation = claim.split(bytes + count * MESSAGE_HEAP_BYTES);
     this.#bytes += bytes;
     this.#lastToken = grants[0]?.token ?? this.#lastToken;
@@ -100,6 +125,7 @@ export class DeliveryPipeline {
       this.#host.onSent(grants);
       if (this.#isLimited) this.#host.schedule();
       this.#bytes -= bytes;
+      this.#window.leave(runs);
       return { deliveries, release: reservation.release };
     });
     this.#last = delivered.then(() => undefined);

@@ -3,7 +3,7 @@
  * committed. After `close` it runs on an empty machine, so late calls find nothing and change nothing.
  */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
-import { SMALL_WRITE_BYTES } from '../../../../storage/index.ts';
+import { SMALL_WRITE_BYTES, WorkBudget } from '../../../../storage/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
@@ -51,6 +51,8 @@ import { ReportWriter } from './report-writer.ts';
 export interface SubscriptionHost {
   readonly partition: Partition;
   readonly state: BulkHost['leader']['state'];
+  /** See `PartitionState`. */
+  readonly isWithinBatch: boolean;
   readonly clock: Clock;
   readonly term: number;
   readonly reader: MessageReader;
@@ -110,6 +112,8 @@ export class LedSubscription implements Subscription {
   /** What watchers were last told about. */
   #seen = '';
   #changed = false;
+  /** No message was ready after the last pushes. */
+  #wasDrained = false;
   #closed = false;
 
   constructor(host: SubscriptionHost, stored: StoredSubscription, policy: SubscriptionPolicy) {
@@ -120,6 +124,7 @@ export class LedSubscription implements Subscription {
     this.#pipeline = new DeliveryPipeline({
       reader: host.reader,
       memory: host.memory,
+      budget: WorkBudget.of(host.clock),
       commit: () => this.commit(),
       schedule: () => host.schedule(),
       isClosed: () => this.#closed,
@@ -486,11 +491,14 @@ export class LedSubscription implements Subscription {
     machine.tick();
     const spaceMs = this.#checkSpace();
     this.flow.turn();
+    // The rest of a batch may be more urgent than its start. A backlog does not wait for that, or senders could starve it.
+    const awaitsBatch = this.#host.isWithinBatch && this.#wasDrained;
     this.#pipeline.push(
-      machine.hasCredit ? machine.nextSize() : null,
-      (bytesMax) => machine.dispatch(bytesMax),
+      machine.hasCredit && !awaitsBatch ? machine.nextSize() : null,
+      (bytesMax, runsMax) => machine.dispatch(bytesMax, runsMax),
       (consumer, grants, loaded) => void this.#push(consumer, grants, loaded),
     );
+    if (!awaitsBatch) this.#wasDrained = machine.state.count('ready') === 0;
     return Math.min(this.flow.turn(), machine.nextTickMs(), spaceMs);
   }
 

@@ -7,6 +7,7 @@ import { isGapMark, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { batchesOf, failureOf } from '../../../../storage/index.ts';
 import type { BatchRun, OffsetRange, ReplicaLog } from '../../../../storage/index.ts';
 import { spendDedupeId } from '../../../message/index.ts';
+import { storedBytesOf } from '../machine/index.ts';
 import { BatchMap } from './batch-map.ts';
 import type { Block } from './batch-map.ts';
 import { readQueueControl } from './control-record.ts';
@@ -234,9 +235,10 @@ export class MessageReader {
   /** Starts the reads for messages that are wanted next. One disk read after the other would not keep up with scattered ones. */
   prefetch(ranges: readonly Range[]): void {
     let [blocks, batches, bytes, previous] = [0, 0, 0, Infinity];
-    for (const { location, first, last, size } of ranges) {
+    for (const range of ranges) {
+      const { location, first, last } = range;
       const map = this.#cached.has(location) ? null : this.#usableMap(location);
-      bytes += (last - first + 1) * size;
+      bytes += storedBytesOf(range);
       if (bytes > PREFETCH_BYTES) return;
       if (map !== null) {
         for (let block = map.blockOf(first); map.first(block) <= last && blocks < PREFETCH_BLOCKS; block += 1) {
@@ -248,6 +250,16 @@ export class MessageReader {
         void this.#findInBatch(location, first);
       }
       previous = last;
+    }
+  }
+
+  /** Starts to read the first block of each small range, if `blocksAhead` blocks will stay cached until their turn. */
+  prefetchBlocks(ranges: readonly Range[], blocksAhead: number): void {
+    const { blockBytes, messages } = this.#caches;
+    if (blocksAhead * blockBytes > 3 * messages.shareBytes) return;
+    for (const { location, first, size } of ranges) {
+      const map = size > blockBytes || this.#cached.has(location) ? null : this.#usableMap(location);
+      if (map !== null) void this.#readBlock(map, map.blockOf(first));
     }
   }
 

@@ -11,6 +11,7 @@ import type { Ports } from '../../../platform/ports/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
 import type { TurnQueue } from '../../../replication/replica/index.ts';
 import { IndexStore } from '../index-store/index.ts';
+import type { DirtyAccount } from '../index-store/index.ts';
 import type { QueueEngine, QueueLeader, QueueObserver, ReplicaQueueState, Subscription } from './api.ts';
 import { BackgroundWork } from './background-work.ts';
 import type { ControlEntry } from './control-record.ts';
@@ -32,6 +33,10 @@ const REOPEN_MS = millis(10_000);
 const CACHE_BYTES_MAX = 24 << 20;
 /** Heap bytes of a full index page. */
 const PAGE_BYTES = 8192;
+/** Keys and due times come back to the same pages, so a larger checkpoint writes fewer of them for each message. */
+const EXTRA_DIRTY_BYTES_MAX = 80 << 20;
+/** Such a memory budget has no room for that. */
+const SMALL_BUDGET_BYTES = 256 << 20;
 const CACHED_PAGES_MIN = 8;
 /** A very small cache gets small pages, so that it still holds a path through each table. */
 const SMALL_CACHE_BYTES = 1 << 20;
@@ -74,7 +79,7 @@ export class NodeQueueEngine implements QueueEngine {
   readonly #listeners: ((subscription: Subscription) => void)[] = [];
   readonly #leaderListeners: ((leader: QueueLeader) => void)[] = [];
   readonly #observers: (readonly [wants: (partition: Partition) => boolean, observer: QueueObserver])[] = [];
-  readonly #dirtyPages = { pages: 0 };
+  readonly #dirtyPages: DirtyAccount;
   readonly #cacheBytes: number;
   readonly #cache: ReaderCaches;
   readonly #background: BackgroundWork;
@@ -93,6 +98,8 @@ export class NodeQueueEngine implements QueueEngine {
     const { clock, log: sink, disk, host } = options.ports;
     const { total } = memoryBudget(options.config, host);
     this.#cacheBytes = Math.min(total / 32, CACHE_BYTES_MAX);
+    const extraBytes = Math.min(Math.max(0, total - SMALL_BUDGET_BYTES) / 3, EXTRA_DIRTY_BYTES_MAX);
+    this.#dirtyPages = { pages: 0, extra: Math.floor(extraBytes / PAGE_BYTES) };
     const spareBytes = (): number => options.space.spareBytes - SPILL_MARGIN_BYTES;
     const charge = (bytes: number): void => options.space.charge(bytes);
     this.#cache = {

@@ -57,6 +57,7 @@ export interface LeaderOptions {
   readonly lastingDamage: () => LastingDamage;
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly schedule: () => void;
+  readonly catchUp: () => void;
   /** Asks for a call of `expedite` and a turn, just before the node's next round. */
   readonly joinRound: () => void;
   /** True: the node holds its next round back, and starts it with a turn. */
@@ -144,6 +145,10 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return this.state.applied;
   }
 
+  get isWithinBatch(): boolean {
+    return this.state.isWithinBatch;
+  }
+
   get notes(): ReadonlyMap<string, Uint8Array> {
     return this.state.notes;
   }
@@ -154,6 +159,11 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   get isCurrent(): boolean {
     return this.state.applied === this.partition.logEnd && this.isServingAll;
+  }
+
+  /** Indexes now what waits for its slice. Under steady publishes, it might otherwise never be current. It may close this leader. */
+  catchUp(): void {
+    if (!this.#closed) this.#options.catchUp();
   }
 
   get dedupe(): Deduplicator | null {
@@ -509,8 +519,9 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   }
 
   #useOf(entries: readonly ControlEntry[], bytes: number): SpaceUse {
-    const isAtFloor = this.partition.replica.refusal('decision', Math.max(bytes, SMALL_WRITE_BYTES)) !== null;
-    this.#mayUseFloor = isAtFloor && (this.#mayUseFloor || entries.some(freesSpace));
+    this.#mayUseFloor =
+      (this.#mayUseFloor || entries.some(freesSpace)) &&
+      this.partition.replica.refusal('decision', Math.max(bytes, SMALL_WRITE_BYTES)) !== null;
     return this.#mayUseFloor ? 'freeing' : 'decision';
   }
 

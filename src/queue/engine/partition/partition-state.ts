@@ -6,6 +6,7 @@
  */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isGapMark, isTransactionMarker, readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
+import type { BatchHeader } from '../../../../storage/batch/index.ts';
 import { applyToMessages, DedupeState } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
 import { isReplayBatch, replayedOffset } from '../../../message/index.ts';
@@ -52,6 +53,17 @@ export interface PartitionStateOptions {
   /** False in an internal queue, whose messages carry their ids on to their targets. */
   readonly deduplicates: boolean;
 }
+
+/** A published batch that is being indexed. */
+interface OpenBatch {
+  readonly batch: MessageBatch;
+  readonly ids: IdUse;
+  /** The runs that each subscription has yet to get, last first. */
+  readonly left: Map<StoredSubscription, Run[]>;
+  mostRuns: number;
+}
+
+const NEVER = (): boolean => false;
 
 export interface Checkpoint {
   readonly bytes: Uint8Array;
@@ -112,7 +124,7 @@ export class PartitionState {
   scheduleOffsets = new Map<string, number>();
   /** The gaps that it has replayed, ascending. */
   gaps: GapRange[] = [];
-  /** Called for each published batch and subscription, with the number of its runs. */
+  /** Called for each published batch, with the most runs that it has in a subscription. */
   onIndexed: ((batch: MessageBatch, runs: number) => void) | null = null;
   applied: number;
   /** As in {@link StoredSubscription}, for the entries that create and delete subscriptions. */
@@ -123,6 +135,7 @@ export class PartitionState {
   dedupe: DedupeState | null = null;
   readonly deduplicates: boolean;
   readonly #options: PartitionStateOptions;
+  #open: OpenBatch | null = null;
 
   constructor(options: PartitionStateOptions, position?: PagerPosition) {
     this.#options = options;
@@ -292,24 +305,29 @@ export class PartitionState {
     return found;
   }
 
-  /** Applies the batch at `applied`, or the one at the cursor of a lagging subscription. */
-  apply(bytes: Uint8Array, lagging: StoredSubscription | null): void {
+  /** It has some messages of the batch at `applied`, so it can neither be saved nor reshaped. */
+  get isWithinBatch(): boolean {
+    return this.#open !== null;
+  }
+
+  /**
+   * Applies the batch at `applied`, or the one at the cursor of a lagging subscription.
+   * @param mustPause may stop it within a batch, whose bytes must then stay valid until `resume` has finished it
+   */
+  apply(bytes: Uint8Array, lagging: StoredSubscription | null, mustPause = NEVER): void {
     const header = readBatchHeader(bytes);
     const { baseOffset } = header;
-    const targets =
-      lagging === null ? [...this.subscriptions.values()].filter(({ cursor }) => cursor === null) : [lagging];
+    const targets = lagging === null ? this.#caughtUp() : [lagging];
     if (!header.control) {
       const batch = new MessageBatch(bytes, header);
       const ids = this.deduplicates ? batch.idUse() : 'none';
       if (ids !== 'none' && lagging === null)
         this.startDedupe(baseOffset).addBatch(baseOffset, baseOffset + header.lastOffsetDelta + 1);
-      for (const subscription of targets) {
-        const runs = publish(subscription, batch, ids);
-        this.onIndexed?.(batch, runs);
-      }
-      for (const { notes } of targets) decideConditional(notes, header);
-      if (lagging === null && this.notes.size > 0) noteRun(this.notes, batch);
-    } else if (isTransactionMarker(bytes, header)) {
+      const open: OpenBatch = { batch, ids, left: new Map(), mostRuns: 0 };
+      // The verdict on its ids could come before the rest of the batch.
+      return this.#publish(open, targets, lagging, ids === 'none' && lagging === null ? mustPause : NEVER);
+    }
+    if (isTransactionMarker(bytes, header)) {
       const committed = readControlBatch(bytes)?.[0]?.type === 'commit';
       for (const { state } of targets) state.endTransaction(header.producerId, committed);
       for (const { notes } of targets) decidePrepared(notes, header.producerId, baseOffset, committed);
@@ -320,6 +338,43 @@ export class PartitionState {
       for (const { reports } of targets)
         if (!reports.isEmpty) reports.expire(header.maxTimestamp, this.#options.logStart(), baseOffset);
     }
+    this.#pass(header, lagging);
+  }
+
+  /** Goes on with the batch within which it has paused. */
+  resume(mustPause = NEVER): void {
+    if (this.#open !== null) this.#publish(this.#open, this.#caughtUp(), null, mustPause);
+  }
+
+  #caughtUp(): readonly StoredSubscription[] {
+    return [...this.subscriptions.values()].filter(({ cursor }) => cursor === null);
+  }
+
+  #publish(
+    open: OpenBatch,
+    targets: readonly StoredSubscription[],
+    lagging: StoredSubscription | null,
+    mustPause: () => boolean,
+  ): void {
+    const { batch, ids, left } = open;
+    this.#open = open;
+    for (const subscription of targets) {
+      const { shape, group } = subscription;
+      const runs = left.get(subscription) ?? batch.runs(shape, group === QUEUE_GROUP ? null : group, ids).reverse();
+      left.set(subscription, runs);
+      open.mostRuns = Math.max(open.mostRuns, runs.length);
+      publish(subscription, batch, runs, mustPause);
+      if (runs.length > 0) return;
+    }
+    this.#open = null;
+    if (open.mostRuns > 0) this.onIndexed?.(batch, open.mostRuns);
+    for (const { notes } of targets) decideConditional(notes, batch.header);
+    if (lagging === null && this.notes.size > 0) noteRun(this.notes, batch);
+    this.#pass(batch.header, lagging);
+  }
+
+  #pass(header: BatchHeader, lagging: StoredSubscription | null): void {
+    const { baseOffset } = header;
     const end = baseOffset + header.lastOffsetDelta + 1;
     if (lagging === null && isGapMark(header)) addGap(this.gaps, { base: baseOffset, end });
     if (lagging !== null) lagging.cursor = end;
@@ -353,11 +408,15 @@ export class PartitionState {
   }
 }
 
-/** Returns the number of runs. */
-function publish({ state, shape, group, start }: StoredSubscription, batch: MessageBatch, ids: IdUse): number {
+/** Takes the runs from the end of the list. */
+function publish(
+  { state, start }: StoredSubscription,
+  batch: MessageBatch,
+  runs: Run[],
+  mustPause: () => boolean,
+): void {
   const isReplay = isReplayBatch(batch.bytes, batch.header);
-  const runs = batch.runs(shape, group === QUEUE_GROUP ? null : group, ids);
-  for (const run of runs) {
+  for (let run = runs.pop(); run !== undefined; run = mustPause() ? undefined : runs.pop()) {
     if (isReplay)
       for (const { headers } of batch.records.slice(
         run.first - batch.header.baseOffset,
@@ -373,7 +432,6 @@ function publish({ state, shape, group, start }: StoredSubscription, batch: Mess
     }
     state.publish(run);
   }
-  return runs.length;
 }
 
 /** Applies an entry of the control record at `position` to its subscription. */

@@ -48,8 +48,12 @@ import { endsUnsealed } from './seal.ts';
 const READ_BYTES = byteCount(512 << 10);
 /** Reads per turn. */
 const READS_MAX = 8;
-/** Small messages that differ are costly to index, so a turn also ends after about 10,000 of them. */
-const PAGE_CHANGES_MAX = 50_000;
+/** Small messages that differ are costly to index. Beyond so many changes of pages, a turn keeps to the node's work budget. */
+const UNBUDGETED_CHANGES = 500;
+/** The same while something depends on reaching the log end: about 10,000 such messages. */
+const URGENT_CHANGES = 50_000;
+/** Between two looks at that budget. */
+const CHANGES_PER_CHECK = 100;
 /** A follower applies so many bytes or offsets at once, and less in the background. */
 const UNAPPLIED_BYTES_MAX = 64 << 10;
 const UNAPPLIED_OFFSETS_MAX = 256;
@@ -106,6 +110,10 @@ interface Loaded {
   /** The term in which this node has applied uncommitted records. */
   ledTerm: number | null;
   reading: boolean;
+  /** It waits for its next slice. */
+  isPaused: boolean;
+  /** Ends the batch within which the state has paused. */
+  afterBatch: (() => void) | null;
   /** When the state first differed from the last checkpoint. */
   changedAt: number | null;
   appliedAt: number;
@@ -127,6 +135,7 @@ export class QueuePartition implements QueueHooks {
   #leader: PartitionLeader | null = null;
   #reclaimer: Reclaimer | null = null;
   #waiting: ((leader: PartitionLeader | null) => void)[] = [];
+  readonly #unindexed: { readonly end: number; readonly acknowledge: () => void }[] = [];
   readonly #alarm = new Alarm(() => this.#guardedTurn());
   /** What the end of the log says, while this node leads without an index. */
   #tail: { isUnsealed: boolean } | null = null;
@@ -134,6 +143,7 @@ export class QueuePartition implements QueueHooks {
   #damage: string | null = null;
   #deferred = false;
   #immediate = false;
+  #awaitsSlice = false;
   /** Appended since the last turn. */
   #unappliedBytes = 0;
   #loads = 0;
@@ -179,6 +189,7 @@ export class QueuePartition implements QueueHooks {
     this.#guard(() => {
       const loaded = this.#loaded;
       if (loaded === null) return;
+      this.#resumeBatch(loaded);
       const savesUpkeep = this.#options.featureLevel() >= FeatureLevel.V6;
       for (const stored of loaded.state.misshapen()) {
         loaded.changedAt ??= this.#options.clock.now();
@@ -199,6 +210,16 @@ export class QueuePartition implements QueueHooks {
 
   whenWritable(publish: () => void): void {
     this.#gate.pass(publish);
+  }
+
+  /** A sender that has its response expects to find its messages in the counts. */
+  whenIndexed(end: number, acknowledge: () => void): void {
+    if (this.#unindexed.length === 0 && !this.#isIndexing(end)) acknowledge();
+    else this.#unindexed.push({ end, acknowledge });
+  }
+
+  #isIndexing(end: number): boolean {
+    return this.#leader !== null && this.#loaded?.isPaused === true && this.#loaded.state.applied < end;
   }
 
   refuse({ batch, offsets, producer }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
@@ -248,6 +269,7 @@ export class QueuePartition implements QueueHooks {
 
   onTruncated(): void {
     this.#truncations += 1;
+    this.#finishBatch();
     if (this.#loaded !== null && !this.#matchesLog(this.#loaded.state)) this.#reload(null);
   }
 
@@ -274,7 +296,7 @@ export class QueuePartition implements QueueHooks {
 
   repeatSchedules(): void {
     this.#guard(() => {
-      this.#follow();
+      this.#follow(true);
       this.#logSchedules();
     });
   }
@@ -294,10 +316,12 @@ export class QueuePartition implements QueueHooks {
 
   onGap({ base, end }: GapRange): void {
     this.#gaps.set(base, end);
+    this.#finishBatch();
     if (this.#loaded !== null && !this.#hasReplayed(this.#loaded.state, base, end)) this.onRewritten();
   }
 
   onRewritten(from?: number): void {
+    this.#finishBatch();
     const { state } = this;
     // An index that never read the old records stays: it may be the last copy of an earlier hole. Only a read under way is outdated.
     this.#truncations += 1;
@@ -524,6 +548,8 @@ export class QueuePartition implements QueueHooks {
       upkeep: this.#upkeepOf(state),
       ledTerm: null,
       reading: false,
+      isPaused: false,
+      afterBatch: null,
       changedAt: null,
       appliedAt: 0,
       checkpointed: state.applied,
@@ -618,6 +644,7 @@ export class QueuePartition implements QueueHooks {
       policyOf,
       onSubscription,
       schedule: () => this.#schedule(),
+      catchUp: () => (this.#loaded?.isPaused === true ? this.#guard(() => this.#follow(true)) : undefined),
       gather: () => this.#options.turns.gather(this.#guardedTurn),
       joinRound: () => background.acks.add(this.#joinRound),
       onDamage: (error) => (leader.closed ? undefined : this.#onDamage(error)),
@@ -638,14 +665,21 @@ export class QueuePartition implements QueueHooks {
   }
 
   /** Applies the log as far as that is possible without waiting. */
-  #follow(): void {
+  #follow(isUrgent = this.#isUrgent()): void {
     const loaded = this.#loaded;
     if (loaded === null) return;
     const { state } = loaded;
     const { leading, replica } = this.#partition;
     if (leading !== null) loaded.ledTerm = leading.term;
-    const changesMax = state.pager.changes + PAGE_CHANGES_MAX;
-    for (let reads = 0; !loaded.reading && !state.pager.hasDirty(DIRTY_PAGES_MAX); reads += 1) {
+    if (loaded.isPaused && !isUrgent) return;
+    loaded.isPaused = false;
+    const mustPause = this.#startSlice(loaded, isUrgent);
+    if (state.isWithinBatch) {
+      this.#resumeBatch(loaded, isUrgent ? undefined : mustPause);
+      // A checkpoint can be taken only between two batches.
+      if (!isUrgent) return this.#pause(loaded);
+    }
+    for (let reads = 0; !loaded.reading && !loaded.isPaused && !state.pager.hasDirty(DIRTY_PAGES_MAX); reads += 1) {
       const end = leading === null ? Math.min(this.#partition.highWatermark, replica.log.logEnd) : replica.log.logEnd;
       // A subscription that waits at a hole must not stop the others.
       const behind = state.lagging(this.#isInHole);
@@ -653,11 +687,11 @@ export class QueuePartition implements QueueHooks {
       const from = lagging?.cursor ?? state.applied;
       if (from < replica.log.logStart) return this.#reload(null);
       if (lagging === null && from >= end) return;
-      if (reads === READS_MAX || state.pager.changes > changesMax) return this.#schedule();
+      if (reads === READS_MAX) return this.#schedule();
       const limit = { end: toOffset(lagging === null ? end : state.applied), bytesMax: READ_BYTES, atLeastOne: true };
       const read = replica.log.read(toOffset(from), { ...limit, failsAtHole: lagging !== null });
       if (read instanceof Promise) this.#applyLater(loaded, read, from, lagging);
-      else this.#apply(loaded, read, lagging);
+      else this.#apply(loaded, read, lagging, mustPause);
     }
   }
 
@@ -670,7 +704,7 @@ export class QueuePartition implements QueueHooks {
         const wanted = lagging === null || loaded.state.subscriptions.get(lagging.id) === lagging;
         const valid = loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.logStart;
         this.#guard(() => {
-          if (wanted && valid) this.#apply(loaded, run, lagging);
+          if (wanted && valid) this.#apply(loaded, run, lagging, this.#startSlice(loaded, this.#isUrgent()));
           this.#turn();
         });
       },
@@ -685,15 +719,73 @@ export class QueuePartition implements QueueHooks {
     );
   }
 
-  #apply(loaded: Loaded, run: BatchRun, lagging: StoredSubscription | null): void {
+  /** Steady publishes would otherwise pass a length limit, or keep a leader or a new subscription from starting. */
+  #isUrgent(): boolean {
+    const leader = this.#leader;
+    if (leader === null) return this.#tail !== null;
+    return leader.hasLengthLimit || !leader.isServingAll;
+  }
+
+  /** The result says whether the slice is over, and then asks for the next. */
+  #startSlice(loaded: Loaded, isUrgent: boolean): () => boolean {
+    const { pager } = loaded.state;
+    let checkAt = pager.changes + (isUrgent ? URGENT_CHANGES : UNBUDGETED_CHANGES);
+    return () => {
+      if (loaded.isPaused || pager.changes < checkAt) return loaded.isPaused;
+      checkAt = pager.changes + CHANGES_PER_CHECK;
+      if (WorkBudget.of(this.#options.clock).exhausted()) this.#pause(loaded);
+      return loaded.isPaused;
+    };
+  }
+
+  #pause(loaded: Loaded): void {
+    loaded.isPaused = true;
+    if (this.#awaitsSlice) return;
+    this.#awaitsSlice = true;
+    WorkBudget.of(this.#options.clock).later(() => {
+      this.#awaitsSlice = false;
+      if (this.#loaded !== null) this.#loaded.isPaused = false;
+      this.#guardedTurn();
+      const waiting = this.#unindexed;
+      while (waiting[0] !== undefined && !this.#isIndexing(waiting[0].end)) waiting.shift()?.acknowledge();
+    });
+  }
+
+  #apply(loaded: Loaded, run: BatchRun, lagging: StoredSubscription | null, mustPause: () => boolean): void {
+    const { state } = loaded;
     const observers = lagging === null ? this.#options.observers() : [];
-    for (const batch of batchesOf(run)) {
-      loaded.state.apply(batch, lagging);
-      if (observers.length > 0) this.#report(observers, loaded.state, Buffer.from(batch));
-    }
-    run.release();
+    const report = (batch: Uint8Array): void => {
+      if (observers.length > 0) this.#report(observers, state, Buffer.from(batch));
+    };
     loaded.appliedAt = this.#options.clock.now();
     loaded.changedAt ??= loaded.appliedAt;
+    for (const batch of batchesOf(run)) {
+      state.apply(batch, lagging, this.#isUrgent() ? undefined : mustPause);
+      if (state.isWithinBatch) {
+        loaded.afterBatch = () => {
+          report(batch);
+          run.release();
+        };
+        return;
+      }
+      report(batch);
+      if (mustPause()) break;
+    }
+    run.release();
+  }
+
+  #resumeBatch(loaded: Loaded, mustPause?: () => boolean): void {
+    const { state, afterBatch } = loaded;
+    state.resume(mustPause);
+    if (state.isWithinBatch) return;
+    loaded.afterBatch = null;
+    afterBatch?.();
+  }
+
+  /** Before the state is compared with the log. */
+  #finishBatch(): void {
+    const loaded = this.#loaded;
+    if (loaded !== null) this.#guard(() => this.#resumeBatch(loaded));
   }
 
   #report(observers: readonly QueueObserver[], state: PartitionState, bytes: Uint8Array): void {
@@ -719,13 +811,14 @@ export class QueuePartition implements QueueHooks {
   }
 
   #isCheckpointDue({ state, changedAt, appliedAt, checkpointed }: Loaded): boolean {
-    if (changedAt === null) return false;
+    if (changedAt === null || state.isWithinBatch) return false;
     const { dirtyPages, newPages } = state.pager;
-    if (state.pager.hasDirty(CHECKPOINT_PAGES) || Math.min(newPages, dirtyPages) >= CHECKPOINT_NEW_PAGES) return true;
+    const isMostlyNew = Math.min(newPages, dirtyPages) >= Math.max(CHECKPOINT_NEW_PAGES, dirtyPages / 2);
+    if (isMostlyNew || state.pager.hasDirty(CHECKPOINT_PAGES)) return true;
     const now = this.#options.clock.now();
     const isTrickle = state.applied - checkpointed < TRICKLE_OFFSETS && now - appliedAt < CHECKPOINT_MS;
     const leastMs = isTrickle ? TRICKLE_CHECKPOINT_MS : CHECKPOINT_MS;
-    return now - changedAt >= Math.max(leastMs, dirtyPages * CHECKPOINT_MS_PER_PAGE);
+    return now - changedAt >= Math.max(leastMs, Math.min(dirtyPages, CHECKPOINT_PAGES) * CHECKPOINT_MS_PER_PAGE);
   }
 
   readonly #checkCheckpoint = (): void => {

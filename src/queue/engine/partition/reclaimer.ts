@@ -10,7 +10,7 @@ import type { DeferredWork, Timer } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
-import { MESSAGE_STATES } from '../machine/index.ts';
+import { MESSAGE_STATES, storedBytesOf, totalStoredBytes } from '../machine/index.ts';
 import type { Run, SubscriptionState } from '../machine/index.ts';
 import { PARTITION_ID } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
@@ -31,7 +31,8 @@ const SLACK_SEGMENTS = 4;
 const TIGHT_SLACK_BYTES = 256 << 10;
 const TIGHT_CHECK = millis(1000);
 const COPY_BYTES_MAX = 512 << 10;
-const COPY_RUNS_MAX = 2000;
+/** Every replica applies a copy in one turn. */
+const COPY_RUNS_MAX = 500;
 /** Batches that one copy may hold in memory. */
 const COPY_READ_BYTES_MAX = 16 << 20;
 /** An upper estimate of a run in a `copy` entry. Counting it keeps copies from looking like finished messages. */
@@ -78,6 +79,7 @@ export class Reclaimer {
     const leader = this.#leader;
     const { dedupe, state, partition } = leader;
     while (dedupe !== null && (await this.#guard(() => dedupe.repeat(end))));
+    leader.catchUp();
     const isRepeated = this.#guard(
       () =>
         (dedupe?.neededFrom() ?? end) >= end &&
@@ -286,6 +288,8 @@ export class Reclaimer {
     const leader = this.#leader;
     const { partition } = leader;
     if (end <= partition.logStart) return false;
+    leader.catchUp();
+    if (leader.closed) return false;
     if (!leader.isCurrent) this.onActivity();
     leader.useFloor();
     if (!leader.isCurrent || !leader.flush() || !leader.repeatProducers(end)) return false;
@@ -309,7 +313,7 @@ export class Reclaimer {
     const add = (run: Run | null): run is Run => {
       if (run === null || run.location >= end || bytes >= COPY_BYTES_MAX || runs.length >= COPY_RUNS_MAX) return false;
       runs.push(run);
-      bytes += (run.last - run.first + 1) * run.size;
+      bytes += storedBytesOf(run);
       return true;
     };
     for (let run = state.first('copied'); add(run);) run = state.first('copied', run.location, run.last + 1);
@@ -322,7 +326,7 @@ export class Reclaimer {
     const loaded: (readonly [Run, Location])[] = [];
     let readBytes = 0;
     const runs = this.#guard(() => this.#candidates(stored.state, end)) ?? [];
-    const bytes = runs.reduce((sum, { first, last, size }) => sum + (last - first + 1) * size, 0);
+    const bytes = totalStoredBytes(runs);
     if (!mayCopy(leader, bytes, bytes < COPY_BYTES_MAX && runs.length < COPY_RUNS_MAX)) return false;
     for (const run of runs) {
       const previous = loaded.at(-1);
@@ -332,6 +336,7 @@ export class Reclaimer {
       if (location !== previous?.[1]) readBytes += location.message(run.first).batch.body.length;
       if (readBytes > COPY_READ_BYTES_MAX) break;
     }
+    leader.catchUp();
     const appended = this.#guard(() => {
       // The copied state must reflect every record before the copy, including transaction markers.
       if (!leader.isCurrent || leader.subscriptions()[0]?.stored !== stored || !leader.flush()) return false;

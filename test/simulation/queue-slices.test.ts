@@ -1,0 +1,102 @@
+/** Scattered messages are indexed and delivered in slices, beside the node's other work. */
+import { expect, it } from 'vitest';
+import { WorkBudget } from '../../storage/index.ts';
+import { QueueRig } from './queue-rig.ts';
+import { tell } from './story.ts';
+
+const COUNT = 2000;
+const MIXED = Array.from({ length: COUNT }, (_, id) => ({ text: `${id}`, key: `k${id}`, priority: 9 - (id % 10) }));
+
+function withQueue(configs, plot) {
+  return tell({ nodes: 3 }, async (stage) => {
+    const rig = await QueueRig.create(stage, { 'queue.order': 'key', ...configs });
+    await plot(rig, stage.cluster, WorkBudget.of(rig.leader.clock));
+  });
+}
+
+/** Every slice is used up at once, and the next comes 20 ms later. */
+function slowDown(budget, { clock }) {
+  budget.checksPerSlice = 1;
+  const later = budget.later.bind(budget);
+  budget.later = (callback) => clock.setTimer(20, () => later(callback));
+}
+
+async function expectEqualReplicas(rig) {
+  const states = await rig.replicaStates();
+  expect(states[0][0].messages.length).toBe(COUNT);
+  expect(new Set(states.map((state) => JSON.stringify(state))).size).toBe(1);
+}
+
+it('acknowledges and pushes a large batch only when its last slice is indexed', () =>
+  withQueue({}, async (rig, cluster, budget) => {
+    const priorities = [];
+    const onDeliveries = (deliveries) => priorities.push(...deliveries.map(({ priority }) => priority));
+    rig.queue.attach({ holder: 'waiting', credit: 200, onDeliveries });
+    slowDown(budget, rig.leader);
+    const { state } = rig.queue.stored;
+    const counted = rig.send(MIXED).then(() => state.count('ready') + state.count('acquired'));
+    await cluster.until(() => rig.leader.partition.highWatermark >= COUNT, 5000, 'it is committed');
+    expect(state.count('ready')).toBeLessThan(COUNT / 2);
+    expect(await cluster.wait(counted)).toBe(COUNT);
+    await expectEqualReplicas(rig);
+    expect(priorities).toEqual(Array(200).fill(0));
+  }));
+
+it.each([
+  ['a delivery', async (rig) => rig.settle(await rig.take(5), 'release')],
+  [
+    'a change of the order',
+    ({ stage, cluster }) =>
+      cluster.wait(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'queue.order', value: 'none' }])),
+  ],
+  [
+    'a crash',
+    async (rig) => {
+      await rig.cluster.run(200);
+      rig.cluster.kill(rig.leaderNode);
+      await rig.cluster.startAll();
+    },
+  ],
+])('has equal replicas after %s within a batch', (_name, interrupt) =>
+  withQueue({}, async (rig, cluster, budget) => {
+    slowDown(budget, rig.leader);
+    void rig.send(MIXED);
+    await cluster.until(() => rig.leader.isWithinBatch, 5000, 'it has paused');
+    await interrupt(rig);
+    await cluster.run(3000);
+    await expectEqualReplicas(rig);
+  }),
+);
+
+it('acquires only a window of scattered messages at a time, and serves pushes and takes', () =>
+  withQueue({}, async (rig, cluster) => {
+    await rig.publish(MIXED);
+    let [delivered, mostUnderWay] = [0, 0];
+    const onDeliveries = ({ length }) => {
+      mostUnderWay = Math.max(mostUnderWay, rig.queue.stored.state.count('acquired') - delivered);
+      delivered += length;
+    };
+    for (let id = 0; id < 50; id += 1) {
+      rig.queue.attach({ holder: `pushed-${id}`, credit: 20, onDeliveries });
+      void rig.queue
+        .attach({ holder: `taker-${id}` })
+        .take(20)
+        .then(onDeliveries);
+    }
+    await cluster.until(() => delivered === COUNT, 5000, 'all are delivered');
+    expect(mostUnderWay).toBeLessThan(400);
+  }));
+
+it('frees its log although senders never let the slices reach the log end', () =>
+  withQueue({ 'segment.bytes': `${1 << 20}` }, async (rig, cluster, budget) => {
+    for (let count = 0; count < 4; count += 1) await rig.publish(['x'.repeat(600_000)]);
+    const taken = await rig.take(4);
+    slowDown(budget, rig.leader);
+    const { partition } = rig.leader;
+    const send = async () => {
+      while (partition.logStart === 0) await rig.send(MIXED);
+    };
+    void Promise.all([send(), send()]);
+    await rig.settle(taken, 'ack');
+    await cluster.until(() => partition.logStart > 0, 2000, 'the log start has moved');
+  }));
