@@ -81,9 +81,9 @@ export class Journal {
   #rounds = 0;
   #lastRoundBytes = 0;
   #waiters: (() => void)[] = [];
-  /** Set while {@link leaveFile} waits for the running round. */
   /** The active file was deleted, so the next round goes to another. */
   #isUnlinked = false;
+  /** Set while {@link leaveFile} waits for the running round. */
   #onLeft: (() => void) | null = null;
   /** Write and sync of the running round. */
   #inFlight: Promise<void> | null = null;
