@@ -352,6 +352,8 @@ async function construct(
     ...tellers(listeners, fatal, () => host.requestCheckpoint()),
   });
   host.useFormat(opened.identity.formatVersion);
+  // Work that waited for space goes on at once, and an account without a measurement admits everything.
+  if (!opened.isNew) await space.measure();
   return {
     meta,
     sequences,
