@@ -24,6 +24,10 @@ export type WaitingWork = (typeof WAITING_WORK)[number];
 export const SMALL_WRITE_BYTES = 64 << 10;
 /** Waiting work that has not asked again for this long is taken to have ended. */
 const WAIT_MS = 15_000;
+/** A loan that has not been used for this long is free for others. */
+const LOAN_MS = 3000;
+/** A loan pays out a quarter of the floor in this time, so that followers can report reaching theirs. */
+const LOAN_ROUND_MS = 1000;
 
 /** The account has refused a copy, which cannot succeed with less than `neededBytes` free. */
 export class SpaceRefused extends DiskError {
@@ -57,6 +61,8 @@ export class SpaceAccount {
   #chargedBefore = 0;
   /** Taken by the replacements that are being written. */
   #replacing = 0;
+  #loan: { readonly borrower: object; until: number } | null = null;
+  #loanRound = { until: -Infinity, bytes: 0 };
 
   constructor(options: SpaceAccountOptions) {
     this.#options = options;
@@ -142,6 +148,31 @@ export class SpaceAccount {
       if (taken > 0) await this.measure();
       this.#replacing -= taken;
     }
+  }
+
+  /**
+   * Lets `borrower` append up to `bytes` of copies in the reserve, after which it deletes their segment. It gets the loan only if
+   * all of them fit and nobody else has it, because copies that stop halfway free nothing.
+   */
+  requestLoan(borrower: object, bytes: number): void {
+    const now = this.#options.clock.now();
+    if (this.#loan !== null && now < this.#loan.until) return;
+    if (this.freeBytes - bytes >= 1.5 * this.floorBytes) this.#loan = { borrower, until: now + LOAN_MS };
+  }
+
+  /** Whether the next copy may be appended under the loan. */
+  borrow(borrower: object, bytes: number): boolean {
+    const now = this.#options.clock.now();
+    if (this.#loan?.borrower !== borrower || this.freeBytes - bytes < 1.25 * this.floorBytes) return false;
+    if (now >= this.#loanRound.until) this.#loanRound = { until: now + LOAN_ROUND_MS, bytes: 0 };
+    if (this.#loanRound.bytes >= this.floorBytes / 4) return false;
+    this.#loanRound.bytes += bytes;
+    this.#loan.until = now + LOAN_MS;
+    return true;
+  }
+
+  endLoan(borrower: object): void {
+    if (this.#loan?.borrower === borrower) this.#loan = null;
   }
 
   /** `work` shows in {@link waiting} for `durationMs`, or until `neededBytes` are free. */

@@ -175,14 +175,25 @@ it('a purge frees a queue that has only one segment', async () => {
   await rig.run(rig.quiet.send('again'));
 });
 
-it('the reclaimer makes no large copy in the reserve, and goes on when there is space', async () => {
+it.each([2, 3])('the reclaimer borrows from the reserve of %i disks to free a pinned log', async (count) => {
+  const rig = await start({ configs: { 'segment.bytes': String(1 << 20) } });
+  const tight = rig.some(count);
+  const taken = await rig.take(JOBS);
+  rig.leave(tight, RESERVE - 1);
+  await rig.cluster.pass(2000);
+  await settleAll(rig, taken.slice(30), 'ack');
+  await rig.cluster.until(() => tight.every((node) => rig.free(node) > RESERVE), 15_000);
+  expect(await settleAll(rig, taken.slice(0, 30), 'ack')).not.toContain(false);
+});
+
+it('the reclaimer begins no copy that the reserve cannot hold, and goes on when there is space', async () => {
   const rig = await start({ nodes: 1, configs: { 'segment.bytes': String(1 << 20) } });
   const taken = await rig.take(JOBS);
-  rig.leave([1], RESERVE - 1);
+  rig.leave([1], 3 * FLOOR - 100_000);
   await rig.cluster.pass(2000);
   await settleAll(rig, taken.slice(40), 'ack');
   await rig.cluster.pass(5000);
-  expect(rig.free(1)).toBeGreaterThan(RESERVE - 100_000);
+  expect(rig.free(1)).toBeGreaterThan(3 * FLOOR - 200_000);
   expect(rig.waiting(1)).toEqual(['reclaim']);
   rig.leave([1], RESERVE + (1 << 20));
   await rig.cluster.until(() => rig.led('jobs').partition.logStart > 0, 5000);

@@ -72,6 +72,7 @@ export class Reclaimer {
     this.#checks.delete(this.#check);
     this.#timer?.cancel();
     this.#tightTimer?.cancel();
+    this.#leader.partition.replica.log.space.endLoan(this.#leader);
   }
 
   /** See `QueueHooks.repeatState`. */
@@ -223,9 +224,10 @@ export class Reclaimer {
     const needed = Math.min(this.#oldest(stored), ...retainers.map((each) => each.neededFrom()));
     if (firstEnd <= needed) return this.#advance(ends.findLast((end) => end <= needed) ?? firstEnd);
     const behind = retainers.find((each) => each.neededFrom() < firstEnd);
-    return this.#isMostlyFinished(stored, retainers)
-      ? (behind?.repeat?.(firstEnd) ?? this.#copy(stored, firstEnd))
-      : null;
+    if (!this.#isMostlyFinished(stored, retainers)) return null;
+    if (refusesSends(this.#leader.partition))
+      log.space.requestLoan(this.#leader, Math.min(liveBytes(stored, retainers), log.settings.segmentBytesMax));
+    return behind?.repeat?.(firstEnd) ?? this.#copy(stored, firstEnd);
   }
 
   /** Copies old unfinished messages while the history holds the log start. */
@@ -245,9 +247,9 @@ export class Reclaimer {
     return behind === undefined ? this.#advance(end) : (behind.repeat?.(end) ?? null);
   }
 
-  #isMostlyFinished({ state }: StoredSubscription, retainers: readonly Retainer[]): boolean {
+  #isMostlyFinished(stored: StoredSubscription, retainers: readonly Retainer[]): boolean {
     const { log } = this.#leader.partition.replica;
-    const live = retainers.reduce((sum, each) => sum + each.bytes(), state.bytes());
+    const live = liveBytes(stored, retainers);
     const finished = log.sizeBytes - live;
     const slackMax = refusesSends(this.#leader.partition) ? TIGHT_SLACK_BYTES : Infinity;
     return finished > Math.max(live, Math.min(slackMax, SLACK_SEGMENTS * log.settings.segmentBytesMax));
@@ -301,6 +303,7 @@ export class Reclaimer {
     // So does one that is created while the move waits for a backup.
     if (partition.isHeld) return false;
     partition.advanceLogStart(end);
+    partition.replica.log.space.endLoan(leader);
     // Segments are deleted in the background, so the size of the log is not up to date yet.
     this.onActivity();
     return false;
@@ -348,6 +351,10 @@ export class Reclaimer {
     });
     return appended === true && leader.commit();
   }
+}
+
+function liveBytes({ state }: StoredSubscription, retainers: readonly Retainer[]): number {
+  return retainers.reduce((sum, each) => sum + each.bytes(), state.bytes());
 }
 
 /** One entry per batch, with the current state of the messages that are still unfinished. */

@@ -15,10 +15,11 @@ export interface Retainer {
 
 const WAIT_SHOWN_MS = 3000;
 
-/** Copies stop at the disk reserve. Only a small one that is the last before a segment is deleted may use it. */
+/** Copies stop at the disk reserve. Only those under a loan may use it, and a small one that is the last before a segment is deleted. */
 export function mayCopy(leader: PartitionLeader, bytes: number, isLast: boolean): boolean {
   const { replica } = leader.partition;
   if (replica.refusal('copy', bytes) === null) return true;
+  if (!isLast && replica.refusal('decision', bytes) === null && replica.log.space.borrow(leader, bytes)) return true;
   if (isLast) leader.useFloor();
   else replica.log.space.noteWaiting('reclaim', Infinity, WAIT_SHOWN_MS);
   return isLast;
