@@ -1,5 +1,6 @@
 /** A change of the TTL, the order or the counted bytes rewrites the index in slices, while the queue delivers. */
 import { afterEach, expect, it, vi } from 'vitest';
+import { sleep } from '../../src/platform/ports/index.ts';
 import { Decoder, Pager } from '../../src/queue/engine/index-store/index.ts';
 import { SubscriptionState } from '../../src/queue/engine/machine/index.ts';
 import { PartitionState } from '../../src/queue/engine/partition/partition-state.ts';
@@ -146,6 +147,22 @@ it('counts the values of existing messages', () =>
     async ({ rig, change }) => {
       await change('queue.max.bytes.counted', 'values');
       expect(rig.queue.stored.state.waitingValueBytes).toBe(3 * COUNT);
+    },
+  ));
+
+it('keeps a full queue full while its values are being counted', () =>
+  withBacklog(
+    1,
+    {},
+    () => ({ text: 'abc' }),
+    async ({ stage, cluster, rig, change }) => {
+      const limit = { key: 'queue.max.bytes', value: `${3 * COUNT - 10}` };
+      await cluster.wait(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [limit]));
+      const publish = () => cluster.node(1).node.queues.internal.publish('q', { value: Buffer.from('abc') });
+      const { log } = rig.leader.partition.replica;
+      const read = log.read.bind(log);
+      log.read = (from, most) => sleep(rig.leader.clock, 200).then(() => read(from, { ...most, bytesMax: 1 }));
+      expect(await change('queue.max.bytes.counted', 'values', publish)).toMatchObject({ code: 'full' });
     },
   ));
 

@@ -475,6 +475,13 @@ export class LedSubscription implements Subscription {
     return this.policy.overflow === 'reject' && this.#machine.exceedsLimit(count, bytes);
   }
 
+  /** Whether the values of outdated runs, which may not be counted yet, could leave no room for a publish of this size. */
+  mayBeFull(bytes: number): boolean {
+    const { state, policy } = this.#machine;
+    if (state.outdated === null || policy.overflow !== 'reject') return false;
+    return state.bytes(['ready', 'delayed']) + bytes > (policy.bytesMax ?? Infinity);
+  }
+
   get waitingRoom(): number {
     return this.#machine.waitingRoom;
   }

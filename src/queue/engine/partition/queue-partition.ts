@@ -401,7 +401,10 @@ export class QueuePartition implements QueueHooks {
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))
           : subscription.isFull(messages, bytes);
       });
-    if (fullAt(count, size) === undefined) return null;
+    if (fullAt(count, size) === undefined)
+      return countsValues && this.#leader?.subscriptions().some((each) => each.mayBeFull(size)) === true
+        ? { kind: 'storage', reason: 'the queue is counting its bytes after a change of its configuration' }
+        : null;
     // Waiting consumers first take what has been appended in this turn.
     this.#guardedTurn();
     const full = fullAt(count, size);
