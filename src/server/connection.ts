@@ -323,6 +323,7 @@ export class ClientConnection implements ConnectionInfo {
   }
 
   countDelivered(count = 1): void {
+    this.#output.hasDeliveries ||= count > 0;
     this.delivered += count;
     this.#options.stats.delivered += count;
   }

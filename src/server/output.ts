@@ -16,6 +16,8 @@ export interface OutputOptions {
 
 /** So much of an unfinished write shows that the client reads. */
 const PROGRESS_BYTES = 256 << 10;
+/** For so long after it has had much unsent, a consumer is expected to get large messages again. */
+const HEAVY_MS = 60_000;
 
 export class Output {
   /** Since the connection was opened. */
@@ -24,6 +26,13 @@ export class Output {
   unsent = 0;
   /** It has settled a delivery since bytes began to wait. */
   isConsuming = false;
+  /** It has been given a queue's message. */
+  hasDeliveries = false;
+  /** It has taken deliveries, and has not had much unsent lately. */
+  #isLight = false;
+  #heavyAt = -Infinity;
+  /** Its part of what the full response memory has lent. */
+  #lent = 0;
   /** More than the network's high mark is queued, so a drain will follow. */
   #awaitsDrain = false;
   /** Made for the first file region. */
@@ -61,7 +70,8 @@ export class Output {
   }
 
   get isCongested(): boolean {
-    const isCongested = this.isBacklogged || (this.#options.responses.full && !this.#isOver);
+    const { responses } = this.#options;
+    const isCongested = this.isBacklogged || (responses.full && !this.#isOver && !(this.#isLight && responses.lends));
     this.#isAwaited ||= isCongested;
     return isCongested;
   }
@@ -133,9 +143,22 @@ export class Output {
     const unsent = this.#isOver ? 0 : this.#socket.queuedBytes + this.#elsewhere + (this.#regions?.bytes ?? 0);
     const change = unsent - this.unsent;
     if (unsent > 0 && (change < 0 || this.unsent === 0)) this.#noteProgress();
+    if (change !== 0) this.#classify(unsent, change);
     this.unsent = unsent;
     this.isConsuming &&= unsent > 0;
     if (change !== 0) this.#options.responses.note(change);
+  }
+
+  #classify(unsent: number, change: number): void {
+    const { responses, unsentBytesMax, clock } = this.#options;
+    const share = Math.min(unsentBytesMax, Math.floor(responses.max / 4));
+    responses.excess += Math.max(0, unsent - share) - Math.max(0, this.unsent - share);
+    const lent = Math.min(unsent, this.#lent + (this.#isLight && responses.full ? Math.max(0, change) : 0));
+    responses.noteLent(lent - this.#lent);
+    this.#lent = lent;
+    if (Math.max(unsent, this.unsent) <= share) return;
+    this.#isLight = false;
+    this.#heavyAt = clock.now();
   }
 
   #noteProgress(): void {
@@ -151,6 +174,9 @@ export class Output {
 
   readonly #onTaken = (): void => {
     if (this.unsent > 0) this.update();
+    if (this.#isLight || !this.hasDeliveries || this.unsent > 0) return;
+    this.#isLight = this.#options.clock.now() - this.#heavyAt > HEAVY_MS;
+    if (this.#isLight && this.#isAwaited) this.update();
   };
 }
 

@@ -7,6 +7,7 @@
  *                  │  unsent responses   │
  *                  │  waits              │      each ends a quarter of max lower than it began
  * ```
+ * While it is full, consumers that keep up with small messages go on, until they have a quarter of max unsent between them.
  * One response may go beyond: a request that is being handled when the memory runs out is answered.
  */
 
@@ -19,6 +20,10 @@ export class ResponseMemory {
   readonly #onChange: () => void;
   /** Bytes. */
   queued = 0;
+  /** The part of `queued` by which single connections exceed their share, as with one very large message. */
+  excess = 0;
+  /** The part of `queued` that consumers of small messages were given while it was {@link full}. */
+  #lent = 0;
   /** Bytes of messages that the queue engine is reading or relaying (delivery-memory.ts). */
   reserved = 0;
   /** True: who has unsent responses gets no more. */
@@ -32,7 +37,7 @@ export class ResponseMemory {
 
   /**
    * @param max bytes
-   * @param onChange called when `over` or `full` changes, inside {@link note}
+   * @param onChange called when `over`, `full` or `lends` changes, inside {@link note} or {@link noteLent}
    */
   constructor(max: number, onChange: () => void) {
     this.max = max;
@@ -47,6 +52,17 @@ export class ResponseMemory {
   /** Even the deliveries that were on their way when it became {@link full} are too many. */
   get isOverrun(): boolean {
     return this.queued > 3 * this.max;
+  }
+
+  /** True: {@link full} does not hold for the consumers of small messages. */
+  get lends(): boolean {
+    return this.#lent < this.max / 4;
+  }
+
+  noteLent(change: number): void {
+    const { lends } = this;
+    this.#lent += change;
+    if (this.lends !== lends) this.#onChange();
   }
 
   /** The queue of a connection has grown or shrunk by so many bytes. */

@@ -268,3 +268,46 @@ it('keeps very many slow consumers below twice the response limit, where nobody 
     const { responses, stuckClosed } = node.clients;
     expect([responses.over, responses.full, stuckClosed]).toEqual([true, false, 0]);
   }));
+
+/** `stall` adds a consumer that does not read its one message. `quiet` has 40 small ones. */
+function besideLargeMessages(plot) {
+  return amqpStory([REMOTE_GUEST, `queued.responses.max.bytes=${4 * MIB}`], async ({ cluster, node, open }) => {
+    const queues = node.queues.internal;
+    const publish = (queue: string, bytes: number) =>
+      cluster.wait(queues.publish(queue, { value: Buffer.alloc(bytes) }));
+    const configs = { 'max.message.bytes': `${8 * MIB}`, 'segment.bytes': `${16 * MIB}` };
+    for (const queue of ['large', 'quiet']) await cluster.wait(queues.declare(queue, { configs }));
+    for (let count = 0; count < 40; count += 1) await publish('quiet', 10_000);
+    const stall = async (bytes: number, client?): Promise<void> => {
+      const { socket, send } = client ?? (await open());
+      await publish('large', bytes);
+      socket.pause();
+      await send([['basic.get', { queue: 'large' }]], 100);
+    };
+    await plot({ cluster, node, open, stall });
+  });
+}
+
+it('keeps the batches of other queues large beside a consumer that stalls on one large message', () =>
+  besideLargeMessages(async ({ cluster, node, stall }) => {
+    await stall(3.95 * MIB);
+    expect(node.clients.responses.queued).toBeGreaterThan(3.5 * MIB);
+    const batches: number[] = [];
+    const onDeliveries = ({ length }): void => void batches.push(length);
+    node.queues.internal.consume({ sources: [{ topic: 'quiet' }], prefetch: 20, onDeliveries, onEnd: () => undefined });
+    await cluster.run(100);
+    expect(batches).toEqual([20]);
+  }));
+
+it('goes on serving consumers of small messages, within a limit, while large ones fill the response memory', () =>
+  besideLargeMessages(async ({ node, open, stall }) => {
+    const { responses } = node.clients;
+    const get = ({ send }) => send([['basic.get', { queue: 'quiet', noAck: true }]], 50);
+    const quiet = [await open(), await open(), await open()];
+    for (const client of quiet) await get(client);
+    for (let count = 0; count < 3; count += 1) await stall(5 * MIB);
+    expect([responses.full, responses.queued < 11 * MIB]).toEqual([true, true]);
+    expect(await get(quiet[0])).toEqual(['basic.get-ok']);
+    for (const client of quiet) await stall(5 * MIB, client);
+    expect(responses.queued).toBeLessThan(16 * MIB);
+  }));
