@@ -49,6 +49,7 @@ export class Health implements FaultHistory {
   readonly #patience: number;
   readonly #disturbed: Span[] = [];
   readonly #unsynced: Span[] = [];
+  readonly #full: Span[] = [];
   #decisionsSeen = 0;
   #image: MetadataImage | null = null;
   #leaderTerms = new Map<string, number>();
@@ -81,6 +82,10 @@ export class Health implements FaultHistory {
     return !overlaps(this.#disturbed, from, until);
   }
 
+  mayLackSpace(from: number, until: number): boolean {
+    return overlaps(this.#full, from, until);
+  }
+
   mayBeUnsynced(from: number, until: number): boolean {
     return overlaps(this.#unsynced, from, until);
   }
@@ -101,6 +106,8 @@ export class Health implements FaultHistory {
     if (this.#isStopped) return;
     const { world } = this.#cluster;
     const full = this.#cluster.numbers().filter((node) => this.#isFull(node)).length;
+    if (full > 0 || this.#cluster.nodes().some(({ node }) => node.options.store.status().isFull))
+      this.#full.push({ from: world.now() - LOOK_MS, until: world.now() + AFTERMATH_MS });
     this.#countImpairment();
     const isFaultless = this.#isFaultless();
     if (!isFaultless) this.#faultAt = world.now();

@@ -87,7 +87,7 @@ it('purges over HTTP in steps, and refuses the cursor of another queue or action
     const statusOf = async (name, text) =>
       (await api.send(`POST /queues/${name}/purge?cursor=${encodeURIComponent(text)}`)).status;
     expect(await statusOf('other', cursor)).toBe(409);
-    for (const bad of ['x', cursor.replace('purge', 'buried'), `${cursor},0:0:0:1:0`, `${cursor}x`])
+    for (const bad of ['x', cursor.replace('purge', 'buried'), `${cursor},0:0:0:1:0:0`, `${cursor}x`])
       expect(await statusOf('q', bad)).toBe(400);
     for (let repeats = 0; repeats < 2; repeats += 1)
       expect(await api.ok(`POST /queues/q/purge?cursor=${encodeURIComponent(cursor)}`)).toEqual({
@@ -98,7 +98,7 @@ it('purges over HTTP in steps, and refuses the cursor of another queue or action
     expect(await run(queue.counts())).toMatchObject({ ready: 1 });
   }));
 
-it('leaves a subscription alone that was created again during the run', () =>
+it('refuses the cursor of another subscription, or of one that was created again', () =>
   withClient({}, async ({ cluster, client, run }) => {
     const fanout = await run(client.fanout('t'));
     await run(fanout.subscribe('g'));
@@ -106,9 +106,12 @@ it('leaves a subscription alone that was created again during the run', () =>
     const { internal } = cluster.nodes()[0].node.operations;
     const source = { topic: 't', group: 'g' };
     const { value } = await run(internal.run('purgeStep', source, {}));
+    await run(fanout.subscribe('other'));
+    const other = { ...source, group: 'other' };
+    expect(await run(internal.run('purgeStep', other, value))).toMatchObject({ code: 'conflict' });
     await run(internal.run('unsubscribe', source));
     const again = await run(fanout.subscribe('g', { from: 'earliest' }));
-    expect(await run(internal.run('purgeStep', source, value))).toMatchObject({ value: { count: 0, cursor: null } });
+    expect(await run(internal.run('purgeStep', source, value))).toMatchObject({ code: 'conflict' });
     expect(await run(again.counts())).toMatchObject({ ready: 1 });
   }));
 
@@ -171,23 +174,71 @@ it('leaves the messages of a redrive that wait for room in their origin', () =>
     expect(await receiveAll(story, queue)).toBe(45);
   }));
 
-it('leaves dead letters that are still moving, and takes those that are stuck', () =>
+it.each([0, 8])('leaves dead letters that wait for a length limit, with %i rounds of inflow and outflow', (rounds) =>
   withClient({}, async (story) => {
     const { cluster, client, run } = story;
     const dead = await run(client.queue('dead', { config: NARROW }));
     const queue = await run(client.queue('q', { config: TO_DEAD }));
-    await run(queue.sendBulk(jobs(200, { ttl: 1 })));
+    await run(queue.sendBulk(jobs(50, { ttl: 1 })));
     await cluster.run(1000);
     const purged = new QueueAdmin(cluster.client('operator')).purge({ topic: 'q' });
-    for (let rounds = 0; rounds < 8; rounds += 1) {
-      await run((await run(dead.receive({ max: 10, wait: 2000 }))).map((message) => message.ack()));
+    for (let round = 0; round < rounds; round += 1) {
       await cluster.run(300);
+      await run((await run(dead.receive({ max: 1, wait: 2000 })))[0].ack());
+      await run(queue.sendBulk(jobs(3, { ttl: 1 })));
     }
-    expect(await run(purged)).toBe(0);
+    expect([await run(purged), await receiveAll(story, dead)]).toEqual([0, 50 + 2 * rounds]);
+  }),
+);
+
+it('leaves dead letters whose target has no leader', () =>
+  withClient({ nodes: 3 }, async (story) => {
+    const { stage, cluster, client, run } = story;
+    await stage.topic('dead', { replicationFactor: 1, configs: { 'queue.mode': 'queue' } });
+    const [dead, queue] = await run([client.queue('dead'), client.queue('q', { config: TO_DEAD })]);
+    cluster.kill(cluster.leader('dead', 0));
+    await run(queue.sendBulk(jobs(20, { ttl: 1 })));
     await cluster.run(3000);
-    const stuck = await run(queue.purge());
-    expect([stuck > 0, await receiveAll(story, dead)]).toEqual([true, 10]);
+    expect(await run(queue.purge())).toBe(0);
+    cluster.startDead();
+    await cluster.run(10_000);
+    expect(await receiveAll(story, dead)).toBe(20);
   }));
+
+it.each([
+  [100_000, 6],
+  [1200, 6],
+  [1200, 5],
+])('a kick of %i at level %i takes the jobs that are due first, once, and no later ones', (max, level) =>
+  withClient({ settings: [`feature.level.initial=${level}`] }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    const delayOf = (id: number): number => 864e5 + ((id * 7) % 1500) * 1000;
+    await run(queue.sendBulk(jobs(1500).map(({ value }, id) => ({ value, options: { delay: delayOf(id) } }))));
+    const [{ node }] = cluster.nodes();
+    const [subscription] = node.queueEngine.subscriptions();
+    const commit = subscription.commit.bind(subscription);
+    subscription.commit = () => sleep(node.options.ports.clock, 300).then(commit);
+    const seen: number[] = [];
+    const consumer = node.queues.internal.consume({
+      sources: [{ topic: 'q' }],
+      prefetch: 2000,
+      onDeliveries: (deliveries) => {
+        for (const each of deliveries) {
+          seen.push(each.offset);
+          void consumer.settle(each, { kind: 'release', delayMs: 600_000 });
+        }
+      },
+      onEnd: () => undefined,
+    }).value;
+    const kicked = new QueueAdmin(cluster.client('kicker')).kick({ topic: 'q' }, 'delayed', max);
+    await cluster.run(100);
+    await run(queue.sendBulk(jobs(10, { delay: '1h' })));
+    const first = [...jobs(1500).keys()].filter((id) => delayOf(id) < 864e5 + max * 1000);
+    expect(await run(kicked)).toBe(first.length);
+    await cluster.run(3000);
+    expect(seen.toSorted((left, right) => left - right)).toEqual(first);
+  }),
+);
 
 it('purges and kicks in one request below feature level 6, and at a node that knows no steps', () =>
   withClient({ settings: ['feature.level.initial=5'] }, async ({ cluster, client, run }) => {

@@ -227,3 +227,31 @@ it('a purge lets a dead letter arrive that is on its way', async () => {
   await rig.run(rejected);
   expect(await rig.run(rig.dead.counts())).toMatchObject({ ready: 1 });
 });
+
+it('a purge in the reserve leaves the messages of a redrive', async () => {
+  const rig = await start({ nodes: 1 });
+  const { cluster, run, jobs, dead } = rig;
+  await settleAll(rig, (await rig.take(JOBS)).slice(-5), 'reject');
+  await cluster.pass(2000);
+  rig.leave([1], RESERVE / 2);
+  await cluster.pass(2000);
+  expect(await run(dead.redrive({ max: 4 }))).toMatchObject({ redriven: 4 });
+  expect(await run(dead.purge())).toBe(1);
+  cluster.freeDisk(1);
+  await cluster.pass(4000);
+  expect(await run(jobs.counts())).toMatchObject({ ready: 4 });
+});
+
+it('one purge removes the dead letters that have no space, after a restart at the floor', async () => {
+  const rig = await start({ nodes: 1 });
+  const { cluster, run, jobs } = rig;
+  const taken = await rig.take(20);
+  rig.leave([1], RESERVE / 2);
+  await cluster.pass(2000);
+  for (const job of taken) await run(job.reject());
+  rig.leave([1], FLOOR / 2);
+  cluster.kill(1);
+  cluster.simulation.startDead();
+  await cluster.pass(5000);
+  expect(await run(jobs.purge())).toBe(JOBS + 1);
+});

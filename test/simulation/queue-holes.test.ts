@@ -204,11 +204,13 @@ it('names the damage to those who ask for a lost result, and serves the other re
     expect(results).toMatchObject([{ reason }, { value: 'b'.padEnd(5000) }]);
   }));
 
-it('erases dead letters that wait at a hole, and takes messages again', () =>
-  withMessages('queue', {}, { ttl: 3000 }, async ({ stage, cluster, run, at, sender, partition, erase, letters }) => {
+it('erases a dead letter in a hole, forwards the others, and takes messages again', () =>
+  withMessages('queue', {}, { ttl: 3000 }, async (rig) => {
+    const { stage, cluster, client, run, at, sender, partition, erase, letters } = rig;
     await spoil(stage, 'q', [at.b]);
     await cluster.run(5000);
-    expect(await erase()).toBe(3);
+    expect(await erase()).toBe(1);
+    expect(await letters(await run(client.queue('q.dlq')))).toBe('ac');
     expect(partition().logStart).toBeGreaterThan(at.c);
     await run(sender.send('d'));
     expect(await letters(sender)).toBe('d');

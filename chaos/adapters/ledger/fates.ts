@@ -180,17 +180,6 @@ export class Fates {
     return seen.length + consumers.filter(mayMiss).length;
   }
 
-  /** Whether the queue's dead letters may have had to wait: for a fault, for a route, or for room in their target. */
-  #mayStall(queue: QueueHistory, from: number, until: number): boolean {
-    const mayBlock = (route: Route): boolean =>
-      !isOpen(route, from, until) ||
-      route.queue.rules
-        .possible(from, until)
-        .some(({ lengthMax, overflow }) => lengthMax !== null && overflow === 'reject');
-    const routes = queue.rules.possible(from, until).flatMap(({ deadLetter }) => deadLetter);
-    return !this.#faults.isCalm(from, until) || routes.some(mayBlock);
-  }
-
   #mayRemove({ kind, operation, only }: Removal, message: MessageHistory, queue: QueueHistory, since: number): boolean {
     const { start, end, isRefused } = operation;
     if (isRefused || end < since || (only !== null && only !== message)) return false;
@@ -203,7 +192,7 @@ export class Fates {
         (settlement.committedAt < Infinity ||
           (settlement.processedAt < Infinity && this.#faults.isCalm(at, settlement.processedAt))),
     );
-    if (isRejected && (kind !== 'purge' || !this.#mayStall(queue, since, end))) return false;
+    if (isRejected && (kind !== 'purge' || !this.#faults.mayLackSpace(start, end))) return false;
     if (kind === 'auto-delete') return true;
     if (kind === 'delete-if-empty')
       return queue.consumers.some(

@@ -24,7 +24,7 @@ export interface QueueRules {
  * | kind              | may discard                                                                        |
  * |-------------------|------------------------------------------------------------------------------------|
  * | `delete`          | everything; also stands for an exclusive queue that ends with its connection       |
- * | `purge`           | what no consumer held; a rejected message only if its dead letter may have waited  |
+ * | `purge`           | what no consumer held; a rejected message only if its dead letter had no disk space |
  * | `delete-if-empty` | only what a consumer may have held                                                 |
  * | `auto-delete`     | everything but rejected messages; also stands for `x-expires` and delete-if-unused |
  *
@@ -104,6 +104,8 @@ export interface DeliveryHistory {
 export interface FaultHistory {
   /** No fault was in effect in this span, or shortly before it. */
   isCalm(from: number, until: number): boolean;
+  /** A disk was full in this span, or shortly before it. */
+  mayLackSpace(from: number, until: number): boolean;
   /** Some node's clock has been changed, so times prove nothing. */
   readonly clocksMoved: boolean;
   /** A write in this span may have been unsynced when all nodes lost power. */

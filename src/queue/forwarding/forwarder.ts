@@ -74,7 +74,25 @@ export class Forwarder implements LaneOwner {
     this.#topics = new TargetTopics(context, replicationFactor, () => this.onProgress(true));
   }
 
+  get isMoving(): boolean {
+    return this.#running || [...this.#lanes.values()].some((lane) => !lane.idle && !lane.stalled);
+  }
+
+  /** See `ForwardingStatus`. */
+  refusedForSpace(): (offset: number) => boolean {
+    const lanes = [...this.#lanes.values()].filter((lane) => lane.refusedForSpace.length > 0);
+    const keys = new Set(lanes.map(({ key }) => key));
+    const batched = new Set(lanes.flatMap((lane) => lane.refusedForSpace));
+    return (offset) => {
+      if (keys.size === 0) return false;
+      const owed = this.#intake.backlogs.owed(offset);
+      if (owed === null) return batched.has(offset) && !this.#fanOuts.has(offset);
+      return owed.lanes.length > 0 && owed.lanes.every((target) => keys.has(intentKey(target)));
+    };
+  }
+
   async start(): Promise<void> {
+    this.subscription.bulk.forwarding = this;
     this.subscription.watch(() => this.#wake());
     const intents = allIntents(this.subscription);
     const targets = new Map<number, PartitionRef[]>();

@@ -68,6 +68,7 @@ export class Lane {
   #batchMessagesMax = BATCH_MESSAGES_MAX;
   #busy = false;
   #stalled = false;
+  #refusedForSpace: readonly number[] = [];
   /** It has turned a message away, and accepts none until it has sent a batch. */
   #refusing = false;
 
@@ -87,6 +88,11 @@ export class Lane {
 
   get stalled(): boolean {
     return this.#stalled;
+  }
+
+  /** The offsets of its batch, if the last attempt was refused for lack of disk space. */
+  get refusedForSpace(): readonly number[] {
+    return this.#refusedForSpace;
   }
 
   /** How many messages it wants from a backlog. */
@@ -159,6 +165,7 @@ export class Lane {
     const response = await this.#send(intent, messages);
     if (response === null) return;
     this.#stalled = false;
+    this.#refusedForSpace = [];
     if (response.kind !== 'refused') {
       if (messages.length === this.#batchMessagesMax)
         this.#batchMessagesMax = Math.min(2 * messages.length, BATCH_MESSAGES_MAX);
@@ -200,10 +207,11 @@ export class Lane {
         this.#append(intent, messages),
       );
       if (subscription.closed) return null;
+      this.#refusedForSpace = response?.kind === 'no-space' ? intent.offsets : [];
       if (response?.kind === 'other-term' && response.term > this.#targetTerm) {
         this.#targetTerm = response.term;
         if (!(await this.#commit(intent))) return null;
-      } else if (response !== null && response.kind !== 'other-term') {
+      } else if (response !== null && response.kind !== 'other-term' && response.kind !== 'no-space') {
         return response;
       } else {
         this.#stall(intent);
@@ -222,7 +230,10 @@ export class Lane {
   }
 
   /** Null if the outcome is unknown. */
-  async #append(intent: Intent, waiting: readonly Outgoing[]): Promise<AppendResponse | null> {
+  async #append(
+    intent: Intent,
+    waiting: readonly Outgoing[],
+  ): Promise<AppendResponse | { readonly kind: 'no-space' } | null> {
     const { context, subscription } = this.#owner;
     const { term, sequence, metadataOffset, target } = intent;
     if (wasDeleted(context.image(), target.topicId, metadataOffset))
@@ -257,7 +268,8 @@ export class Lane {
       maySplit: mayPark(context.image()),
     };
     const result = await context.append(target, request, this.#stalled ? CALL_TIMEOUT_MS : STALL_MS);
-    return result.kind === 'ok' ? result.value : null;
+    if (result.kind === 'ok') return result.value;
+    return result.isDiskFull === true ? { kind: 'no-space' } : null;
   }
 
   #stall({ offsets }: Intent): void {

@@ -18,7 +18,7 @@ import type { AppendRequest, AppendResponse, ForwardingContext } from './context
 const APPENDED = ok<AppendResponse>({ kind: 'appended' });
 const NOT_READY = queueError('unavailable', 'the target cannot append now');
 const FULL = queueError('full', 'the target queue is at its length limit');
-const NO_SPACE = queueError('full', 'the target has no disk space above its reserve');
+const NO_SPACE = { ...queueError('full', 'the target has no disk space above its reserve'), isDiskFull: true } as const;
 /** Longer than a lane waits between two attempts. */
 const WAIT_SHOWN_MS = 3000;
 
@@ -70,6 +70,8 @@ export class ForwardTarget {
       );
       if (refused !== null) return resolve(ok(refused));
       if (this.#isFullQueue(partition)) return resolve(FULL);
+      const { failure } = partition.replica.log;
+      if (failure !== null && failure.kind !== 'full') return resolve(NOT_READY);
       if (partition.replica.refusal('copy', request.batch.length) !== null) {
         partition.replica.log.space.noteWaiting('forwarding', Infinity, WAIT_SHOWN_MS);
         return resolve(NO_SPACE);

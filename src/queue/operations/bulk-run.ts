@@ -43,6 +43,10 @@ interface BulkRun {
 /** It has to fit into the input of a generic request. */
 const CURSOR_LENGTH_MAX = 60_000;
 const BAD_CURSOR = queueError('invalid', 'cursor must be the one that the previous call returned');
+const OTHER_SUBSCRIPTION = queueError(
+  'conflict',
+  'the run began on another subscription, or on one that was since replaced; start again',
+);
 const NUMBER = /^\d{1,15}$/;
 
 export const isCursor = (value: unknown): boolean => value === undefined || typeof value === 'string';
@@ -59,23 +63,26 @@ export function hasBulkSteps({ image }: OperationContext): boolean {
 }
 
 function encodeCursor({ topic }: Call, { action }: BulkPlan, { run, total, done, parts }: BulkRun): string {
-  const rows = parts.map(({ partition, id, next, end, count }) => [partition, id, next, end, count].join(':'));
+  const rows = parts.map(({ partition, id, next, end, count, max }) =>
+    [partition, id, next, end, count, max].join(':'),
+  );
   return [topic.id, action, run, `${total}:${done}`, ...rows].join(',');
 }
 
 function decodeCursor({ topic }: Call, plan: BulkPlan, cursor: string): Result<BulkRun> {
   const [topicId, action, run = '', ...texts] = cursor.slice(0, CURSOR_LENGTH_MAX + 1).split(',');
   const rows = texts.map((text) => text.split(':'));
-  const isValid = rows.every((row, at) => row.length === (at === 0 ? 2 : 5) && row.every((cell) => NUMBER.test(cell)));
+  const isValid = rows.every((row, at) => row.length === (at === 0 ? 2 : 6) && row.every((cell) => NUMBER.test(cell)));
   if (!isValid || rows.length < 2 || action !== plan.action || !isRunId(run)) return BAD_CURSOR;
   if (topicId !== topic.id) return queueError('conflict', `${topic.name} was deleted and created again meanwhile`);
   const [[total = 0, done = 0] = [], ...rest] = rows.map((row) => row.map(Number));
-  const parts = rest.map(([partition = 0, id = 0, next = 0, end = 0, count = 0]) => ({
+  const parts = rest.map(([partition = 0, id = 0, next = 0, end = 0, count = 0, max = 0]) => ({
     partition,
     id,
     next,
     end,
     count,
+    max,
   }));
   const isInOrder = parts.every(({ partition }, at) => partition > (parts[at - 1]?.partition ?? -1));
   return isInOrder && cursor.length <= CURSOR_LENGTH_MAX ? ok({ run, total, done, parts }) : BAD_CURSOR;
@@ -87,10 +94,14 @@ async function begin(call: Call, { action, max = Infinity }: BulkPlan): Promise<
   if (starts.kind === 'error') return starts;
   const parts: Part[] = [];
   let total = 0;
-  for (const [partition, start] of starts.value.entries()) {
-    const end = action === 'purge' ? start.end : Math.min(start.end, max - total);
-    total += action === 'purge' ? start.total : end;
-    if (end > 0) parts.push({ partition, id: start.id, next: 0, end, count: 0 });
+  // Messages that fail during a kick are among the delayed ones, and must not use up the count of the others.
+  const spare = action === 'delayed' ? starts.value.reduce((left, start) => left - start.total, max) : 0;
+  const extra = Math.floor(Math.max(0, spare) / starts.value.length);
+  for (const [partition, { id, end, total: waiting }] of starts.value.entries()) {
+    const share = Math.min(waiting, Math.ceil(max) - total);
+    total += share;
+    if (end > 0 && (share > 0 || action === 'purge'))
+      parts.push({ partition, id, next: 0, end, count: 0, max: Math.min(share + extra, end) });
   }
   return ok({ run: newRunId(context), total, done: 0, parts });
 }
@@ -99,7 +110,8 @@ async function advance(call: Call, { action }: BulkPlan, current: BulkRun): Prom
   const [{ context, group }, { run }] = [call, current];
   const steps = current.parts.map(async ({ partition, id, ...from }) => {
     const step = await context.queues.calls.bulkStep(partitionOf(call, partition), { group, action, id, run, from });
-    return mapResult(step, (position): Part => ({ ...position, partition, id }));
+    if (step.kind === 'error') return step;
+    return step.value === 'other' ? OTHER_SUBSCRIPTION : ok<Part>({ ...step.value, partition, id });
   });
   const parts: Part[] = [];
   let { done } = current;

@@ -39,7 +39,7 @@ const REQUESTS: Readonly<Record<string, RequestCheck>> = {
   'bulk-step': hasFields({
     ...BULK_REF,
     run: isText,
-    from: hasFields({ next: isCount, end: isCount, count: isCount }),
+    from: hasFields({ next: isCount, end: isCount, count: isCount, max: isCount }),
   }),
 };
 
@@ -62,7 +62,8 @@ export interface SubscriptionCalls {
   readonly purge: Call<SubscriptionRef, number>;
   /** From feature level 6. `id` names the subscription: one that was created since has nothing left to do. */
   readonly bulkBegin: Call<BulkRef, engine.BulkStart & { readonly id: number }>;
-  readonly bulkStep: Call<BulkStep, engine.BulkPosition>;
+  /** `other`: the subscription has another id. */
+  readonly bulkStep: Call<BulkStep, engine.BulkPosition | 'other'>;
   readonly pause: Call<SubscriptionRef & { readonly durationMs: number }, boolean>;
   readonly jobs: Call<SubscriptionRef & engine.JobQuery, Jobs>;
   readonly peek: Call<SubscriptionRef & Selection, readonly PeekedMessage[]>;
@@ -230,10 +231,10 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
       },
       (_found, { action }) => action === 'purge',
     ),
-    bulkStep: onSubscription(
+    bulkStep: onSubscription<BulkStep, engine.BulkPosition | 'other'>(
       'bulk-step',
       (found, { action, id, run, from }: BulkStep) =>
-        found.id === id ? found.bulk.step(action, run, from) : Promise.resolve({ ...from, next: from.end }),
+        found.id === id ? found.bulk.step(action, run, from) : Promise.resolve('other'),
       (_found, { action }) => action === 'purge',
     ),
     pause: onSubscription('pause', (subscription, { durationMs }) => {

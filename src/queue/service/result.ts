@@ -23,6 +23,8 @@ export interface QueueError {
   readonly message: string;
   /** With `full`: the queue's length limit refused the message, and no buffer. Older nodes do not send it. */
   readonly isLengthLimit?: true;
+  /** With `full`: the target of a forwarded batch has no disk space for it. Older nodes do not send it. */
+  readonly isDiskFull?: true;
   /** With `denied`: the permission of the operation that the caller lacks. */
   readonly lacks?: { readonly operation: string; readonly type: 'topic' | 'group' };
 }

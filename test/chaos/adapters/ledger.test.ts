@@ -2,11 +2,12 @@
 import { expect, it } from 'vitest';
 import { Audit, Ledger } from '../../../chaos/adapters/ledger/index.ts';
 
-function setUp({ isCalm = true, unsyncedFrom = Infinity } = {}) {
+function setUp({ isCalm = true, isFull = false, unsyncedFrom = Infinity } = {}) {
   let now = 0;
   const ledger = new Ledger(() => (now += 1));
   const faults = {
     isCalm: () => isCalm,
+    mayLackSpace: () => isFull,
     clocksMoved: false,
     mayBeUnsynced: (_, until) => unsyncedFrom < Infinity && until >= unsyncedFrom,
   };
@@ -41,6 +42,15 @@ it.each(['delete', 'purge'])('lets a %s excuse only what was sent before it ende
   expect(violations()).toEqual([]);
   send(queue);
   expect(violations()).toEqual(['A1']);
+});
+
+it.each([false, true])('lets a purge excuse a dead letter only on a full disk (%s)', (isFull) => {
+  const { ledger, send, receive, violations } = setUp({ isFull });
+  const dead = ledger.queue('dead', { lengthMax: 1, overflow: 'reject' });
+  const queue = ledger.queue('q', { deadLetter: [{ queue: dead }] });
+  receive(queue, send(queue)).settle('reject').processed();
+  queue.remove('purge').done();
+  expect(violations()).toEqual(isFull ? [] : ['A1']);
 });
 
 it('lets a delete-if-empty excuse no ready message', () => {

@@ -304,34 +304,34 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#transitions.forceOffsets(offsets, from, to, cause);
   }
 
-  /** Makes up to `count` messages ready. Call it again while it returns more than 0. */
-  kick(state: 'buried' | 'delayed', count: number, runsMax = STEPS_MAX): number {
-    let kicked = 0;
-    for (let steps = runsMax; steps > 0 && kicked < count; steps -= 1) {
-      const run = this.state.first(state);
-      if (run === null) break;
-      run.last = Math.min(run.last, run.first + Math.ceil(count - kicked) - 1);
-      kicked += run.last - run.first + 1;
-      this.#transitions.force(run, 'ready', 'kicked');
-    }
-    return kicked;
+  /** Makes up to `count` messages of a delayed or buried run ready, and returns their number. */
+  kick(run: Run, count: number): number {
+    if (count <= 0) return 0;
+    const last = Math.min(run.last, run.first + count - 1);
+    this.#transitions.force({ ...run, last }, 'ready', 'kicked');
+    return last - run.first + 1;
   }
 
-  /** Finishes the messages in `states` from `from` to below `end`. Call it again from `next` until that is null. */
+  /**
+   * Finishes the messages in `states` from `from` to below `end`, and the forwarding ones that are `stuck`.
+   * Call it again from `next` until that is null.
+   */
   discard(
     from: number,
     end: number,
     states: readonly MessageState[],
     cause: Cause,
     runsMax = STEPS_MAX,
-    spares?: (run: Run) => boolean,
+    stuck?: (run: Run) => readonly number[],
   ): { readonly count: number; readonly next: number | null } {
     let count = 0;
     let steps = runsMax;
     for (const run of this.state.runs(from, end - 1)) {
       if (steps === 0) return { count, next: run.first };
       steps -= 1;
-      if (!states.includes(run.state) || spares?.(run) === true) continue;
+      if (run.state === 'forwarding' && stuck !== undefined)
+        count += this.move(stuck(run), ['forwarding'], 'done', cause).length;
+      if (!states.includes(run.state)) continue;
       if (run.state === 'acquired' && this.locks.hasPinned) {
         const offsets = Array.from({ length: run.last - run.first + 1 }, (_each, at) => run.first + at);
         count += this.move(offsets, states, 'done', cause).filter((outcome) => outcome === 'ok').length;

@@ -152,7 +152,7 @@ export interface Subscription {
   kickOffsets(offsets: readonly number[]): Promise<readonly Outcome[] | null>;
   /** Makes the first `count` messages of that state ready, and returns how many there were. */
   kick(state: 'buried' | 'delayed', count: number): Promise<number | null>;
-  /** Finishes all messages in `states` (default: ready, delayed, buried and forwarding), and returns how many there were. */
+  /** Finishes all messages in `states` (default: ready, delayed, buried, and dead letters without disk space), and counts them. */
   purge(states?: readonly MessageState[]): Promise<number | null>;
   /** The same two in steps that can be repeated. Needs feature level 6. */
   readonly bulk: BulkSteps;

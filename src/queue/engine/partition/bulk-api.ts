@@ -1,15 +1,14 @@
 /** The steps of a purge or a kick on one partition. Like other calls, they resolve to null if leadership was lost. */
 export type BulkAction = 'purge' | 'buried' | 'delayed';
 
-/**
- * A run counts from 0 to `end`: a kick its messages, and a purge the offsets. A purge passes those twice, the second time for what
- * waits to be forwarded, so its `end` is twice the log end.
- */
+/** A run passes the offsets from 0 to `end`. A kick of buried messages follows their line, and only says when it is done. */
 export interface BulkPosition {
   readonly next: number;
   readonly end: number;
   /** The messages that it has purged or kicked. */
   readonly count: number;
+  /** The highest count of a kick. */
+  readonly max: number;
 }
 
 export interface BulkStart {
@@ -19,7 +18,17 @@ export interface BulkStart {
   readonly total: number;
 }
 
+/** What a purge asks the subscription's forwarder. */
+export interface ForwardingStatus {
+  /** Messages are on their way to a target that has not turned them away. */
+  readonly isMoving: boolean;
+  /** Tests whether every target that a message waits for has refused its last batch for lack of disk space, as of this call. */
+  refusedForSpace(): (offset: number) => boolean;
+}
+
 export interface BulkSteps {
+  /** Set by the forwarder. */
+  forwarding: ForwardingStatus | null;
   /** Changes nothing. Resolves once the end is committed, since a later leader could otherwise reuse offsets below it. */
   begin(action: BulkAction): Promise<BulkStart | null>;
   /** Goes on from `from`, or from where `run` has come if that is further. */

@@ -11,7 +11,9 @@ import type { Pager } from '../index-store/index.ts';
 import { UNDECIDED_OWNER } from '../machine/index.ts';
 import type { Cause, MessageState, Run, SubscriptionMachine } from '../machine/index.ts';
 import type { Subscription } from './api.ts';
-import type { BulkAction, BulkPosition, BulkStart, BulkSteps } from './bulk-api.ts';
+import type { BulkAction, BulkPosition, BulkStart, BulkSteps, ForwardingStatus } from './bulk-api.ts';
+import { kickDelayed } from './delayed-kick.ts';
+import type { KickProgress } from './delayed-kick.ts';
 import { notedProgress, noteProgress } from './run-notes.ts';
 
 export interface BulkHost {
@@ -20,6 +22,7 @@ export interface BulkHost {
     readonly clock: Clock;
     readonly state: { readonly applied: number; readonly pager: Pick<Pager, 'hasDirty' | 'buffersRows'> };
     dropUndecidable(end: number): void;
+    isLost(location: number): boolean;
     useFloor(): void;
     confirmLeadership(id: number): Promise<boolean>;
   };
@@ -30,10 +33,8 @@ export interface BulkHost {
 
 /** How long a purge waits for the duplicate checks of earlier messages, before its caller has to retry. */
 const VERDICT_WAIT_MS = 2000;
-/** How long a purge lets earlier messages be forwarded, so that it takes no dead letter that was about to arrive. */
-const FORWARD_WAIT_MS = 2000;
-/** Below the place of every forwarding message. */
-const NO_MARK = -1;
+/** How long a purge on a low disk waits for the forwarder's attempts. At the floor, only the purge lets it make one. */
+const FORWARD_WAIT_MS = 500;
 const POLL_MS = 10;
 const STEP_MS = 500;
 const STEP_SLICES = 40;
@@ -46,12 +47,10 @@ const UNBUFFERED_SLICE_RUNS = 2000;
 
 export const WAITING: readonly MessageState[] = ['ready', 'delayed', 'buried'];
 
-interface Progress extends BulkPosition {
-  /** In a purge's second pass: it takes the forwarding messages up to this place in line. Unknown if its note was pushed out. */
-  readonly mark?: number | undefined;
-}
+type Stuck = (run: Run) => readonly number[];
 
 export class BulkRuns implements BulkSteps {
+  forwarding: ForwardingStatus | null = null;
   readonly #host: BulkHost;
 
   constructor(host: BulkHost) {
@@ -63,51 +62,50 @@ export class BulkRuns implements BulkSteps {
     const { logEnd } = leader.partition;
     if (action === 'purge') leader.useFloor();
     const start = this.#host.change(({ state }): BulkStart => {
-      if (action !== 'purge') return { end: state.count(action), total: state.count(action) };
+      if (action !== 'purge') return { end: state.count(action) === 0 ? 0 : logEnd, total: state.count(action) };
       const isEmpty = leader.state.applied === logEnd && state.from(0) === null;
-      return { end: isEmpty ? 0 : 2 * logEnd, total: WAITING.reduce((sum, each) => sum + state.count(each), 0) };
+      return { end: isEmpty ? 0 : logEnd, total: WAITING.reduce((sum, each) => sum + state.count(each), 0) };
     });
     return !subscription.closed && (await leader.confirmLeadership(subscription.id)) ? start : null;
   }
 
   async step(action: BulkAction, run: string, from: BulkPosition): Promise<BulkPosition | null> {
     const { leader, subscription } = this.#host;
-    const { end } = from;
-    if (action === 'purge' && !(await this.#untilDecided(end / 2))) return null;
+    const { end, max } = from;
+    if (action === 'purge' && !(await this.#untilDecided(end))) return null;
+    const stuck = action === 'purge' ? await this.#stuck() : undefined;
     const deadline = leader.clock.now() + STEP_MS;
-    const latest = (known: Progress): Progress => {
-      const [next = -1, count = 0, mark] = notedProgress(subscription, run) ?? [];
-      return next >= known.next ? { next, end, count, mark: mark ?? known.mark } : known;
+    const latest = (known: KickProgress): KickProgress => {
+      const [next = -1, count = 0, dueAt, offset = 0, missing = 0] = notedProgress(subscription, run) ?? [];
+      if (next < known.next) return known;
+      return { next, end, count, max, cutoff: dueAt === undefined ? undefined : [dueAt, offset, missing] };
     };
-    let position: Progress = from;
+    let position: KickProgress = from;
     for (let slices = 1; ; slices += 1) {
-      if (action === 'purge' && latest(position).next === end / 2)
-        position = { ...latest(position), mark: await this.#letForward() };
-      position = action === 'purge' ? this.#purge(latest(position), WAITING) : this.#kick(latest(position), action);
-      const { next, count, mark } = position;
-      noteProgress(subscription, run, mark === undefined ? [next, count] : [next, count, mark]);
+      position = latest(position);
+      if (position.next < end)
+        position = action === 'purge' ? this.#purge(position, WAITING, stuck) : this.#kick(position, action);
+      const { next, count, cutoff = [] } = position;
+      noteProgress(subscription, run, [next, count, ...cutoff]);
       if (!(await this.#commit())) return null;
-      if (next >= end || slices === STEP_SLICES || leader.clock.now() >= deadline) return { next, end, count };
+      if (next >= end || slices === STEP_SLICES || leader.clock.now() >= deadline) return { next, end, count, max };
     }
   }
 
   /** In one call, as nodes ask for it below feature level 6. With `states`, it leaves the forwarding messages alone. */
   async purge(states?: readonly MessageState[]): Promise<number | null> {
     const start = await this.begin('purge');
-    if (start === null || !(await this.#untilDecided(start.end / 2))) return null;
-    let position: Progress = { next: 0, end: start.end, count: 0 };
-    while (position.next < (states === undefined ? start.end : start.end / 2)) {
-      if (position.next === start.end / 2) position = { ...position, mark: await this.#letForward() };
-      position = this.#purge(position, states ?? WAITING);
-      if (!(await this.#commit())) return null;
-    }
-    return position.count;
+    if (start === null || !(await this.#untilDecided(start.end))) return null;
+    const stuck = states === undefined ? await this.#stuck() : undefined;
+    return this.#toEnd(start.end, (position) => this.#purge(position, states ?? WAITING, stuck));
   }
 
   /** The same for a kick. */
   async kick(state: 'buried' | 'delayed', max: number): Promise<number | null> {
     const start = await this.begin(state);
-    return start && this.#toEnd(Math.min(start.end, max), (position) => this.#kick(position, state));
+    if (start === null) return null;
+    const most = Math.min(Math.ceil(max), state === 'buried' ? start.total : start.end);
+    return this.#toEnd(start.end, (position) => this.#kick(position, state), most);
   }
 
   /** Finishes the messages below `end` that are in `states`. */
@@ -115,54 +113,53 @@ export class BulkRuns implements BulkSteps {
     return this.#toEnd(end, (position) => this.#discard(position, states, cause));
   }
 
-  async #toEnd(end: number, slice: (position: BulkPosition) => BulkPosition): Promise<number | null> {
-    let position = { next: 0, end, count: 0 };
-    while (position.next < end) {
+  async #toEnd(end: number, slice: (position: KickProgress) => KickProgress, max = end): Promise<number | null> {
+    let position: KickProgress = { next: 0, end, count: 0, max };
+    while (position.next < end && max > 0) {
       position = slice(position);
       if (!(await this.#commit())) return null;
     }
     return position.count;
   }
 
-  #discard(
-    from: BulkPosition,
-    states: readonly MessageState[],
-    cause: Cause,
-    spares?: (run: Run) => boolean,
-  ): BulkPosition {
+  #discard(from: BulkPosition, states: readonly MessageState[], cause: Cause, stuck?: Stuck): BulkPosition {
     const { next, end, count } = from;
     const runsMax = this.#host.leader.state.pager.buffersRows ? SLICE_RUNS : UNBUFFERED_SLICE_RUNS;
-    const slice = this.#host.change((machine) => machine.discard(next, end, states, cause, runsMax, spares));
-    return { next: slice.next ?? end, end, count: count + slice.count };
+    const slice = this.#host.change((machine) => machine.discard(next, end, states, cause, runsMax, stuck));
+    return { ...from, next: slice.next ?? end, count: count + slice.count };
   }
 
-  /** A copy of a forwarding message that has been sent already may still arrive. */
-  #purge({ next, end, count, mark }: Progress, states: readonly MessageState[]): Progress {
-    const logEnd = Math.floor(end / 2);
+  #purge(from: BulkPosition, states: readonly MessageState[], stuck?: Stuck): BulkPosition {
     this.#host.leader.useFloor();
-    if (next < logEnd) return { ...this.#discard({ next, end: logEnd, count }, states, 'purged'), end };
-    if (mark === NO_MARK) return { next: end, end, count, mark };
-    // A redrive has reported these messages as moved, and a purge of what it left behind often follows.
-    const sparesRedriven = !refusesSends(this.#host.leader.partition);
-    const spares = (run: Run): boolean => run.mark > (mark ?? Infinity) || (sparesRedriven && run.cause === 'redrive');
-    const slice = this.#discard({ next: next - logEnd, end: logEnd, count }, ['forwarding'], 'purged', spares);
-    return { next: slice.next < logEnd ? logEnd + slice.next : end, end, count: slice.count, mark };
+    return this.#discard(from, states, 'purged', stuck);
   }
 
-  /** Resolves to the last place in line of the messages that are stuck. Those of a backlog that shrinks are only late. */
-  async #letForward(): Promise<number> {
-    const mark = this.#host.change(({ state }) => state.totals.sequence);
-    const haveArrived = (): boolean => this.#host.change(({ state }) => state.lowest('forwarding') > mark);
-    const backlog = (): number => this.#host.change(({ state }) => state.count('forwarding'));
-    await this.#until(haveArrived, FORWARD_WAIT_MS / 2);
-    const before = backlog();
-    if (await this.#until(haveArrived, FORWARD_WAIT_MS / 2)) return NO_MARK;
-    return backlog() < before && !refusesSends(this.#host.leader.partition) ? NO_MARK : mark;
+  /** Selects the forwarding messages that a purge takes. Only a target's refusal counts, and never the lack of an answer. */
+  async #stuck(): Promise<Stuck | undefined> {
+    const { forwarding } = this;
+    if (forwarding === null) return undefined;
+    if (refusesSends(this.#host.leader.partition)) await this.#until(() => !forwarding.isMoving, FORWARD_WAIT_MS);
+    const isRefused = forwarding.refusedForSpace();
+    return ({ first, last, cause, location }) => {
+      const offsets = Array.from({ length: last - first + 1 }, (_, at) => first + at);
+      if (this.#host.leader.isLost(location)) return offsets;
+      // Their caller was told that they have moved, so they belong to their target.
+      return cause === 'redrive' || cause === 'commit' ? [] : offsets.filter(isRefused);
+    };
   }
 
-  #kick({ next, end, count }: BulkPosition, state: 'buried' | 'delayed'): BulkPosition {
-    const kicked = this.#host.change((machine) => machine.kick(state, end - next, SLICE_RUNS));
-    return { next: kicked === 0 ? end : next + kicked, end, count: count + kicked };
+  #kick(from: KickProgress, state: 'buried' | 'delayed'): KickProgress {
+    return this.#host.change((machine) => {
+      if (state === 'delayed') return kickDelayed(machine, from, SLICE_RUNS);
+      // A message that is buried again joins the end of the line, beyond `max`.
+      let { count } = from;
+      for (let steps = SLICE_RUNS; steps > 0; steps -= 1) {
+        const run = machine.state.first('buried');
+        if (run === null || count >= from.max) return { ...from, next: from.end, count };
+        count += machine.kick(run, from.max - count);
+      }
+      return { ...from, count };
+    });
   }
 
   async #commit(): Promise<boolean> {

@@ -61,6 +61,8 @@ export interface SubscriptionHost {
   schedule(): void;
   /** Drops a batch below `end` that no replica has, and that so never gets the verdict on its ids. */
   dropUndecidable(end: number): void;
+  /** Whether all replicas have answered that they lack this batch. */
+  isLost(location: number): boolean;
   commit(mayLinger?: boolean): Promise<boolean>;
   /** Like `commit`, but the record waits for the node's next round. */
   commitUnawaited(): Promise<boolean>;

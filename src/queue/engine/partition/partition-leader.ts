@@ -530,6 +530,11 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     if (isLost && !this.closed) this.dedupe?.dropLost(holes, end);
   }
 
+  isLost(location: number): boolean {
+    const { holes, isLost } = this.#options.lastingDamage();
+    return isLost && holes.some(({ base, end }) => base <= location && location < end);
+  }
+
   close(): void {
     this.#closed = true;
     for (const group of this.#served.keys()) this.stopServing(group, 'not-leader');
