@@ -46,7 +46,9 @@ export class ResponseMemory {
 
   /** Bytes that the next answer should keep to. */
   get left(): number {
-    return Math.max(ANSWER_BYTES_MIN, this.max - this.queued - this.reserved);
+    const free = this.max - this.queued - this.reserved;
+    // Beside a stalled large message, it stays as large as a subscription's share (delivery-memory.ts).
+    return Math.max(ANSWER_BYTES_MIN, free, Math.floor((free + Math.min(this.excess, this.max / 2)) / 8));
   }
 
   /** Even the deliveries that were on their way when it became {@link full} are too many. */

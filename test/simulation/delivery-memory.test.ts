@@ -292,6 +292,7 @@ it('keeps the batches of other queues large beside a consumer that stalls on one
   besideLargeMessages(async ({ cluster, node, stall }) => {
     await stall(3.95 * MIB);
     expect(node.clients.responses.queued).toBeGreaterThan(3.5 * MIB);
+    expect(node.clients.responses.left).toBeGreaterThan(MIB / 4);
     const batches: number[] = [];
     const onDeliveries = ({ length }): void => void batches.push(length);
     node.queues.internal.consume({ sources: [{ topic: 'quiet' }], prefetch: 20, onDeliveries, onEnd: () => undefined });
