@@ -79,13 +79,17 @@ async function confirmPlacement({ access }: CliContext, target: Target, intent?:
 export async function listMoves(context: CliContext, options: Options): Promise<void> {
   const ongoing = ongoingIn(await readPlacement(context.access));
   if (options.cancel === true) return cancelAndShow(context, ongoing, options);
-  if (options.throttle !== undefined && (ongoing.length > 0 || options.throttle === 0))
-    await setThrottle(context, options.throttle);
+  const rate = ongoing.length > 0 || options.throttle === 0 ? options.throttle : undefined;
+  if (rate !== undefined) await setThrottle(context, rate);
+  else if (options.throttle !== undefined)
+    context.note(
+      'warning: --throttle was not set, because nothing is moving; autopilot.throttled.rate limits automatic moves',
+    );
   const [config] = await context.access.admin.describeConfigs(
     { kind: 'broker', node: null },
     { keys: [REASSIGNMENT_RATE] },
   );
-  const throttle = (options.throttle ?? Number(config?.value ?? 0)) || null;
+  const throttle = (rate ?? Number(config?.value ?? 0)) || null;
   const waits = ongoing.length === 0 ? null : await readWaits(context);
   const moves = ongoing.map((each) => ({
     ...moveOf(each, each.replicas),
