@@ -9,6 +9,7 @@ import {
   countingReplicas,
   countReassignments,
   integerOf,
+  isOnlyBalancing,
   listOf,
   REASSIGNMENT_RATE,
   reassigningPartitions,
@@ -27,7 +28,6 @@ interface Transfer {
   readonly isQuorum: boolean;
   readonly follower: NodeId;
   readonly config: string;
-  /** Autopilot moves it only for balance. */
   readonly isBalancing: boolean;
   /** Whose budget it uses. */
   readonly side: 'leader' | 'follower';
@@ -82,7 +82,7 @@ function* transfersOf(image: MetadataImage, topic: Topic): Generator<Transfer> {
       const { leader, index, replicas, reassignment } = partition;
       const isQuorum = partition.replication === 'quorum';
       if (leader === null && !isQuorum) continue;
-      const isBalancing = reassignment?.goal === 'balance';
+      const isBalancing = isOnlyBalancing(image, partition);
       const counting = countingReplicas(image, partition);
       for (const follower of replicas.filter((node) => !counting.includes(node))) {
         const stream = { group: partitionGroup(topic.id, index), leader, isQuorum, isBalancing, follower, side };

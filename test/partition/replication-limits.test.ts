@@ -6,9 +6,9 @@ import { replicationLimits } from '../../src/partition/replication-limits.ts';
 import { SendThrottle } from '../../src/replication/replica/send-throttle.ts';
 import { ManualClock } from '../cluster/controller/manual-clock.ts';
 
-function limitsOf(replication, leader, goal, configs) {
+function limitsOf(replication, leader, goal, configs, isr = [1, 2, 3]) {
   const reassignment = { original: [1, 2, 3], target: [1, 2, 4], goal };
-  const partition = { index: 0, replication, leader, replicas: [1, 2, 4, 3], isr: [1, 2, 3], reassignment };
+  const partition = { index: 0, replication, leader, replicas: [1, 2, 4, 3], isr, reassignment };
   const image = {
     ...emptyImage(),
     featureLevel: 6,
@@ -53,6 +53,32 @@ it('throttles the copy of a quorum partition before the metadata records its new
   expect(limitsOfNode1('quorum', 2)).toEqual([1000, 500]);
   expect(limitsOfNode1('isr', 2)).toBeUndefined();
 });
+
+it('gives a copy for balance the full rate once its partition has lost a replica', () => {
+  const yields = (isr) => limitsOf('isr', 1, 'balance', [], isr).some((limit) => limit.yields);
+  expect([yields([1, 2, 3]), yields([1, 2])]).toEqual([true, false]);
+});
+
+it.each([[[]], [[['autopilot.throttled.rate', String(1 << 20)]]]])(
+  'gains on bursts of writes with the configs %j',
+  (configs) => {
+    const clock = new ManualClock();
+    const limits = limitsOf('isr', 1, 'balance', configs);
+    const throttle = new SendThrottle(
+      clock,
+      () => limits,
+      () => undefined,
+    );
+    let lag = 5 << 20;
+    for (let tick = 0; tick < 500 && lag > 0; tick += 1) {
+      clock.stall(20);
+      let written = tick % 50 === 0 ? 16 << 20 : 0;
+      lag += written;
+      for (let next; (next = throttle.reserve(limits, 1 << 20, written)) !== null; written = 0) lag -= next.bytesMax;
+    }
+    expect(lag).toBeLessThanOrEqual(0);
+  },
+);
 
 it('saves no budget while a sender has nothing to copy, and others have its share', () => {
   const clock = new ManualClock();

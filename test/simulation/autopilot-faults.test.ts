@@ -11,6 +11,7 @@ import {
   layoutOf,
   leaveOut,
   on,
+  partitionsOf,
   settle,
   statusOf,
 } from './autopilot-rig.ts';
@@ -166,6 +167,43 @@ it('keeps the copy that has caught up when it gives up on another', async () => 
     cluster.kill(3);
     await cluster.until(() => !cluster.record('t', 0).replicas.includes(3), 30_000, 'the cancellation');
     expect(cluster.record('t', 0)).toMatchObject({ replicas: [1, 2], isr: [1, 2] });
+  });
+});
+
+/** Node 4 receives four slow copies for balance. Returns their partitions. */
+async function balancing(stage, replicas) {
+  const { cluster } = stage;
+  await stage.topic('t', { assignments: Array(8).fill(replicas) });
+  const writer = stage.writer({ topic: 't', partitions: 8, idempotent: true, everyMs: 10 }).start();
+  await cluster.run(3000);
+  writer.stop();
+  await set(stage, OWN_RATE, '300');
+  await change(cluster, { kind: 'unpin', topic: 't', partition: null });
+  await cluster.until(() => heldBy(cluster, 4) === 4, 20_000, 'the moves');
+  return partitionsOf(cluster).filter((partition) => partition.replicas.includes(4));
+}
+
+it('cancels the copies for balance that a repair waits for', async () => {
+  await tell(on('balance', { nodes: 4, voters: 3 }), async (stage) => {
+    const { cluster } = stage;
+    await balancing(stage, [1, 2]);
+    await stage.topic('small', { assignments: [[1, 2, 3]] });
+    await stage.wait(stage.admin.alterConfigs({ kind: 'broker', node: 3 }, [{ key: 'cordoned.log.dirs', value: '*' }]));
+    await cluster.run(3000);
+    expect(cluster.record('small', 0).replicas).toEqual([1, 2, 4]);
+  });
+});
+
+it('deletes no replica for balance while one that stays is down', async () => {
+  await tell(on('balance', { nodes: 4, voters: 3 }), async (stage) => {
+    const { cluster } = stage;
+    const [{ index, reassignment }] = await balancing(stage, [1, 2, 3]);
+    const down = reassignment.target.find((node) => node !== 4 && node !== cluster.controller());
+    cluster.kill(down);
+    await set(stage, OWN_RATE, null);
+    await cluster.run(5000);
+    expect(cluster.record('t', index).isr).toHaveLength(3);
+    await settle(cluster, 'the repair', () => heldBy(cluster, down) === 0);
   });
 });
 

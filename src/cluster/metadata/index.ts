@@ -87,6 +87,7 @@ export {
   countReassignments,
   intendedReplicas,
   invalidTarget,
+  isOnlyBalancing,
   reachesTarget,
   reassigningPartitions,
   removingReplicas,

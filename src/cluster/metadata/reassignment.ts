@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import { sharedMachine } from './machines.ts';
+import { isCordoned } from './placement-config.ts';
 
 /** The replicas that are being added do not count until the reassignment completes. */
 export function replicationFactorOf({ replicas, reassignment }: Pick<Partition, 'replicas' | 'reassignment'>): number {
@@ -18,6 +19,12 @@ export function addingReplicas({ reassignment }: Partition): readonly NodeId[] {
 
 export function removingReplicas({ replicas, reassignment }: Partition): readonly NodeId[] {
   return reassignment === undefined ? [] : replicas.filter((node) => !reassignment.target.includes(node));
+}
+
+/** Autopilot moves it for balance, and the new copy has not become the replacement of a failed or drained one. */
+export function isOnlyBalancing(image: MetadataImage, { reassignment, isr }: Partition): boolean {
+  if (reassignment?.goal !== 'balance') return false;
+  return reassignment.original.every((node) => isr.includes(node) && !isCordoned(image, node));
 }
 
 /** The nodes that should vote in a quorum partition. A target counts once all its nodes host a replica. */

@@ -8,6 +8,9 @@ const RETRY_INTERVAL = millis(20);
 const BURST_SECONDS = 0.2;
 /** One append takes at most this much of the budget, unless a single batch is larger. */
 const APPEND_SECONDS = 0.02;
+/** Limits of the credit for a burst of writes. The time runs only while nothing is to be sent. */
+const CREDIT_BYTES_MAX = 1 << 30;
+const CREDIT_LIFETIME_MS = 1000;
 /** A timer that is this late has waited for other work, or for a core. */
 const BUSY_LATENESS_MS = 5;
 /** The share of its rate that a yielding limit always has, and what each punctual timer adds. A late one halves the share. */
@@ -33,6 +36,8 @@ export interface Reservation {
 interface Bucket {
   /** Negative after a batch that exceeded the budget. */
   balance: number;
+  /** Exempt writes that the balance had no room for. */
+  credit: number;
   refilledAt: number;
   /** The last send had to wait. */
   isAwaited: boolean;
@@ -81,13 +86,19 @@ export class SendThrottle {
   #refill(limit: RateLimit, written: number): Bucket {
     const [{ key, exemptsWrites }, bytesPerSecond] = [limit, this.#rateOf(limit)];
     const now = this.#clock.now();
-    const bucket = this.#buckets.get(key) ?? { balance: 0, refilledAt: now, isAwaited: false };
+    const bucket = this.#buckets.get(key) ?? { balance: 0, credit: 0, refilledAt: now, isAwaited: false };
     const earned = (bytesPerSecond * (now - bucket.refilledAt)) / 1000;
     const burst = bytesPerSecond * BURST_SECONDS;
-    const exempt = exemptsWrites === true ? Math.min(written, Math.floor(burst)) : 0;
     // While this node had nothing to send, the other senders had its share of the receiver's rate.
     const wasIdle = !bucket.isAwaited && earned > burst;
-    bucket.balance = Math.min(bucket.balance + earned + exempt, wasIdle ? exempt : burst);
+    bucket.balance = Math.min(bucket.balance + earned, wasIdle ? 0 : burst);
+    if (exemptsWrites === true && burst >= 1) {
+      const saved = now - bucket.refilledAt < CREDIT_LIFETIME_MS ? bucket.credit : 0;
+      const credit = Math.min(saved + written, CREDIT_BYTES_MAX);
+      const spent = Math.min(credit, burst - bucket.balance);
+      bucket.balance += spent;
+      bucket.credit = credit - spent;
+    }
     bucket.refilledAt = now;
     this.#buckets.set(key, bucket);
     return bucket;

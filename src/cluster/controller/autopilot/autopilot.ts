@@ -135,7 +135,7 @@ export class Autopilot {
       this.#start(situation.image, goal, own);
     }
     // A partition that has just been redirected has a new version, so its cancellation is refused.
-    this.#cancel(situation);
+    this.#cancel(round);
     const isBalancing = steps.some(({ goal }) => goal === 'balance') || (plan.hasMore && this.#balancing !== null);
     this.#balancing = isBalancing ? plan.balancing : null;
     if (plan.hasMore) this.#runningAtLimit = countReassignments(this.#policy.image());
@@ -227,8 +227,13 @@ export class Autopilot {
     this.#policy.submit({ kind: 'move-replicas', controller: this.#policy.self, goal, partitions });
   }
 
-  #cancel(situation: Situation): void {
-    const moves = this.#watch.toCancel(situation, longNow(this.#ports.clock), this.#deadMs(situation.image));
+  #cancel({ situation, plan }: Round): void {
+    const moves = this.#watch.toCancel(
+      situation,
+      plan.awaited,
+      longNow(this.#ports.clock),
+      this.#deadMs(situation.image),
+    );
     if (moves.length === 0) return;
     const partitions = moves.map(({ topic, partition, kept }) => ({
       topic: topic.name,

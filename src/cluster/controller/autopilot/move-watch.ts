@@ -3,7 +3,13 @@
  * a move to a dead or drained node.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { addingReplicas, reassigningPartitions, removingReplicas } from '../../metadata/index.ts';
+import {
+  addingReplicas,
+  isOnlyBalancing,
+  machineOf,
+  reassigningPartitions,
+  removingReplicas,
+} from '../../metadata/index.ts';
 import type { Partition, Topic } from '../../metadata/index.ts';
 import { candidatesOf } from './situation.ts';
 import type { Situation } from './situation.ts';
@@ -31,8 +37,8 @@ export class MoveWatch {
     return [...this.#avoidedUntil].filter(([, until]) => until > now).map(([node]) => node);
   }
 
-  /** A receiver whose copy does not change for `stallMs` is avoided for as long again. */
-  toCancel(situation: Situation, now: number, stallMs: number): readonly Cancellation[] {
+  /** A receiver whose copy does not change for `stallMs` is avoided for as long again. Copies for balance give way on `awaited` machines. */
+  toCancel(situation: Situation, awaited: readonly number[], now: number, stallMs: number): readonly Cancellation[] {
     const idle = [...situation.image.topicsById.values()].flatMap(reassigningPartitions).filter(isIdle).map(keyOf);
     this.#idleSince = new Map(idle.map((key) => [key, this.#idleSince.get(key) ?? now]));
     const before = this.#copies;
@@ -51,7 +57,9 @@ export class MoveWatch {
         if (partition.reassignment?.goal === undefined || partition.leader === null) return [];
         const copying = addingReplicas(partition).filter((node) => !partition.isr.includes(node));
         const stuck = copying.filter((node) => hasStalled(partition, node) || situation.lowOnSpace.includes(node));
-        const cancels = stuck.length > 0 || (copying.length > 0 && isNeedless(situation, partition));
+        const isAwaited = copying.some((node) => awaited.includes(machineOf(situation.image, node)));
+        const givesWay = isAwaited && isOnlyBalancing(situation.image, partition);
+        const cancels = stuck.length > 0 || givesWay || (copying.length > 0 && isNeedless(situation, partition));
         return cancels ? [{ topic, partition, kept: keptOf(partition, stuck) }] : [];
       }),
     );

@@ -26,6 +26,8 @@ export class Draft {
   readonly obstacles: Obstacle[] = [];
   /** How often a limit has held a change back. */
   deferrals = 0;
+  /** See `Plan`. */
+  readonly awaited = new Set<number>();
   readonly #workers: Map<number, Worker>;
   readonly #held = new Map<Load, Set<Planned>>();
   readonly #changed = new Map<Planned, Goal>();
@@ -114,7 +116,9 @@ export class Draft {
     const copiedTo = copiesOf(partition).map(({ machine }) => machine);
     const isBusy = ({ machine }: Worker): boolean =>
       !copiedTo.includes(machine) && machine.incomingCopies >= copiesPerMachineMax;
-    if ((this.#changed.size >= stepsMax && !this.#changed.has(partition)) || copiesOf(partition, target).some(isBusy)) {
+    const busy = copiesOf(partition, target).filter(isBusy);
+    if (goal !== 'balance') for (const { machine } of busy) this.awaited.add(machine.id);
+    if ((this.#changed.size >= stepsMax && !this.#changed.has(partition)) || busy.length > 0) {
       this.deferrals += 1;
       return false;
     }

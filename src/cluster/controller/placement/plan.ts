@@ -111,6 +111,8 @@ export interface Plan {
   readonly obstacles: readonly Obstacle[];
   /** A limit held steps back: plan again when moves have completed. */
   readonly hasMore: boolean;
+  /** Machines whose limit of copies held back a step that is more urgent than balance. */
+  readonly awaited: readonly number[];
   /** Machines that a limit left on their way from 20% to 10% off their share. */
   readonly balancing: readonly number[];
 }

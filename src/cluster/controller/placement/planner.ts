@@ -48,7 +48,13 @@ function* plan({ nodes, partitions }: Snapshot, options: PlanOptions): Work<Plan
   if (draft.pursues('disks')) yield* relieveDisks(draft);
   // Balancing before the more urgent steps are planned would move bytes twice.
   const balancing = draft.pursues('balance') && draft.deferrals === 0 ? yield* balance(draft) : draft.options.balancing;
-  return { steps: yield* draft.steps(), obstacles: draft.obstacles, hasMore: draft.deferrals > 0, balancing };
+  return {
+    steps: yield* draft.steps(),
+    obstacles: draft.obstacles,
+    hasMore: draft.deferrals > 0,
+    awaited: [...draft.awaited],
+    balancing,
+  };
 }
 
 /** Returns the machines whose bytes a limit left uneven. */

@@ -8,6 +8,7 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   addingReplicas,
   applyRecords,
+  autopilotMode,
   countReassignments,
   hasDefaultReplicas,
   integerOf,
@@ -233,10 +234,21 @@ function mayComplete(image: MetadataImage, topic: Topic, partition: Partition): 
   if (isUncheckedIsr(image, isr)) return false;
   const kept = isr.filter((node) => target.includes(node) && isLive(image.brokers.get(node)));
   if (kept.length === 0) return false;
+  if (standsInForAbsent(image, partition)) return false;
   // A cancellation that only drops incomplete copies takes nothing away.
   if (adding.length === 0 && !removing.some((node) => [...original, ...isr, ...elr].includes(node))) return true;
   const before = Math.min(target.length, isr.filter((node) => original.includes(node)).length);
   return kept.length >= Math.max(before, minInsyncReplicas(image, topic, { replicas: target }));
+}
+
+/** A replica that leaves only for balance stays while one of the target is down, until that returns or Autopilot replaces it. */
+function standsInForAbsent(image: MetadataImage, partition: Partition): boolean {
+  const { target, goal } = reassignmentOf(partition);
+  if (goal !== 'balance' || autopilotMode(image) === 'off') return false;
+  const machines = target.map((node) => machineOf(image, node));
+  const mayStay = (node: NodeId): boolean =>
+    partition.isr.includes(node) && !isCordoned(image, node) && !machines.includes(machineOf(image, node));
+  return target.some((node) => !isLive(image.brokers.get(node))) && removingReplicas(partition).some(mayStay);
 }
 
 /** Completes the quorum partitions whose leaders have just reported the target as their committed voters. */
