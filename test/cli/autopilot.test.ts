@@ -3,12 +3,12 @@ import { expect, it } from 'vitest';
 import { autopilot, maintenance, unpin } from '../../src/cli/commands/autopilot.ts';
 import { CliError, EXIT } from '../../src/cli/exit-code.ts';
 
-const contextOf = (refusal) => ({
-  timeoutMs: 6000,
+const UNKNOWN_CONFIG = "unknown broker config 'autopilot'; valid configs: log.retention.ms";
+
+const contextOf = (refusal, configRefusal = refusal) => ({
   access: {
     api: () => Promise.reject(new CliError(EXIT.data, refusal)),
-    admin: { alterConfigs: () => Promise.reject(new Error('unknown config')) },
-    kafka: { ports: { clock: { setTimer: () => ({ cancel: () => undefined }) } } },
+    admin: { alterConfigs: () => Promise.reject(new Error(configRefusal)) },
     requireTopic: () => Promise.resolve(),
   },
 });
@@ -19,6 +19,12 @@ it.each([
   ['node maintenance', (context) => maintenance(context, 1, { end: true })],
   ['partition unpin', (context) => unpin(context, 't', undefined)],
 ])('%s says that the nodes need an upgrade, and keeps other errors', async (_, command) => {
-  await expect(command(contextOf('no such path'))).rejects.toThrow('too old for Autopilot');
-  await expect(command(contextOf('denied'))).rejects.toThrow(/denied|unknown config/);
+  await expect(command(contextOf('no such path', UNKNOWN_CONFIG))).rejects.toThrow('too old for Autopilot');
+  await expect(command(contextOf('denied'))).rejects.toThrow('denied');
+});
+
+it('says so also if only the controller is old', async () => {
+  await expect(autopilot(contextOf('denied', UNKNOWN_CONFIG), 'repair', false)).rejects.toThrow(
+    'too old for Autopilot',
+  );
 });

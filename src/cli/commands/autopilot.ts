@@ -3,20 +3,22 @@ import type { AutopilotReport } from '../../cluster/controller/index.ts';
 import { AUTOPILOT } from '../../cluster/metadata/index.ts';
 import type { AutopilotMode } from '../../cluster/metadata/index.ts';
 import { apiPath } from '../admin-servers.ts';
-import { attempt } from '../attempt.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, bytesText, counted, facts, table } from '../output.ts';
 
-const TOO_OLD = 'the node that answered is too old for Autopilot';
+function tooOld(): CliError {
+  const next = 'upgrade all nodes, then run `flotilla cluster upgrade`';
+  return new CliError(EXIT.data, 'the node that answered is too old for Autopilot', next);
+}
 
 async function api({ access }: CliContext, method: 'GET' | 'POST', path: string, body?: string): Promise<unknown> {
   try {
     return await access.api(method, path, body);
   } catch (error) {
     if (!(error instanceof CliError && error.message === 'no such path')) throw error;
-    throw new CliError(EXIT.data, TOO_OLD, 'upgrade all nodes, then run `flotilla cluster upgrade`');
+    throw tooOld();
   }
 }
 
@@ -30,8 +32,7 @@ export async function autopilot(context: CliContext, mode: AutopilotMode | undef
       await access.admin.alterConfigs({ kind: 'broker', node: null }, [{ key: AUTOPILOT, value: mode }]);
     } catch (error) {
       // An older node only says that it does not know the config.
-      const answer = await attempt(context, read());
-      throw answer instanceof CliError && answer.message === TOO_OLD ? answer : error;
+      throw error instanceof Error && error.message.includes('unknown broker config') ? tooOld() : error;
     }
   }
   const current = await read();
