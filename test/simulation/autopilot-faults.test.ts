@@ -50,18 +50,20 @@ it('replaces a node whose disk hangs, although it responds', async () => {
 });
 
 it.each([
-  ['replaces a demoted node whose links stay broken', false, '3,1,2'],
+  ['replaces the unpinned replicas of a demoted node whose links stay broken', false, '3,1,2'],
   ['keeps the replicas of a demoted node whose links have healed', true, '4,1,2'],
 ])('%s', async (_name, heals, layout) => {
   await tell(on('repair', { nodes: 4, voters: 3 }), async (stage) => {
     const { cluster } = stage;
     await written(stage, 't', { assignments: [[4, 1, 2]] }, 400);
+    await stage.topic('pinned', { assignments: [[4, 1, 2]] });
     for (const peer of [1, 2, 3].filter((node) => node !== cluster.controller()))
       cluster.world.network.block(cluster.machine(4), cluster.machine(peer));
     await cluster.until(() => cluster.image().brokers.get(4).demotion !== undefined, 30_000, 'the demotion');
     if (heals) stage.heal();
     await cluster.run(16_000);
-    expect(layoutOf(cluster)).toEqual([layout]);
+    expect(layoutOf(cluster)).toEqual([layout, '4,1,2']);
+    expect((await goalOf(cluster, 'copies')).obstacle).toEqual(heals ? null : expect.stringContaining('is pinned'));
     await stage.end();
   });
 });

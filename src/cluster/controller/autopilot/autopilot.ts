@@ -13,6 +13,7 @@ import {
   autopilotMode,
   countReassignments,
   integerOf,
+  isCordoned,
   isSound,
   maintenanceEnd,
 } from '../../metadata/index.ts';
@@ -172,9 +173,16 @@ export class Autopilot {
     const [image, now] = [this.#policy.image(), longNow(this.#ports.clock)];
     for (const [key, until] of this.#resting) if (until <= now) this.#resting.delete(key);
     const nodes = [...new Set([...image.brokers.keys(), ...image.assignedVoters])].sort((a, b) => a - b);
+    const facts = nodes.map((node) => this.#factsOf(image, node, now));
+    const isSuspected = ({ node, state, absentMs }: NodeFacts): boolean =>
+      state === 'dead' &&
+      (absentMs ?? 0) < this.#deadMs(image) &&
+      image.brokers.get(node)?.demotion?.reason === 'link-broken' &&
+      !isCordoned(image, node);
     return {
       image,
-      nodes: nodes.map((node) => this.#factsOf(image, node, now)),
+      nodes: facts,
+      suspected: facts.filter(isSuspected).map(({ node }) => node),
       reports,
       lowOnSpace: this.#policy.sessions.lowOnSpace(),
       avoided: this.#watch.avoided(now),

@@ -37,6 +37,8 @@ export interface Situation {
   readonly lowOnSpace: readonly NodeId[];
   /** Nodes to which a copy has recently made no progress. */
   readonly avoided: readonly NodeId[];
+  /** Nodes that count as dead only because of broken links. The other end may be at fault, so a pin outweighs that. */
+  readonly suspected: readonly NodeId[];
   readonly isParked: (partition: Partition) => boolean;
   readonly wasJustBalanced: (partition: Partition) => boolean;
 }
@@ -125,7 +127,7 @@ export function isLeftAlone(topic: Topic, { reassignment }: Partition): boolean 
 }
 
 function planned(
-  { image, reports, lowOnSpace, isParked, wasJustBalanced }: Situation,
+  { image, reports, lowOnSpace, suspected, isParked, wasJustBalanced }: Situation,
   topic: Topic,
   partition: Partition,
   machines: number,
@@ -148,6 +150,7 @@ function planned(
     isQuorum: replication === 'quorum',
     internal: topic.internal,
     pinned: isPinned(topic, index) || isCatchingUp,
+    kept: isPinned(topic, index) ? suspected : undefined,
     isResting: wasJustBalanced(partition),
     move: reassignment && {
       adding,

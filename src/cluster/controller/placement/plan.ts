@@ -39,6 +39,8 @@ export interface PlanPartition {
   readonly internal?: boolean;
   /** Racks, disks and balance count it, but do not move it. */
   readonly pinned?: boolean;
+  /** Replicas that its pin keeps although their nodes count as dead. */
+  readonly kept?: readonly number[] | undefined;
   /** It was balanced recently, so balance does not move it. */
   readonly isResting?: boolean;
   readonly move?: RunningMove | undefined;

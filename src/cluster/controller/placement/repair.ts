@@ -45,8 +45,9 @@ function repair(draft: Draft, partition: Planned, goal: Goal): void {
   const target = [...partition.target];
   while (draft.pursues('shrink') && target.length > wantedOf(partition))
     target.splice(target.indexOf(mostDispensable(partition, target)), 1);
+  const isKept = ({ info }: Worker): boolean => partition.info.kept?.includes(info.node) === true;
   // If receivers are scarce, the replicas that are not live get them.
-  const leaving = target.filter((worker) => whyLeaving(draft, worker) !== null);
+  const leaving = target.filter((worker) => whyLeaving(draft, worker) !== null && !isKept(worker));
   for (const worker of leaving.sort((a, b) => Number(a.isLive) - Number(b.isLive)))
     target[target.indexOf(worker)] = receiverFor(draft, partition, target, worker) ?? worker;
   while (draft.pursues('copies') && target.length < wantedOf(partition)) {
@@ -69,6 +70,7 @@ function repair(draft: Draft, partition: Planned, goal: Goal): void {
   }
   const unmet = unmetGoal(draft, partition, target);
   if (unmet === null) return;
+  if (target.some(isKept)) return draft.report(partition, unmet, 'pinned');
   const staying = target.filter((worker) => whyLeaving(draft, worker) === null);
   draft.report(partition, unmet, machinesBeside(draft, staying).length === 0 ? 'no-machine' : 'no-space');
 }
