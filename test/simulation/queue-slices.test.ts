@@ -14,11 +14,11 @@ function withQueue(configs, plot) {
   });
 }
 
-/** Every slice is used up at once, and the next comes 20 ms later. */
-function slowDown(budget, { clock }) {
+/** Every slice is used up at once, and the next comes `delayMs` later. */
+function slowDown(budget, { clock }, delayMs = 20) {
   budget.checksPerSlice = 1;
   const later = budget.later.bind(budget);
-  budget.later = (callback) => clock.setTimer(20, () => later(callback));
+  budget.later = (callback) => clock.setTimer(delayMs, () => later(callback));
 }
 
 async function expectEqualReplicas(rig) {
@@ -59,8 +59,10 @@ it.each([
   ],
 ])('has equal replicas after %s within a batch', (_name, interrupt) =>
   withQueue({}, async (rig, cluster, budget) => {
+    // A take from a drained queue would finish the batch.
+    await rig.publish(MIXED.slice(0, 1));
     slowDown(budget, rig.leader);
-    void rig.send(MIXED);
+    void rig.send(MIXED.slice(1));
     await cluster.until(() => rig.leader.isWithinBatch, 5000, 'it has paused');
     await interrupt(rig);
     await cluster.run(3000);
@@ -99,4 +101,43 @@ it('frees its log although senders never let the slices reach the log end', () =
     void Promise.all([send(), send()]);
     await rig.settle(taken, 'ack');
     await cluster.until(() => partition.logStart > 0, 2000, 'the log start has moved');
+  }));
+
+it('gives a take from a drained queue the most urgent messages of a large batch', () =>
+  withQueue({}, async (rig, cluster, budget) => {
+    slowDown(budget, rig.leader);
+    void rig.send(MIXED);
+    await cluster.until(() => rig.leader.isWithinBatch, 5000, 'it has paused');
+    expect(new Set((await rig.take(200)).map(({ priority }) => priority))).toEqual(new Set([0]));
+    await expectEqualReplicas(rig);
+  }));
+
+it('applies retention only to indexed messages', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const configs = { 'queue.mode': 'subscriptions', 'segment.bytes': `${1 << 20}`, 'retention.bytes': '1' };
+    const rig = await QueueRig.create(stage, configs);
+    const { leader, cluster } = rig;
+    const subscription = await cluster.wait(leader.subscribe('g', 0));
+    slowDown(WorkBudget.of(leader.clock), leader, 200);
+    const batch = MIXED.slice(0, 1000).map(({ priority }) => ({ text: 'x'.repeat(700), priority }));
+    for (let count = 0; count < 3; count += 1) void rig.send(batch);
+    await cluster.until(() => leader.partition.logStart >= 2000, 30_000, 'the log start has moved');
+    expect(subscription.stored.state.from(0).first).toBe(leader.partition.logStart);
+    expect(await rig.take(10, subscription)).toHaveLength(10);
+  }));
+
+it('keeps the messages that are not indexed yet through an erasure', () =>
+  withQueue({}, async (rig, cluster, budget) => {
+    slowDown(budget, rig.leader, 200);
+    const { leader, queue } = rig;
+    const { state } = queue.stored;
+    // No indexed message holds the log start.
+    queue.watch(() => {
+      const indexed = queue.list('ready', 0, COUNT).map(({ offset }) => offset);
+      if (leader.isWithinBatch && indexed.length > 0) void queue.delete(indexed);
+    });
+    void rig.send(MIXED);
+    await cluster.until(() => leader.isWithinBatch, 5000, 'it has paused');
+    expect(await cluster.wait(leader.history.erase(''))).toBe('erased');
+    expect(state.at(COUNT - 1).location).toBeGreaterThanOrEqual(leader.partition.logStart);
   }));

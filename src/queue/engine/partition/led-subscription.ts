@@ -59,6 +59,8 @@ export interface SubscriptionHost {
   readonly memory: DeliveryMemory;
   /** Asks for a turn. */
   schedule(): void;
+  /** Indexes now what waits for its slice. It may close the subscription. */
+  catchUp(): void;
   /** Drops a batch below `end` that no replica has, and that so never gets the verdict on its ids. */
   dropUndecidable(end: number): void;
   /** Whether all replicas have answered that they lack this batch. */
@@ -668,9 +670,11 @@ export class LedSubscription implements Subscription {
     for (;;) {
       const permits = this.flow.isLimited ? this.#requestPermits(consumer, count) : null;
       if (permits !== null) await permits;
+      this.#finishAwaitedBatch();
       const [size, drainsBefore] = [this.#run((machine) => machine.nextSize()), drains()];
       const reserving = size === null ? null : this.#pipeline.reserve(size, count, bytesMax);
       const claim = reserving instanceof Promise ? await reserving : reserving;
+      if (reserving instanceof Promise) this.#finishAwaitedBatch();
       const { searchFrom } = consumer;
       const wanted = claim === null || drains() !== drainsBefore ? 0 : count;
       const grants = this.#change((machine) =>
@@ -688,6 +692,13 @@ export class LedSubscription implements Subscription {
       // Another consumer may have used the permits that this one waited for.
       else if (permits === null) return [];
     }
+  }
+
+  /** Pushes wait for the rest of a batch in `turn`. A take indexes it, and leaves a backlog. */
+  #finishAwaitedBatch(): void {
+    if (!this.#host.isWithinBatch || !this.#wasDrained) return;
+    this.#wasDrained = false;
+    this.#host.catchUp();
   }
 
   #requestPermits(consumer: MachineConsumer, count: number): Promise<void> | null {

@@ -141,12 +141,13 @@ export class Reclaimer {
     });
   }
 
-  /** Records from here on may be needed for a transaction, a forwarded batch, the verdict on an id or a backup. */
+  /** Records from here on may be needed for the index, a transaction, a forwarded batch, the verdict on an id or a backup. */
   #limit(): number {
-    const { partition, dedupe } = this.#leader;
+    const { partition, dedupe, applied } = this.#leader;
     if (partition.isHeld) return partition.logStart;
     const undecided = dedupe?.undecidedFrom() ?? Infinity;
-    return Math.min(partition.lastStableOffset() ?? this.#stableAtHole(), partition.forwardPin ?? Infinity, undecided);
+    const stable = partition.lastStableOffset() ?? this.#stableAtHole();
+    return Math.min(applied, stable, partition.forwardPin ?? Infinity, undecided);
   }
 
   /** While the producer state waits at a hole that nobody fills, the index tells whether a transaction is open. */
@@ -206,7 +207,7 @@ export class Reclaimer {
     if (erasedEnd > log.logStart && erasedEnd <= this.#limit())
       return this.#eraseStep(stored, retainers, erasedEnd)?.then(this.#leader.history.onEraseStep) ?? null;
     const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
-    const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);
+    const limit = Math.min(this.#limit(), ...held);
     const { holeEnd } = this.#leader.partition.producers;
     // Publishes are refused until this hole is gone, so its segment would never fill.
     if (
