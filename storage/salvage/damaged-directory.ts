@@ -1,4 +1,5 @@
 /** Reads the logs of a data directory without its key-value store, and changes nothing in it. Rejects with the disk's error. */
+import { present } from '../../raft/index.ts';
 import type { GroupId, Offset, SnapshotMeta } from '../../raft/index.ts';
 import { holeMark } from '../batch/index.ts';
 import { logsPath } from '../data/data-directory.ts';
@@ -53,10 +54,12 @@ export class DamagedDirectory {
   /** The batches of the segments and the journal, ascending, with hole marks for the offsets that are missing between them. */
   async *batches(group: GroupId, log: string, onSkipped: (bytes: number) => void): AsyncGenerator<StoredBatch> {
     const bases = await this.#bases(log);
-    const stored = segmentBatches(this.#ports, `${this.#logs}/${log}`, bases, onSkipped);
+    const path = `${this.#logs}/${log}`;
+    const stored = segmentBatches(this.#ports, path, bases, onSkipped);
+    const storedTerm = (): Promise<number> => lastTerm(segmentBatches(this.#ports, path, bases, () => undefined));
     let end: number | undefined = bases[0];
     let term = 0;
-    for await (const { header, bytes, from } of withJournal(stored, this.#journal.get(group) ?? [])) {
+    for await (const { header, bytes, from } of withJournal(stored, this.#journal.get(group) ?? [], storedTerm)) {
       end ??= header.base;
       if (header.base < end || header.term < term) continue;
       term = header.term;
@@ -75,21 +78,36 @@ export class DamagedDirectory {
   }
 }
 
-/** The journal fills what the segments lack, but not what compaction removed. Where both have an offset, the later term wins. */
+async function lastTerm(batches: AsyncIterable<IntactBatch>): Promise<number> {
+  let term = 0;
+  for await (const { header } of batches) term = header.term;
+  return term;
+}
+
+/**
+ * The journal fills what the segments lack, but not what compaction removed. Where they conflict, the one that ends in the later term
+ * wins, as in an election: a truncation may replace a batch with one of an earlier term.
+ */
 async function* withJournal(
   stored: AsyncIterable<IntactBatch>,
   journal: readonly Buffer[],
+  storedTerm: () => Promise<number>,
 ): AsyncGenerator<IntactBatch> {
   const journaled = (bytes: Buffer): IntactBatch => {
     const header = readBatchHeader(bytes, 0);
     return { header, bytes, from: header.base };
   };
+  let isNewer: boolean | undefined;
+  const journalWins = async (): Promise<boolean> =>
+    (isNewer ??= journaled(present(journal.at(-1), 'a batch')).header.term >= (await storedTerm()));
   let at = 0;
   for await (const batch of stored) {
     for (let bytes = journal[at]; bytes !== undefined; bytes = journal[(at += 1)]) {
       const other = journaled(bytes);
       if (other.header.base > batch.header.base) break;
-      if (other.header.end <= batch.from || other.header.term > batch.header.term) yield other;
+      const { end, term } = other.header;
+      const conflicts = end > batch.header.base ? term !== batch.header.term : term > batch.header.term;
+      if (end <= batch.from || (conflicts && (await journalWins()))) yield other;
     }
     yield batch;
   }

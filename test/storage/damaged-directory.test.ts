@@ -41,13 +41,18 @@ it.each([
     }
 });
 
-it('takes the later term from the journal when a truncation has not reached the disk', async () => {
+it.each([
+  { old: 1, terms: [2] },
+  { old: 3, terms: [2, 4] },
+  { old: 3, terms: [2, 2, 4] },
+])('takes terms $terms from the journal when the truncation of term $old is not on disk', async ({ old, terms }) => {
   const rig = new StoreRig('salvage');
   const store = await rig.open();
   const log = await rig.openLog(store);
-  await rig.persist(log, { append: [0, 1, 2].map((base) => makeBatch(base, 1)) });
+  await rig.persist(log, { append: [1, old, old, old].map((term, base) => makeBatch(base, term)) });
   await rig.run(store.checkpoint());
-  await rig.persist(log, { truncateTo: 1, append: [makeBatch(1, 2)] });
+  const append = terms.map((term, at) => makeBatch(1 + at, term));
+  await rig.persist(log, { truncateTo: 1, append });
   rig.powerLoss('lose-all');
-  expect(await rig.run(read(rig))).toEqual([makeBatch(0, 1), makeBatch(1, 2)]);
+  expect(await rig.run(read(rig))).toEqual([makeBatch(0, 1), ...append]);
 });
