@@ -39,6 +39,8 @@ export class MetaStore implements KeyValue {
   #keyValue: KeyValue;
   /** The last operation has failed, and may have left the store closed. */
   #mustReopen = false;
+  /** Its rewrite has failed. Reopening would hide it. */
+  #damage: KeyValueError | null = null;
   #last: Promise<unknown> = Promise.resolve();
   #deferred: KeyValueChange[] = [];
   #isFull = false;
@@ -121,7 +123,7 @@ export class MetaStore implements KeyValue {
   /** Answers false when there was no space. */
   async #tryApply(changes: readonly KeyValueChange[]): Promise<boolean> {
     const reopens = this.#mustReopen || this.#keyValue.needsReopen === true;
-    let error = reopens ? await this.#attempt(() => this.#reopen()) : null;
+    let error = this.#damage ?? (reopens ? await this.#attempt(() => this.#reopen()) : null);
     const what = error === null ? 'failed' : 'cannot be reopened';
     error ??= await this.#attempt(() => this.#write(changes));
     // The entries in memory include this batch.
@@ -169,7 +171,10 @@ export class MetaStore implements KeyValue {
     });
     const fields = { path, reason: damage.message };
     if (failure === null) warn('the key-value store was damaged and has been rewritten; check the disk', fields);
-    else warn('the key-value store failed its check and cannot be rewritten', { ...fields, error: failure.message });
+    else if (damage !== this.#damage)
+      warn('the key-value store failed its check and cannot be rewritten', { ...fields, error: failure.message });
+    if (failure === null) this.#damage = null;
+    else if (damage.kind === 'damaged') this.#damage = damage;
     return failure;
   }
 

@@ -139,7 +139,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const whileReadsWait = (cut: () => Promise<void>): Promise<void> =>
       this.#moves.during(cut).then(() => this.holes.onFilesCut());
     this.pipeline = new LogPipeline({ environment, owner: this, group, log, set, onWritten, whileReadsWait, onError });
-    this.unlinked = new UnlinkedSegments(environment, set, this.pipeline);
+    this.unlinked = new UnlinkedSegments(environment, set, this.pipeline, () => environment.changed(this));
     this.#cleaner = new LogCleaner(this, this.#moves, environment, {
       closed: () => this.#closed || !this.isChecked || this.#policy.copy !== null,
       store: (changed, move) => this.#store(changed, move),
@@ -484,7 +484,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const wasOffline = this.offline;
     this.pipeline.forgetMark();
     // Ahead of the barrier, so that the journal keeps its records until then.
-    if (this.unlinked.exist) void this.unlinked.restoreAll();
+    if (this.unlinked.needRestore) void this.unlinked.restoreAll();
     // What is moved from the barrier on is not in its list of segments.
     const segments = this.health.halted ? null : await this.pipeline.barrier(() => this.#moves.forget());
     return captureOf(

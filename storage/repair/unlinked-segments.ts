@@ -29,19 +29,31 @@ export class UnlinkedSegments {
   readonly #environment: LogEnvironment;
   readonly #set: SegmentSet;
   readonly #pipeline: LogPipeline;
+  readonly #retryLater: () => void;
+  /** A segment has been found unlinked, and may not be written back yet. */
+  #isPending = false;
 
-  constructor(environment: LogEnvironment, set: SegmentSet, pipeline: LogPipeline) {
+  constructor(environment: LogEnvironment, set: SegmentSet, pipeline: LogPipeline, retryLater: () => void) {
     this.#environment = environment;
     this.#set = set;
     this.#pipeline = pipeline;
+    this.#retryLater = retryLater;
   }
 
   has(segment: Segment): boolean {
-    return !segment.removed && this.#set.ports.files.isUnlinked(segment.path);
+    const isUnlinked = !segment.removed && this.#set.ports.files.isUnlinked(segment.path);
+    this.#isPending ||= isUnlinked;
+    return isUnlinked;
   }
 
   get exist(): boolean {
     return this.#set.segments.some((segment) => this.has(segment));
+  }
+
+  /** For checkpoints. Each check is a system call, so it leaves out the closed, synced segments. */
+  get needRestore(): boolean {
+    const { segments } = this.#set;
+    return this.#isPending || segments.some((each) => (each.dirty || each === segments.at(-1)) && this.has(each));
   }
 
   /** Takes its place among the log's writes at once. Resolves to the error that has left a segment without a name, or null. */
@@ -50,6 +62,7 @@ export class UnlinkedSegments {
     await this.#pipeline.exclusively(async () => {
       for (const segment of [...this.#set.segments])
         if (this.has(segment)) failure = (await this.restore(segment)) ?? failure;
+      this.#isPending = this.exist;
     });
     return failure;
   }
@@ -65,6 +78,7 @@ export class UnlinkedSegments {
         path,
         reason: result.message,
       });
+      this.#retryLater();
       await orDiskError(removeIfThere(set.ports.disk, `${path}${COPY_SUFFIX}`));
       // Further records go to a file that has a name.
       if (segment === set.segments.at(-1)) await set.close();

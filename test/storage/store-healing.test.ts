@@ -101,6 +101,20 @@ describe('LevelDB', () => {
     await expectWhole(directory);
   });
 
+  it('repeats a replacement for which a checkpoint had no space', async () => {
+    const { store, disk, fileOf, killedCopy } = await running();
+    const openFile = disk.open.bind(disk);
+    const opens = vi.spyOn(disk, 'open').mockImplementation((path, mode) => {
+      if (!path.includes('replacement')) return openFile(path, mode);
+      opens.mockRestore();
+      return Promise.reject(new DiskError('full', path, 'No space left on device'));
+    });
+    DAMAGE.deleted(fileOf('.log'));
+    await store.checkpoint();
+    await expectWhole(killedCopy());
+    await store.close();
+  });
+
   it('does not bring back a data directory that was removed', async () => {
     const { store, directory } = await running();
     fs.rmSync(directory, { recursive: true });

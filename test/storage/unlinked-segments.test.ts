@@ -1,5 +1,5 @@
 /** A segment that loses its name under a running node is written back from the open file. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { removeAtRest, removeTreeAtRest } from '../../chaos/sim/index.ts';
 import { makeBatch, OTHER, StoreRig } from './store-rig.ts';
 
@@ -73,3 +73,39 @@ it('a checkpoint leaves a deleted journal file', async () => {
   await rig.persist(log, { append: BATCHES.slice(6) });
   await expectKept(rig, 9);
 });
+
+async function withFailedWriteBack() {
+  const node = await running({ freeBytesMin: 1000, openFilesMax: 8 });
+  LOSSES.deleted(node);
+  node.disk.capacityBytes = node.disk.usedBytes() + 1100;
+  await expect(verify(node)).rejects.toThrow('bytes are free');
+  await node.rig.world.runFor(120_000);
+  expect(node.log.unlinked.restored).toBe(0);
+  return node;
+}
+
+it('an idle log repeats a failed write-back', async () => {
+  const { rig, disk } = await withFailedWriteBack();
+  disk.capacityBytes = Infinity;
+  await rig.world.runFor(120_000);
+  await expectKept(rig, 6);
+});
+
+it('a stop does not wait for the space of a write-back', async () => {
+  await expect(OCCASIONS.stop(await withFailedWriteBack())).resolves.toBeUndefined();
+});
+
+it.each(['verification', 'stop', 'closing of the log', 'eviction'])(
+  'a checkpoint leaves a closed, synced segment to the next %s',
+  async (occasion) => {
+    const node = await running({ openFilesMax: 2 });
+    await node.rig.run(node.log.roll());
+    await node.rig.run(node.store.checkpoint());
+    const checks = vi.spyOn(node.log.set.ports.files, 'isUnlinked');
+    await OCCASIONS.checkpoint(node);
+    expect(checks).not.toHaveBeenCalledWith(SEGMENT);
+    LOSSES.deleted(node);
+    await OCCASIONS[occasion](node);
+    await expectKept(node.rig, 9);
+  },
+);
