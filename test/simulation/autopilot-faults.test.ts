@@ -196,6 +196,16 @@ it('cancels the copies for balance that a repair waits for', async () => {
   });
 });
 
+it('does not call a node stable while it avoids it after a stalled copy', async () => {
+  await tell(on('balance', { nodes: 4, voters: 3 }), async (stage) => {
+    const { cluster } = stage;
+    await balancing(stage, [1, 2, 3]);
+    await set(stage, OWN_RATE, '1');
+    await settle(cluster, 'the cancellation', () => heldBy(cluster, 4) === 0);
+    expect((await describe(cluster)).nodes.at(-1).state).toBe('settling');
+  });
+});
+
 it('deletes no replica for balance while one that stays is down', async () => {
   await tell(on('balance', { nodes: 4, voters: 3 }), async (stage) => {
     const { cluster } = stage;

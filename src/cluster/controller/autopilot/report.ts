@@ -87,7 +87,8 @@ function pursues(mode: AutopilotMode, goal: Goal | 'voters'): boolean {
 }
 
 /** Yields after each goal, because some visit every partition. */
-export function* reportOf(round: Round): Generator<void, AutopilotReport, void> {
+export function* reportOf(planned: Round): Generator<void, AutopilotReport, void> {
+  const round = { ...planned, situation: withAvoidedSettling(planned.situation) };
   const goals: GoalReport[] = [];
   for (const goal of AUTOPILOT_GOALS) {
     goals.push(goalReport(round, goal));
@@ -110,6 +111,14 @@ export function* reportOf(round: Round): Generator<void, AutopilotReport, void> 
     pinnedPartitions: [...image.topicsById.values()].reduce((sum, each) => sum + placementOf(each).pinned.length, 0),
     plan: { count: steps.length, bytes: steps.reduce((sum, { bytes }) => sum + bytes, 0), moves },
   };
+}
+
+/** Moves to an avoided node are only postponed, so the cluster is neither at rest nor in need of an operator. */
+function withAvoidedSettling(situation: Situation): Situation {
+  const nodes = situation.nodes.map((each): NodeFacts =>
+    each.state === 'stable' && situation.avoided.includes(each.node) ? { ...each, state: 'settling' } : each,
+  );
+  return { ...situation, nodes };
 }
 
 interface Progress {
