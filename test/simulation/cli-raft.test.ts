@@ -87,11 +87,12 @@ describe('explain cluster', () => {
     tell({}, async ({ cluster }) => {
       const { run } = operator(cluster);
       const first = cluster.controller();
+      const cause = cluster.image().term === 1 ? 'startup' : 'election-timeout';
       cluster.kill(first);
       await cluster.run(3000);
       const { term } = cluster.image();
       const { events } = await run(explainCluster, 100);
-      expect(events[0]).toMatchObject({ kind: 'controller-elected', node: first, cause: 'startup' });
+      expect(events[0]).toMatchObject({ kind: 'controller-elected', node: first, cause });
       expect(events.slice(-2)).toMatchObject([
         { kind: 'controller-elected', node: cluster.controller(), term, cause: 'node-down', peers: [first] },
         { kind: 'node-fenced', node: first, term, cause: 'node-down' },

@@ -145,7 +145,10 @@ it('refuses to delete or overwrite a virtual host, exchange, policy, user or sch
       (await ok(`GET ${path}`))[path.split('/').at(-1)].find(({ name }) => name === 'x').instance;
     await ok(`POST ${path}`, body, none && only(none));
     const seen = await read();
+    // The other nodes apply each change a little later.
+    await cluster.run(50);
     for (const [line, given] of changes) await ok(line, given, { node: 2 });
+    await cluster.run(50);
     expect((await send(`DELETE ${path}${suffix}`, undefined, only(seen))).status, path).toBe(412);
     for (const instance of none ? [none, seen] : [])
       expect((await send(`POST ${path}`, body, only(instance))).status, instance).toBe(412);

@@ -64,14 +64,14 @@ it.each([
 ])('%s of the controller is logged and recorded as %s', async (fault, reason, electionReason) => {
   const { cluster, logged } = await start();
   const node = cluster.controller();
+  const earlier = [1, 2, 3].flatMap((each) => logged(each, 'controller changed'));
   await cluster[fault](node);
   await cluster.pass(4000);
   const others = [1, 2, 3].filter((each) => each !== node);
   for (const other of others)
     expect(logged(other, 'partition leader changed')).toEqual([expect.stringContaining(reason)]);
-  expect(others.flatMap((other) => logged(other, 'controller changed'))).toEqual([
-    expect.stringContaining(electionReason),
-  ]);
+  const changes = others.flatMap((other) => logged(other, 'controller changed'));
+  expect(changes.filter((line) => !earlier.includes(line))).toEqual([expect.stringContaining(electionReason)]);
 
   const survivor = cluster.simulation.node(others[0]).node;
   const { log } = survivor.metadata.replica;

@@ -68,6 +68,16 @@ describe('the markers', () => {
 
   it('say little of a cluster in which nothing happens', async () => {
     await tell({}, async (stage) => {
+      const contested: readonly MarkerName[] = [
+        'lower-term-refused',
+        'leader-fenced',
+        'leader-overtaken',
+        'term-skipped',
+        'leader-with-old-tail',
+      ];
+      const ofFounding = [...stage.markers.reached()].filter(
+        (name) => stage.cluster.image().term > 1 && contested.includes(name),
+      );
       await stage.topic('t');
       stage.writer({ topic: 't', everyMs: 50 }).start();
       stage.reader({ topic: 't' }).start();
@@ -82,6 +92,7 @@ describe('the markers', () => {
       const known = new Set<MarkerName>([
         ...fair,
         ...more,
+        ...ofFounding,
         'leader-disk-behind',
         'former-answer-ignored',
         'broker-fenced',

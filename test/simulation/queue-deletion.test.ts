@@ -125,6 +125,7 @@ it('consumers of other protocols, and those that reconnect after a leader change
     await client.queue('auto', {}, { autoDelete: true });
     const events = { onDeliveries: () => undefined, onEnd: () => undefined };
     const worker = rig.queues.consume({ sources: [{ topic: 'auto' }], prefetch: 1, ...events }).value;
+    await cluster.run(100);
     await cluster.wait((await client.consume('auto')).consumer.cancel());
     await cluster.run(100);
     expect(await refused(client.session.deleteQueue('auto', { ifUnused: true }))).toMatch(/in use$/);

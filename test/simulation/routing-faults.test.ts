@@ -104,6 +104,8 @@ it('exclusive use and auto-delete follow the consumers on all nodes through lead
     expect(ended).toEqual([]);
     cluster.startDead();
     await cluster.untilReady();
+    // Each change of leader starts the grace period again.
+    await cluster.until(() => cluster.leader('q', 0) === leader, 10_000, 'the preferred leader');
     await cluster.run(500);
     cluster.kill(home);
     await cluster.until(() => !table(rival).queues.has('q'), 8000, 'the auto-delete');

@@ -364,6 +364,7 @@ it('is left out of an export while its queue is offline, which the file, the CLI
   await ok('POST /queues', { name: 'lone', replicationFactor: 1 });
   const down = cluster.leader('lone', 0);
   const node = (down % 3) + 1;
+  await cluster.until(() => simulation.node(node).node.image().topicsByName.has('lone'));
   cluster.kill(down);
   // First the metadata still names the dead leader, then none.
   for (const waitMs of [0, 20_000]) {

@@ -51,7 +51,7 @@ async function countMessages(
 }
 
 test('light: 200 messages a second over 20 queues', async () => {
-  const shape = { queueCount: 20, senders: 10, periodMs: 50, warmUpMs: 500, measureMs: 4000 };
+  const shape = { queueCount: 20, senders: 10, periodMs: 50, warmUpMs: 500, measureMs: 20_000 };
   const { perSecond, node } = report('light', await countMessages(await startRig(), shape));
   expect(perSecond).toBeCloseTo(200, -1);
   expect(node.journalSyncs).toBeLessThanOrEqual(1.05);
