@@ -329,8 +329,7 @@ async function construct(
   const formatVersion = (): number => host.formatVersion;
   const onFull: JournalRescueOptions['onFull'] = (error) => host.noteSpace('rescue', error);
   const rescue = new JournalRescue({ formatVersion, disk, clock, journal, replayed: pass, onFull });
-  const logOf = (group: GroupId): DiskLog | undefined => logs.get(group);
-  const checkpointer = new Checkpointer({ journal, meta, life, formatVersion, logOf, rescue });
+  const checkpointer = new Checkpointer({ journal, meta, life, formatVersion, logOf: (id) => logs.get(id), rescue });
   const space = new SpaceAccount(options);
   const quarantine = new Quarantine(options, space);
   const buffers = new BufferPool(READ_BUFFER_BYTES, READ_BUFFERS_KEPT, LARGE_READ_BUFFER_BYTES);

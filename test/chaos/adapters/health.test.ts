@@ -8,7 +8,9 @@ import { World } from '../../../chaos/sim/index.ts';
 function watch(isReady: boolean): { world: World; network: { isHealed: boolean }; health: Health } {
   const world = new World({ seed: 1 });
   const network = { isHealed: true };
-  const running = { node: { serving: { state: 'demoted' } } };
+  const running = {
+    node: { serving: { state: 'demoted' }, options: { store: { status: () => ({ isFull: false }) } } },
+  };
   const cluster = {
     world: { network, now: () => world.now(), after: world.after.bind(world) },
     numbers: () => [1, 2, 3],

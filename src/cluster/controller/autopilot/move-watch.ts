@@ -37,7 +37,7 @@ export class MoveWatch {
     return [...this.#avoidedUntil].filter(([, until]) => until > now).map(([node]) => node);
   }
 
-  /** A receiver whose copy does not change for `stallMs` is avoided for as long again. Copies for balance give way on `awaited` machines. */
+  /** A receiver whose copy does not change for `stallMs` is avoided for as long again. Balance gives way on `awaited` machines. */
   toCancel(situation: Situation, awaited: readonly number[], now: number, stallMs: number): readonly Cancellation[] {
     const idle = [...situation.image.topicsById.values()].flatMap(reassigningPartitions).filter(isIdle).map(keyOf);
     this.#idleSince = new Map(idle.map((key) => [key, this.#idleSince.get(key) ?? now]));
