@@ -61,11 +61,12 @@ const fastStages = [
 const slowStage = [
   [
     online({ ...tool('drivers:install', 'run', 'drivers:install'), program: 'npm' }),
+    tests('arrows'),
     tests('drills'),
     online(tests('package')),
   ],
   [background(tests('simulation', 'campaigns', 'pairs'))],
-  [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1')), background(tests('arrows'))],
+  [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'))],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
 if (!Object.hasOwn(tiers, tier)) {
