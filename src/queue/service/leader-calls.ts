@@ -60,7 +60,7 @@ export interface SubscriptionCalls {
   >;
   readonly kick: Call<SubscriptionRef & Selection, number>;
   readonly purge: Call<SubscriptionRef, number>;
-  /** From feature level 6. `id` names the subscription: one that was created since has nothing left to do. */
+  /** From feature level 6. `id` names the subscription. */
   readonly bulkBegin: Call<BulkRef, engine.BulkStart & { readonly id: number }>;
   /** `other`: the subscription has another id. */
   readonly bulkStep: Call<BulkStep, engine.BulkPosition | 'other'>;
