@@ -7,7 +7,7 @@ import { violated } from '../workload/index.ts';
 import { anyOf, drain, setClusterConfig, untilReady, victimsOf } from './change-context.ts';
 import type { ChangeContext } from './change-context.ts';
 import { settle } from './goals.ts';
-import { COPY_RATE, DEAD_MS, INTERVAL_MS, NEGLIGIBLE_BYTES, partitionsOf } from './growth-stage.ts';
+import { COPY_RATE, DEAD_MS, INTERVAL_MS, NEGLIGIBLE_BYTES, partitionsOf, REST_MS } from './growth-stage.ts';
 import type { GrowthStage } from './growth-stage.ts';
 import { loseQuorum, moveByHand } from './operator.ts';
 import { absence, outage, partialLinks, powerLoss } from './outages.ts';
@@ -143,6 +143,8 @@ async function obstructCopy({ stage }: ChangeContext, fills: boolean): Promise<b
       .filter(({ partition }) => stage.bytesOf(partition) > NEGLIGIBLE_BYTES / 2)
       .map(({ name }) => name);
   await stage.cluster.run(6 * INTERVAL_MS);
+  // The large partitions may be resting after an earlier move.
+  await stage.until(() => copies().length > 0 || stage.mode !== 'balance', REST_MS);
   const [name] = copies();
   if (name !== undefined) {
     stage.note(`the copy of ${name} to node ${node} ${fills ? 'finds the disk full' : 'stands still'}`);
