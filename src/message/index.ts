@@ -34,7 +34,7 @@ export type { ErrorText } from './error-groups.ts';
 export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';
 export type { Backoff } from './backoff.ts';
 export { FILTER_LIMITS, filterHeaders, selectorBytesMax } from './filter/filter.ts';
-export type { Filter, InvalidFilter } from './filter/filter.ts';
+export type { Filter, FilterKey, FilterLookup, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';
 export { compileTagFilter } from './filter/tag-filter.ts';
 export {

@@ -1,7 +1,8 @@
 /** The work of the queue state machine for one operation, counted beside 40 and 400 consumers. */
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { emptyImage } from '../../src/cluster/metadata/index.ts';
+import { compileSqlFilter } from '../../src/message/index.ts';
 import { Locks } from '../../src/queue/engine/machine/locks.ts';
 import {
   hashOf,
@@ -40,14 +41,16 @@ class Rig {
   term = 0;
   state = SubscriptionState.inMemory();
 
-  constructor(configs) {
+  constructor(configs, headersOf = (offset: number): unknown[] | null => [offset]) {
+    this.headersOf = headersOf;
     this.policy = subscriptionPolicy(emptyImage(), { name: 'q', configs: new Map(Object.entries(configs)) }, '');
     this.lead();
   }
 
   lead() {
     const now = () => this.time;
-    const environment = { now, wallNow: now, term: (this.term += 1), headers: (_location, offset) => [offset] };
+    const headers = (_location, offset) => this.headersOf(offset);
+    const environment = { now, wallNow: now, term: (this.term += 1), headers, logEnd: () => this.end };
     this.machine = new SubscriptionMachine(this.state, this.policy, environment);
   }
 
@@ -154,6 +157,130 @@ it.each(Object.keys(CASES))('does the same work for %s beside ten times as many 
   expect(many).toBeLessThanOrEqual(1.5 * few);
 });
 
+function selecting(text: string) {
+  const { matches, key } = compileSqlFilter(text);
+  return { selector: matches, selectorKey: key };
+}
+
+const headersOf = (values: Record<string, unknown>) =>
+  Object.entries(values).map(([key, value]) => ({ key, value: Buffer.from(String(value)) }));
+
+describe.each(['none', 'group'])('beside ten times as many selectors (order: %s)', (order) => {
+  const SELECTORS: Record<string, (at: number) => string> = {
+    equality: (at) => `tenant = '${at}'`,
+    'a number': (at) => `tenant = ${at}`,
+    'a list': (at) => `tenant IN ('${at}', 'other ${at}')`,
+    alternatives: (at) => `/*jms*/ tenant = '${at}' OR tenant = 'other ${at}'`,
+    'a further condition': (at) => `n >= 0 AND tenant = '${at}'`,
+    'equal expressions': () => 'n % 2 = 0',
+    'equal further conditions': () => `kind = 'job' AND n % 2 = 0`,
+  };
+  const MESSAGES = 800;
+  const rigOf = (count: number) => {
+    const rig = new Rig({ 'queue.order': order }, (n) => headersOf({ n, kind: 'job', tenant: n % (2 * count) }));
+    const settle = () => {
+      while (rig.turn() > 0 || rig.machine.interrupted);
+    };
+    return { rig, settle };
+  };
+
+  it.each(Object.keys(SELECTORS))('a message costs the same, with %s', (name) => {
+    const [few, many] = [40, 400].map((count) => {
+      const { rig, settle } = rigOf(count);
+      rig.attach(count, (at) => ({ credit: Infinity, ...selecting(SELECTORS[name](at)) }));
+      rig.send(2 * count);
+      settle();
+      const steps = stepsOf(() => {
+        for (let sent = 0; sent < MESSAGES; sent += 1) oneMessage(rig)();
+      });
+      expect(rig.state.count('acquired')).toBe(count + MESSAGES / 2);
+      return steps;
+    });
+    expect(many).toBeLessThanOrEqual(1.5 * few);
+  });
+
+  it('a backlog is read as often, although the consumers attach one after the other', () => {
+    const [few, many] = [40, 400].map((count) => {
+      const { rig, settle } = rigOf(count);
+      const read = vi.spyOn(rig, 'headersOf');
+      rig.send(MESSAGES);
+      for (let at = 0; at < count; at += 1) {
+        rig.machine.attach({ holder: `c${at}`, credit: Infinity, ...selecting(SELECTORS.equality(at)) });
+        settle();
+      }
+      expect(rig.state.count('acquired')).toBe(MESSAGES / 2);
+      return read.mock.calls.length;
+    });
+    expect(many).toBeLessThanOrEqual(1.5 * few);
+  });
+});
+
+it('lets consumers with and without selectors take turns', () => {
+  const rig = new Rig({}, () => headersOf({ a: 'x' }));
+  const texts = [`a = 'x'`, null, `a LIKE 'x'`, `a = 'x'`, null];
+  const consumers = rig.attach(5, (at) => ({ credit: 9, ...(texts[at] && selecting(texts[at])) }));
+  for (let sent = 0; sent < 10; sent += 1) oneMessage(rig)();
+  const held = consumers.map((each) => rig.machine.held(each).map(({ offset }) => offset));
+  expect(held).toEqual(texts.map((_, at) => [at, at + 5]));
+});
+
+it('offers a message to one consumer of each selector that matches it', () => {
+  const rig = new Rig({}, () => headersOf({ a: 'x' }));
+  const texts = [`a = 'x'`, `a = 'y'`, `a IN ('x')`];
+  for (const each of rig.attach(30, (at) => selecting(texts[at % 3]))) rig.machine.setWatching(each, true);
+  rig.send(1);
+  const told: string[] = [];
+  rig.machine.offer((each) => rig.machine.head(each) !== null && told.push(each.options.holder) > 0);
+  expect(told).toEqual(['c0', 'c2']);
+});
+
+it.each([
+  ['few', 7, 4, 100],
+  ['more than the index keeps', 3001, 2500, 2],
+])('gives indexed selectors their first ready message (values: %s)', (_name, values, batch, numRuns) => {
+  const kinds = ['send', 'send', 'other', 'return', 'postpone', 'take', 'take', 'take', 'attach', 'order', 'evict'];
+  const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(9999)), { minLength: 40, maxLength: 80 });
+  const textOf = (n: number): string =>
+    [`a = '${n % 7}'`, `a IN (${n % 5}, 6)`, `b = '${n % 3}' AND a > 2`, `b = '1'`, `a % 4 = 1`, `b = 'none'`][n % 6];
+  const stored = (n: number) => headersOf({ a: n % values, b: n % 3 });
+  const property = fc.property(steps, (changes) => {
+    let isEvicted = (_offset: number): boolean => false;
+    const rig = new Rig({}, (offset) => (isEvicted(offset) ? null : stored(offset)));
+    const { machine } = rig;
+    const other = machine.attach({ holder: 'other' });
+    const picky = rig.attach(4, (at) => selecting(textOf(at)));
+    for (const [kind, number] of changes) {
+      rig.time += 1;
+      machine.tick();
+      const some = machine.held(other).filter(({ offset }) => offset % 3 === number % 3);
+      if (kind === 'send') {
+        rig.state.publish({ ...plainRun(rig.end, rig.end + (number % batch), 10), priority: number % 3 });
+        rig.end += 1 + (number % batch);
+      } else if (kind === 'other') machine.take(other, 1 + (number % 50));
+      else if (kind === 'return') machine.settle(some, { kind: 'return' });
+      else if (kind === 'postpone') machine.settle(some, { kind: 'release', failed: false, delayMs: 1 });
+      else if (kind === 'order') machine.configure({ ...rig.policy, order: number % 2 === 0 ? 'none' : 'group' });
+      else if (kind === 'evict') isEvicted = (offset) => offset % 5 === number % 5;
+      else if (kind === 'attach')
+        picky[number % 4] = machine.attach({ holder: `c${number % 4}`, ...selecting(textOf(number >> 2)) });
+      else {
+        const consumer = picky[number % 4];
+        const expected = machine
+          .next('ready', Infinity)
+          .find(({ offset }) => consumer.options.selector(stored(offset)));
+        let [grant] = machine.take(consumer, 1);
+        isEvicted = () => false;
+        for (let isDone = false; grant === undefined && !isDone; isDone = !machine.interrupted) {
+          machine.tick();
+          [grant] = machine.take(consumer, 1);
+        }
+        expect(grant?.first).toBe(expected?.offset);
+      }
+    }
+  });
+  fc.assert(property, { numRuns });
+});
+
 it('lets a selector judge each message once, although others take messages from the middle of a batch', () => {
   const rig = new Rig({});
   let judged = 0;
@@ -212,14 +339,15 @@ it.each(['none', 'key', 'group', 'strict'])('passes over no consumer that has a 
   const kinds = ['send', 'send', 'send', 'credit', 'credit', 'take', 'ack', 'ack', 'release', 'leave', 'wait'];
   const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(11), fc.nat(59)), { maxLength: 80, size: 'max' });
   const property = fc.property(steps, fc.boolean(), fc.boolean(), (changes, hasPriorities, singleActiveConsumer) => {
-    const rig = new Rig({});
+    const rig = new Rig({}, (offset) => headersOf({ a: offset % 5 }));
     const { machine } = rig;
     machine.configure({ ...rig.policy, order, lockMs: 1000, singleActiveConsumer });
     const optionsOf = (at) => ({
       holder: `c${at}`,
       priority: hasPriorities ? at % 2 : 0,
       looksAhead: at % 4 === 0,
-      selector: at % 3 === 0 ? undefined : ([offset]) => offset % 5 === at % 5,
+      ...(at % 3 > 0 && selecting(at < 9 ? `a = ${at % 5}` : `a + 0 = ${at % 5}`)),
+      ...(at === 5 && { selectorKey: undefined }),
     });
     const consumers = rig.attach(12, optionsOf);
     const offered = () => {

@@ -17,6 +17,30 @@ function truth(sql: string) {
 }
 
 describe('SQL', () => {
+  test.each([
+    ["s = 'a'", ['a']],
+    ["(s IN ('a', 'b') OR s = 'c') AND n > 1", ['a', 'b', 'c']],
+    ['n = 0xA OR n IN (1.0, -2)', ['10', '1', '-2']],
+    ["s = 'a' OR n = 'b'", undefined],
+    ["s = 'a' OR s = 1", undefined],
+    ["s = 'a' OR s IS NULL", undefined],
+    ["NOT s = 'a'", undefined],
+    ["s NOT IN ('a')", undefined],
+    ["(s = 'a') = FALSE", undefined],
+    ['n = 1 + id', undefined],
+    ['yes = TRUE', undefined],
+  ])('the values to look up for %s', (sql, values) => {
+    expect(compileSqlFilter(sql).key.lookup?.values).toEqual(values);
+  });
+
+  test.each(['n = 10.0', 'id = 9007199254740993', 'id IN (9007199254740993)', "TAGS = 'paid'", 'JMSPriority = 4'])(
+    'a lookup finds the message that matches %s',
+    (sql) => {
+      const { lookup } = compileSqlFilter(sql).key;
+      expect(lookup.values).toContain(lookup.read(Object.entries(MESSAGE).map(([key, text]) => textHeader(key, text))));
+    },
+  );
+
   test('JMS fields name the headers that hold them', () => {
     const fields = compileSqlFilter(
       "JMSCorrelationID = 'c' AND JMSType = 't' AND JMSXGroupID = 'g' AND JMSPriority = 7",

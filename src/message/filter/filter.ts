@@ -3,9 +3,25 @@ import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { JMS_DIALECT, KEY_PROPERTY } from '../jms-fields.ts';
 
+/** A filter matches only messages for which `read` returns one of `values`. */
+export interface FilterLookup {
+  /** Lookups with the same field have the same `read`. */
+  readonly field: string;
+  readonly values: readonly string[];
+  readonly read: (headers: readonly RecordHeader[]) => string | null;
+}
+
+/** What an index needs to know of a filter. Filters with the same text are equal. */
+export interface FilterKey extends Pick<Filter, 'matches'> {
+  readonly text: string;
+  readonly lookup: FilterLookup | undefined;
+}
+
 export interface Filter {
   readonly kind: 'filter';
   readonly matches: (headers: readonly RecordHeader[]) => boolean;
+  /** Of an SQL filter that is not empty. */
+  readonly key?: FilterKey;
 }
 
 export interface InvalidFilter {

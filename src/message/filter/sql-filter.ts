@@ -24,13 +24,21 @@ import {
 } from '../jms-fields.ts';
 import { decodeHeader } from '../message-options.ts';
 import { FILTER_LIMITS, invalidFilter, MATCH_ALL, oversizedFilter } from './filter.ts';
-import type { Filter, InvalidFilter } from './filter.ts';
+import type { Filter, FilterLookup, InvalidFilter } from './filter.ts';
 import { compileLike } from './like-pattern.ts';
 import { TokenReader } from './sql-tokens.ts';
 import { calculate, COMPARISONS, junction, negate, not, numberLiteral, toNumber, toTruth } from './sql-values.ts';
 import type { ArithmeticOperator, Evaluate, Truth, Value } from './sql-values.ts';
 
 type Type = 'condition' | 'number' | 'string';
+
+/** A condition can be TRUE only if `operand` has one of these values. */
+interface Lookup {
+  /** The same for all operands that give the same value. */
+  readonly field: string;
+  readonly operand: Evaluate;
+  readonly values: readonly Value[];
+}
 
 interface Expression {
   /** A header takes the type that its place asks for. */
@@ -43,6 +51,8 @@ interface Expression {
   readonly identifier?: string;
   /** Of the condition `header = 'text'`. */
   readonly equality?: { readonly identifier: string; readonly operand: Evaluate; readonly text: Value };
+  readonly isLiteral?: boolean;
+  readonly lookup?: Lookup | undefined;
 }
 
 const RESERVED = new Set(['AND', 'OR', 'NOT', 'BETWEEN', 'IN', 'IS', 'LIKE', 'ESCAPE']);
@@ -57,6 +67,22 @@ function memberOf(members: ReadonlySet<Value>, operand: Evaluate): Evaluate<Trut
     const value = operand(headers);
     return value === null ? null : members.has(value);
   };
+}
+
+/** Numbers are looked up as doubles. That may find more than the exact comparison does. */
+function lookupOf({ identifier }: Expression, type: Type, operand: Evaluate, values: Value[]): Lookup | undefined {
+  if (identifier === undefined || type === 'condition') return undefined;
+  const field = `${type} ${identifier}`;
+  if (type === 'string') return { field, operand, values };
+  const toDouble = (value: Value): Value => (value === null ? null : Number(value));
+  return { field, operand: (headers) => toDouble(toNumber(operand(headers))), values: values.map(toDouble) };
+}
+
+function junctionLookup(keyword: 'AND' | 'OR', operands: readonly Expression[]): Lookup | undefined {
+  const first = operands.find(({ lookup }) => lookup !== undefined)?.lookup;
+  if (keyword === 'AND' || first === undefined) return first;
+  if (operands.some(({ lookup }) => lookup?.field !== first.field)) return undefined;
+  return { ...first, values: operands.flatMap(({ lookup }) => lookup?.values ?? []) };
 }
 
 class Parser {
@@ -74,12 +100,13 @@ class Parser {
     this.#tokens = tokens;
   }
 
-  filter(): Evaluate {
-    const evaluate = this.#as('condition', this.#or());
+  filter(): Pick<Expression, 'evaluate' | 'lookup'> {
+    const condition = this.#or();
+    const evaluate = this.#as('condition', condition);
     if (this.#tokens.peek().kind !== 'end') this.#tokens.expected('AND, OR or the end');
     if (this.#tokens.taken - this.#freeTokens > FILTER_LIMITS.terms)
       this.#tokens.fail(`more than ${FILTER_LIMITS.terms} names, values and operators; use IN for a list`, 1);
-    return evaluate;
+    return { evaluate, lookup: condition.lookup };
   }
 
   #as(wanted: Type, { type, position, evaluate, sentType }: Expression): Evaluate {
@@ -112,7 +139,8 @@ class Parser {
     const conditions = (keyword === 'OR' ? this.#mergeEqualities(operands) : operands).map((operand) =>
       this.#as('condition', operand),
     );
-    return { type: 'condition', position: first.position, evaluate: junction(keyword === 'OR', conditions) };
+    const evaluate = junction(keyword === 'OR', conditions);
+    return { type: 'condition', position: first.position, evaluate, lookup: junctionLookup(keyword, operands) };
   }
 
   /** Turns `a = 'x' OR a = 'y'` into one lookup. A requester on a shared reply queue has such a term for each open request. */
@@ -142,6 +170,7 @@ class Parser {
     const left = this.#sum();
     const comparison = this.#comparison(left);
     if (comparison !== null) return comparison;
+    if (this.#tokens.accept('IN') !== null) return this.#in(left);
     const evaluate = this.#isNull(left) ?? this.#negatableTest(left);
     return evaluate === null ? left : { type: 'condition', position: left.position, evaluate };
   }
@@ -157,9 +186,12 @@ class Parser {
     const compare = COMPARISONS[symbol];
     const { position, identifier } = left;
     const evaluate: Evaluate = (headers) => compare(a(headers), b(headers));
-    return symbol === '=' && identifier !== undefined && right.type === 'string'
-      ? { type: 'condition', position, evaluate, equality: { identifier, operand: a, text: b([]) } }
-      : { type: 'condition', position, evaluate };
+    if (symbol !== '=' || identifier === undefined || right.isLiteral !== true)
+      return { type: 'condition', position, evaluate };
+    const lookup = lookupOf(left, type, a, [b([])]);
+    return right.type === 'string'
+      ? { type: 'condition', position, evaluate, lookup, equality: { identifier, operand: a, text: b([]) } }
+      : { type: 'condition', position, evaluate, lookup };
   }
 
   #isNull({ evaluate }: Expression): Evaluate<Truth> | null {
@@ -169,18 +201,18 @@ class Parser {
     return (headers) => (evaluate(headers) === null) !== negated;
   }
 
-  #negatableTest(left: Expression): Evaluate<Truth> | null {
+  #negatableTest(left: Expression): Evaluate | null {
     if (this.#tokens.accept('NOT') === null) return this.#test(left);
     const test = this.#test(left);
     if (test === null) this.#tokens.expected('BETWEEN, IN, LIKE, CONTAINS, STARTSWITH or ENDSWITH');
-    return test === null ? UNKNOWN : (headers) => not(test(headers));
+    return test === null ? UNKNOWN : (headers) => not(toTruth(test(headers)));
   }
 
-  #test(left: Expression): Evaluate<Truth> | null {
+  #test(left: Expression): Evaluate | null {
     const keyword = this.#tokens.accept('BETWEEN', 'IN', 'LIKE', 'CONTAINS', 'STARTSWITH', 'ENDSWITH');
     if (keyword === null) return null;
     if (keyword === 'BETWEEN') return this.#between(this.#as('number', left));
-    return keyword === 'IN' ? this.#in(left) : this.#pattern(keyword, this.#as('string', left));
+    return keyword === 'IN' ? this.#in(left).evaluate : this.#pattern(keyword, this.#as('string', left));
   }
 
   #between(operand: Evaluate): Evaluate<Truth> {
@@ -195,7 +227,7 @@ class Parser {
   }
 
   /** A list of strings, or of numbers. */
-  #in(left: Expression): Evaluate<Truth> {
+  #in(left: Expression): Expression {
     this.#tokens.require('(');
     const type = this.#tokens.peek().kind === 'string' ? 'string' : 'number';
     const members = new Set<Value>();
@@ -205,7 +237,13 @@ class Parser {
     this.#tokens.require(')');
     this.#freeTokens += this.#tokens.taken - start;
     const operand = this.#as(type, left);
-    return memberOf(members, type === 'string' ? operand : (headers) => toNumber(operand(headers)));
+    const evaluate = memberOf(members, type === 'string' ? operand : (headers) => toNumber(operand(headers)));
+    return {
+      type: 'condition',
+      position: left.position,
+      evaluate,
+      lookup: lookupOf(left, type, operand, [...members]),
+    };
   }
 
   #pattern(keyword: 'LIKE' | keyof typeof WILDCARDS, operand: Evaluate): Evaluate<Truth> {
@@ -282,6 +320,7 @@ class Parser {
       type,
       position,
       evaluate: () => value,
+      isLiteral: true,
     });
     if (kind === 'string') return constant('string', this.#string());
     if (kind === 'number') return constant('number', this.#signedNumber());
@@ -370,9 +409,16 @@ export function compileSqlFilter(text: string, bytesMax: number = FILTER_LIMITS.
   if (oversized !== null) return oversized;
   if (text.trim() === '') return MATCH_ALL;
   const tokens = new TokenReader(text);
-  const parser = new Parser(tokens, text.startsWith(JMS_DIALECT));
-  const evaluate = parser.filter();
+  const isJms = text.startsWith(JMS_DIALECT);
+  const parser = new Parser(tokens, isJms);
+  const { evaluate, lookup } = parser.filter();
   if (tokens.failure !== null) return invalidFilter(tokens.failure);
   const { slots } = parser;
-  return { kind: 'filter', matches: (headers) => toTruth(evaluate(headerValues(slots, headers))) === true };
+  const matches: Filter['matches'] = (headers) => toTruth(evaluate(headerValues(slots, headers))) === true;
+  const keyLookup: FilterLookup | undefined = lookup && {
+    field: `${isJms ? 'jms' : 'sql'} ${lookup.field}`,
+    values: lookup.values.map(String),
+    read: (headers) => lookup.operand(headerValues(slots, headers))?.toString() ?? null,
+  };
+  return { kind: 'filter', matches, key: { text, matches, lookup: keyLookup } };
 }

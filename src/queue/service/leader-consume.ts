@@ -4,7 +4,6 @@
  */
 import { millis } from '../../../raft/index.ts';
 import { compileSqlFilter, FILTER_LIMITS } from '../../message/index.ts';
-import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
@@ -105,10 +104,11 @@ export type ConsumeEvent =
   | { readonly kind: 'acquired'; readonly offset: number; readonly delivery: RelayedDelivery | null }
   | { readonly kind: 'revoked'; readonly receipts: readonly engine.Receipt[] };
 
-function selectorOf({ selector }: ConsumeRequest): Filter['matches'] | undefined {
-  if (selector == null) return undefined;
+function selectorOf({ selector }: ConsumeRequest): Required<Pick<engine.ConsumerOptions, 'selector' | 'selectorKey'>> {
+  if (selector == null) return { selector: undefined, selectorKey: undefined };
   const filter = compileSqlFilter(selector, FILTER_LIMITS.selectorBytes);
-  return filter.kind === 'filter' ? filter.matches : () => false;
+  if (filter.kind !== 'filter') return { selector: () => false, selectorKey: undefined };
+  return { selector: filter.matches, selectorKey: filter.key };
 }
 
 function announcementOf(head: engine.Head | null): Announcement {
@@ -142,7 +142,7 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
     this.#stream = stream;
     this.#consumer = subscription.attach({
       ...request,
-      selector: selectorOf(request),
+      ...selectorOf(request),
       mayPush: () => this.#mayPush(),
       afterSent: (callback) => stream.afterSent(callback),
       onSuspect: () => {

@@ -60,10 +60,9 @@ export const OPERATIONS: Record<string, Operation> = {
     return messages.length;
   },
 
-  /** Each selector has to judge each new message, which counts as an item. */
   async send(rig) {
     for (let round = 0; round < 2 * REPEATS; round += 1) await rig.send(1 + (round % 3), 5);
-    return 10 * REPEATS * Math.max(1, rig.shape.selectors);
+    return 10 * REPEATS;
   },
 
   /** One message at a time through a queue whose consumers all wait. */
@@ -123,8 +122,8 @@ export const OPERATIONS: Record<string, Operation> = {
   },
 
   /**
-   * Up to the next delivery. Each partition may change its leader and each consumer may attach again. The new leader does not know
-   * what the selectors have refused, so each judges the waiting messages once more.
+   * Up to the next delivery. Each partition may change its leader and each consumer may attach again. With selectors, the new leader
+   * has to read each waiting message once.
    */
   async failover(rig, meter) {
     const { backlog, consumers, selectors, partitions, queues } = rig.shape;
@@ -133,6 +132,6 @@ export const OPERATIONS: Record<string, Operation> = {
     rig.cluster.kill(rig.leader);
     await takeOne(rig);
     await rig.cluster.run(500);
-    return 2 * partitions * (1 + consumers + selectors) + 2 * queues + (selectors * backlog) / 2;
+    return 2 * partitions * (1 + consumers + selectors) + 2 * queues + (selectors > 0 ? backlog / 2 : 0);
   },
 };

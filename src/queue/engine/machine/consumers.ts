@@ -1,5 +1,6 @@
 /** The consumers of one subscription on one partition: which of them wait for messages, and which go first. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
+import type { FilterKey } from '../../../message/index.ts';
 import { ConsumerLine } from './consumer-line.ts';
 import { familyOf, isWorker, ownerOf, succeeds } from './holders.ts';
 import { FRONT } from './ready-line.ts';
@@ -22,6 +23,8 @@ export interface MachineConsumerOptions {
   readonly priority?: number | undefined;
   /** Messages that do not match stay queued for other consumers. */
   readonly selector?: ((headers: readonly RecordHeader[]) => boolean) | undefined;
+  /** The key of `selector`. Without it, the consumer judges every message itself. */
+  readonly selectorKey?: FilterKey | undefined;
   /** With `queue.order=group`, a message that is scheduled or that its selector refuses does not hold back its group. */
   readonly looksAhead?: boolean | undefined;
   /** An expired lock does not count towards the delivery limit. */
@@ -226,14 +229,23 @@ export class Consumers {
     this.update(consumer);
   }
 
-  /** It has searched all ready messages, and none is for it. */
-  rest(consumer: MachineConsumer): void {
-    for (const line of this.#lines) line.rest(consumer);
+  /** It has searched all ready messages, and none is for it, or `withTeam` for any consumer with its selector. */
+  rest(consumer: MachineConsumer, withTeam: boolean): void {
+    for (const line of this.#lines) line.rest(consumer, withTeam);
   }
 
   /** There may be a message for it again. */
   wake(consumer: MachineConsumer | undefined): void {
     if (consumer !== undefined) for (const line of this.#lines) line.wake(consumer);
+  }
+
+  wakeSelector(text: string): void {
+    for (const line of this.#lines) line.wakeSelector(text);
+  }
+
+  /** Wakes those without a `selectorKey`. */
+  wakeUnindexed(): void {
+    for (const line of this.#lines) line.wakeUnindexed();
   }
 
   wakeAll(): void {

@@ -28,6 +28,10 @@ export function isBefore(left: Run, right: Run): boolean {
   return precedes(positionOf(left), positionOf(right));
 }
 
+export function earlier(run: Run | null, other: Run | null): Run | null {
+  return other !== null && (run === null || isBefore(other, run)) ? other : run;
+}
+
 export class ReadyLine {
   /** Rows of (priority, place, last offset). It is empty below feature level 5. */
   yielded: Table;

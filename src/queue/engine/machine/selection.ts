@@ -5,9 +5,10 @@ import type { Consumers, MachineConsumer } from './consumers.ts';
 import { GroupLookahead } from './group-lookahead.ts';
 import { MessageGroups } from './message-groups.ts';
 import { PassedRanges } from './passed-ranges.ts';
-import { FRONT, isBefore, positionAfter, positionOf, precedes } from './ready-line.ts';
+import { earlier, FRONT, positionAfter, positionOf, precedes } from './ready-line.ts';
 import type { Position } from './ready-line.ts';
 import type { Run } from './run.ts';
+import { SelectorIndex } from './selector-index.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 import type { MessageState } from './types.ts';
 
@@ -35,9 +36,6 @@ const PAGE_LOADS_MAX = 96;
 
 type Verdict = 'unknown' | 'filtered' | 'unwanted' | 'wanted';
 
-const earlier = (run: Run | null, other: Run | null): Run | null =>
-  other !== null && (run === null || isBefore(other, run)) ? other : run;
-
 export class Selection {
   filter: HeaderTest | null = null;
   /** What is left of the work that one turn may do. */
@@ -45,6 +43,7 @@ export class Selection {
   readonly #transitions: Transitions;
   readonly #environment: MachineEnvironment;
   readonly #consumers: Consumers;
+  readonly #index: SelectorIndex;
   /** The consumers that have passed over ready messages. */
   readonly #searching = new Map<MachineConsumer, PassedRanges>();
   /** Those of them that have passed over a message for another reason than their selector. */
@@ -62,6 +61,13 @@ export class Selection {
     this.#transitions = transitions;
     this.#environment = environment;
     this.#consumers = consumers;
+    this.#index = new SelectorIndex({
+      budget: this,
+      ready: (from) => transitions.state.firstReady(from),
+      headers: (location, offset) => environment.headers?.(location, offset) ?? null,
+      isForAll: (run) => this.#isGrouped(run) || environment.damage?.isDamaged(run.location) === true,
+      wake: (text) => consumers.wakeSelector(text),
+    });
     transitions.state.onReady = (run) => this.#onReady(run);
     this.configure();
   }
@@ -77,6 +83,7 @@ export class Selection {
     // What a selector has refused stays refused.
     const keepsRefusals = policy.order === this.#order && this.#skipsPassed && this.filter === null;
     for (const consumer of keepsRefusals ? this.#provisional : this.#searching.keys()) this.restart(consumer);
+    if (policy.order !== this.#order) this.#index.clear();
     this.#order = policy.order;
     this.#lookaheads.clear();
     this.#consumers.wakeAll();
@@ -118,6 +125,20 @@ export class Selection {
     }
   }
 
+  onAttached({ options: { selectorKey } }: MachineConsumer): void {
+    if (selectorKey !== undefined) this.#index.add(selectorKey);
+  }
+
+  onDetached(consumer: MachineConsumer): void {
+    this.restart(consumer);
+    if (consumer.options.selectorKey !== undefined) this.#index.delete(consumer.options.selectorKey);
+  }
+
+  /** Wakes the consumers whose selectors may match a new message. Call it before visiting a line of consumers. */
+  wakeSelectors(): void {
+    if (this.#usesIndex) this.#index.catchUp();
+  }
+
   /** Forgets which messages the consumer has passed over. */
   restart(consumer: MachineConsumer): void {
     consumer.searchFrom = FRONT;
@@ -152,13 +173,31 @@ export class Selection {
     return policy.order === 'strict' ? this.ready() !== null : state.ready.seek(FRONT) !== null;
   }
 
-  /** The next messages for `consumer`, ignoring filters and expiry. Changes no message. */
+  /** The next messages for `consumer`, ignoring filters and expiry. Its selector may still refuse them. Changes no message. */
   peek(consumer: MachineConsumer): Run | null {
     const run = this.#search(consumer);
     if (run !== null || this.steps <= 0 || this.#environment.damage?.hasHoles === true) return run;
     // In strict order, nothing reports that a message has become the oldest.
-    if (this.#transitions.policy.order !== 'strict') this.#consumers.rest(consumer);
+    if (this.#transitions.policy.order !== 'strict') this.#rest(consumer);
     return null;
+  }
+
+  #rest(consumer: MachineConsumer): void {
+    const { selectorKey } = consumer.options;
+    if (selectorKey === undefined) return this.#consumers.rest(consumer, false);
+    this.#index.rest(selectorKey);
+    const hasGroups = this.#groups !== null && this.#transitions.state.lowest('keys') < Infinity;
+    this.#consumers.rest(consumer, consumer.searchFrom === FRONT && !hasGroups);
+  }
+
+  /** In strict order there is one message to judge. A filter has to see every message, to finish those that fail it. */
+  get #usesIndex(): boolean {
+    return this.filter === null && this.#order !== 'strict';
+  }
+
+  /** Refusing such a message affects its group. */
+  #isGrouped({ key }: Run): boolean {
+    return key !== 0 && this.#groups !== null;
   }
 
   #search(consumer: MachineConsumer): Run | null {
@@ -193,7 +232,7 @@ export class Selection {
       this.steps -= expired ? 1 : run.last - run.first + 1;
       if (verdict === 'expired') this.#transitions.deadLetter(run, 'expired');
       else if (verdict === 'filtered') this.#transitions.force(run, 'done', 'filtered');
-      else if (this.#groups !== null && run.key !== 0) this.#refuseInGroup(consumer, run);
+      else if (this.#isGrouped(run)) this.#refuseInGroup(consumer, run);
       else this.#pass(consumer, run);
     }
   }
@@ -240,10 +279,11 @@ export class Selection {
   }
 
   /** Wakes the consumers that may get this message. Returns the owner of its group, if that is pinned. */
-  #wakeFor({ key }: Run): number | undefined {
-    const owner = this.#groups?.ownerOf(key);
-    if (owner === undefined) this.#consumers.wakeAll();
-    else this.#consumers.wake(this.#consumers.get(owner));
+  #wakeFor(run: Run): number | undefined {
+    const owner = this.#groups?.ownerOf(run.key);
+    if (owner !== undefined) this.#consumers.wake(this.#consumers.get(owner));
+    else if (this.#usesIndex && !this.#isGrouped(run)) this.#consumers.wakeUnindexed();
+    else this.#consumers.wakeAll();
     return owner;
   }
 
@@ -251,7 +291,7 @@ export class Selection {
   #refuseInGroup(consumer: MachineConsumer, run: Run): void {
     if (consumer.options.looksAhead === true) this.#lookaheads.get(consumer)?.pass(run);
     else this.#groups?.end(run.key);
-    if (this.ready(consumer.searchFrom)?.first === run.first) this.#pass(consumer, run);
+    if (this.#candidate(consumer)?.first === run.first) this.#pass(consumer, run);
   }
 
   /** In the other orders, a message can come within a consumer's reach without becoming ready. */
@@ -260,10 +300,16 @@ export class Selection {
     return order === 'none' || order === 'key';
   }
 
+  #candidate({ searchFrom, options: { selectorKey } }: MachineConsumer): Run | null {
+    return selectorKey !== undefined && this.#usesIndex
+      ? this.#index.next(selectorKey, searchFrom)
+      : this.ready(searchFrom);
+  }
+
   #nextUnpassed(consumer: MachineConsumer): Run | null {
     const passed = consumer.searchFrom === FRONT ? undefined : this.#searching.get(consumer);
     for (;;) {
-      const run = this.ready(consumer.searchFrom);
+      const run = this.#candidate(consumer);
       const end = run && passed?.endOf(positionOf(run));
       if (end === null || end === undefined) return run;
       consumer.searchFrom = end;
@@ -279,6 +325,7 @@ export class Selection {
 
   #onReady(run: Run): void {
     const owner = this.#wakeFor(run);
+    this.#index.onReady(run);
     if (this.#searching.size === 0) return;
     const position = positionOf(run);
     if (!precedes(position, this.#furthest)) return;
@@ -286,7 +333,9 @@ export class Selection {
     for (const consumer of owner === undefined ? this.#searching.keys() : [this.#consumers.get(owner)]) {
       if (consumer === undefined) continue;
       if (end !== null) this.#searching.get(consumer)?.reopen(position, end, consumer.searchFrom);
-      if (precedes(position, consumer.searchFrom)) consumer.searchFrom = position;
+      if (!precedes(position, consumer.searchFrom)) continue;
+      consumer.searchFrom = position;
+      this.#consumers.wake(consumer);
     }
   }
 

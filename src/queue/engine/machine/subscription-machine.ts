@@ -192,10 +192,11 @@ export class SubscriptionMachine extends SubscriptionView {
   attach(options: MachineConsumerOptions): MachineConsumer {
     const earlier = this.#consumers.get(ownerOf(options.holder));
     if (earlier !== undefined) {
-      this.#selection.restart(earlier);
+      this.#selection.onDetached(earlier);
       this.#returnUnsent(earlier);
     }
     const consumer = this.#consumers.add(options);
+    this.#selection.onAttached(consumer);
     this.#reclaim(consumer, earlier);
     this.#shortenGrace(consumer);
     this.setCredit(consumer, options.credit ?? 0);
@@ -210,7 +211,7 @@ export class SubscriptionMachine extends SubscriptionView {
   ): void {
     if (!this.#consumers.has(consumer)) return;
     this.#consumers.remove(consumer);
-    this.#selection.restart(consumer);
+    this.#selection.onDetached(consumer);
     this.#selection.groups?.unpinUnavailable(consumer.owner);
     this.#returnUnsent(consumer);
     if (held === 'release') this.#orphan(consumer, among(this.held(consumer), settling), this.policy.graceMs);
@@ -463,7 +464,8 @@ export class SubscriptionMachine extends SubscriptionView {
       before = pushes.length;
       const line = this.#eligible(credited);
       for (const tier of line.tiers) {
-        const able = this.#countAble(line.awakeIn(tier));
+        // Counting many consumers as having room only makes the shares smaller.
+        const able = line.count(tier, FEW, this.#hasRoom);
         if (able === 0) continue;
         if (this.#isOutranked(tier) || (pushes.length > before && !mayPush())) break;
         const total = Math.min(this.state.count('ready'), this.#room(), this.permits?.available ?? Infinity);
@@ -496,13 +498,16 @@ export class SubscriptionMachine extends SubscriptionView {
     else this.#consumers.watching.delete(consumer);
   }
 
-  /** Visits the watching consumers that may have a message, longest waiting first, until `isEnough` holds. Returns whether it did. */
+  /**
+   * Visits the watching consumers that may have a message, longest waiting first. `isEnough` ends the visit for a consumer's team
+   * (consumer-line.ts). Returns whether it did for any.
+   */
   offer(isEnough: (consumer: MachineConsumer) => boolean): boolean {
     if (this.#consumers.watching.size === 0 || !this.#hasDeliverable()) return false;
     const line = this.#eligible(this.#consumers.watching);
     for (const tier of line.tiers) {
       if (this.#isOutranked(tier)) return false;
-      if (line.some(tier, isEnough)) return true;
+      if (line.visitTeams(tier, isEnough)) return true;
     }
     return false;
   }
@@ -576,18 +581,13 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.policy.singleActiveConsumer || this.#consumers.hasExclusive;
   }
 
-  /** Leaves out the consumers on standby, if there are many. */
+  /** The line to visit now. It leaves out the consumers on standby, if there are many. */
   #eligible(line: ConsumerLine<MachineConsumer>): ConsumerLine<MachineConsumer> {
+    if (line.size > 0) this.#selection.wakeSelectors();
     return line.size > FEW && this.#isSingleActive ? line.forActive(this.#consumers.active) : line;
   }
 
-  /** Of many consumers, all count as having room. That only makes the shares smaller. */
-  #countAble(consumers: ReadonlySet<MachineConsumer>): number {
-    if (consumers.size > FEW) return consumers.size;
-    let able = 0;
-    for (const consumer of consumers) able += Number(this.#roomFor(consumer) > 0);
-    return able;
-  }
+  readonly #hasRoom = (consumer: MachineConsumer): boolean => this.#roomFor(consumer) > 0;
 
   #reclaim(consumer: MachineConsumer, earlier: MachineConsumer | undefined): void {
     const { reclaim, unsettled } = consumer.options;

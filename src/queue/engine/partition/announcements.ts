@@ -1,7 +1,7 @@
 /**
  * Tells consumers that ask for their messages that one is ready. Telling all of them would cost each message a request of every
  * idle consumer. So a round tells a few, and one more for each message that was taken since the last round. If messages stay
- * ready although nobody takes any, the rounds double.
+ * ready although nobody takes any, the rounds double. Each indexed selector has rounds of its own.
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock, Timer } from '../../../../storage/index.ts';
@@ -14,7 +14,7 @@ const ROUND_MS = millis(10);
 
 /** Only such a consumer counts towards a round. */
 const willTake = ({ status, isStuck, options }: MachineConsumer): boolean =>
-  status.hasRoom && !isStuck && options.selector === undefined;
+  status.hasRoom && !isStuck && (options.selector === undefined || options.selectorKey !== undefined);
 
 export class Announcements {
   readonly #clock: Clock;
@@ -43,10 +43,13 @@ export class Announcements {
     if (taken > 0) this.#size = ROUND_MIN;
     else if (this.#isLate) this.#size *= 2;
     this.#isLate = false;
-    let left = this.#size + taken;
+    const told = new Map<string | undefined, number>();
     const isCutShort = machine.offer((consumer) => {
-      if (this.#listeners.get(consumer)?.() === true && willTake(consumer)) left -= 1;
-      return left === 0;
+      if (this.#listeners.get(consumer)?.() !== true || !willTake(consumer)) return false;
+      const selector = consumer.options.selectorKey?.text;
+      const count = (told.get(selector) ?? 0) + 1;
+      told.set(selector, count);
+      return count === this.#size + taken;
     });
     if (isCutShort) this.#timer ??= this.#clock.setTimer(ROUND_MS, this.#onLate);
     else this.stop();
