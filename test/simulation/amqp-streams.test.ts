@@ -191,6 +191,20 @@ it('gives a large message to more consumers than the response memory holds', () 
     expect([peak > 1 << 20, peak < 16 << 20, responses.reserved]).toEqual([true, true, 0]);
   }));
 
+it('counts the pages that it keeps for slow consumers as response memory', () =>
+  routingStory({ nodes: 1, settings: [`queued.responses.max.bytes=${2 << 20}`] }, async ({ cluster, connect, ok }) => {
+    const { queue, publish, consume } = connect();
+    await queue('s', STREAM);
+    for (let index = 0; index < 20; index += 1) await ok(publish('', 's', 'x'.repeat(10_000)));
+    for (let index = 0; index < 30; index += 1) await consume('s', from('first', { prefetch: 1 }));
+    await cluster.run(100);
+    const { responses } = cluster.node(1).node.clients;
+    expect(responses.reserved).toBeGreaterThan(responses.max / 4);
+    expect(responses.reserved).toBeLessThanOrEqual(responses.max / 2);
+    await cluster.run(5000);
+    expect(responses.reserved).toBe(0);
+  }));
+
 it('delivers dead letters and committed Kafka records, and believes only the headers that the broker wrote', () =>
   routingStory({ nodes: 1 }, async ({ cluster, connect, ok, rig }) => {
     const { queue, publish, consume, session } = connect();

@@ -18,7 +18,6 @@ import { ok, queueError } from './result.ts';
 import type { Result } from './result.ts';
 
 const PAGE_BYTES = 256 << 10;
-const KEPT_BYTES_MAX = 32 << 20;
 /** Heap that a decoded record takes besides its bytes. */
 const RECORD_OVERHEAD = 512;
 const HEADER_OVERHEAD = 128;
@@ -92,15 +91,16 @@ export function readPageInTurn(
   );
 }
 
-/** A page must not change its `bytes` while it is kept. */
+/** Kept pages count as the node's delivery memory. A page must not change its `bytes` while it is kept. */
 export class PageRemainders<Kept extends Pick<Page, 'bytes'> = Page> {
   readonly #clock: Clock;
+  readonly #memory: QueueEngine['memory'];
   /** Oldest first. */
   readonly #kept = new Map<string, Kept>();
-  #bytes = 0;
   #expiry: Timer | null = null;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, memory: QueueEngine['memory']) {
+    this.#memory = memory;
     this.#clock = clock;
   }
 
@@ -113,10 +113,10 @@ export class PageRemainders<Kept extends Pick<Page, 'bytes'> = Page> {
     const key = keyOf(partition, from, reader);
     this.#remove(key);
     this.#kept.set(key, page);
-    this.#bytes += page.bytes;
+    this.#memory.noteKept(page.bytes);
     for (const oldest of this.#kept.keys()) {
       // The newest stays whatever its size, or a huge batch would be decompressed again for every read.
-      if (this.#bytes <= KEPT_BYTES_MAX || oldest === key) break;
+      if (!this.#memory.keepsTooMuch || oldest === key) break;
       this.#remove(oldest);
     }
     this.#expiry ??= this.#clock.setTimer(KEPT_MS, () => this.clear());
@@ -125,14 +125,13 @@ export class PageRemainders<Kept extends Pick<Page, 'bytes'> = Page> {
   clear(): void {
     this.#expiry?.cancel();
     this.#expiry = null;
-    this.#kept.clear();
-    this.#bytes = 0;
+    for (const key of this.#kept.keys()) this.#remove(key);
   }
 
   #remove(key: string): Kept | null {
     const page = this.#kept.get(key) ?? null;
     this.#kept.delete(key);
-    this.#bytes -= page?.bytes ?? 0;
+    if (page !== null) this.#memory.noteKept(-page.bytes);
     return page;
   }
 }

@@ -306,7 +306,7 @@ export interface QueueEngine {
   readonly indexBytes: number;
   /** The size of the decompressed messages that are cached on disk. */
   readonly spillBytes: number;
-  readonly memory: Pick<DeliveryMemory, 'waiting' | 'consumerBytesMax' | 'readLog'>;
+  readonly memory: Pick<DeliveryMemory, 'waiting' | 'consumerBytesMax' | 'readLog' | 'keepsTooMuch' | 'noteKept'>;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
   /** Like `leader`, but waits while the state is loading, unless that stops at a hole. */

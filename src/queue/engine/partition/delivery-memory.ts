@@ -13,6 +13,7 @@ const SHARE_BYTES_MAX = 8 << 20;
 const SMALL_MESSAGE_BYTES_MAX = 1 << 20;
 /** For a read of the log, whose first batch may be much larger than what was asked for. */
 const PAGE_BYTES_MAX = 2 << 20;
+const KEPT_BYTES_MAX = 32 << 20;
 const LAPSE_MS = 500;
 
 /** The node's response memory, in bytes. */
@@ -22,7 +23,7 @@ export interface ResponseAccount {
   readonly queued: number;
   /** The part of `queued` by which single connections exceed their share. */
   readonly excess: number;
-  /** By reservations. */
+  /** By reservations and kept pages. */
   reserved: number;
 }
 
@@ -173,6 +174,7 @@ export class DeliveryMemory {
   readonly #large: Line;
   /** The other lines may be full of acquisitions that wait behind these. */
   readonly #resumed: Line;
+  #keptBytes = 0;
 
   constructor(clock: Clock, account: () => ResponseAccount) {
     this.#clock = clock;
@@ -215,7 +217,19 @@ export class DeliveryMemory {
   /** Reads have found much more than they had reserved. */
   get isOverdrawn(): boolean {
     const { max, reserved } = this.#account();
-    return reserved > Math.min(max, 4 * SHARE_BYTES_MAX);
+    return reserved - this.#keptBytes > Math.min(max, 4 * SHARE_BYTES_MAX);
+  }
+
+  /** Pages that are kept for a later read have to give way. */
+  get keepsTooMuch(): boolean {
+    const { max, queued } = this.#account();
+    return this.#keptBytes > Math.min(KEPT_BYTES_MAX, Math.max(max / 8, (max - queued) / 2));
+  }
+
+  /** Charges such pages, or with a negative `change` releases them. */
+  noteKept(change: number): void {
+    this.#keptBytes += change;
+    this.#account().reserved += change;
   }
 
   /**

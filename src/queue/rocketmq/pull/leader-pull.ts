@@ -54,7 +54,7 @@ export class LeaderPull {
   constructor(clock: Clock, memory: QueueEngine['memory']) {
     this.#memory = memory;
     this.#clock = clock;
-    this.#remainders = new PageRemainders(clock);
+    this.#remainders = new PageRemainders(clock, memory);
   }
 
   async serve(partition: Partition, request: PullRequest, select: Selector): Promise<Result<Pulled>> {

@@ -23,7 +23,7 @@ export class StreamQueues {
   constructor(context: RoutingContext) {
     const { leaders } = context.queues;
     this.#context = context;
-    this.#remainders = new PageRemainders(context.ports.clock);
+    this.#remainders = new PageRemainders(context.ports.clock, context.engine.memory);
     leaders.serve(READ_STREAM, (partition, request, stream) => this.#serve(partition, request, stream));
     this.#counts = leaders.define('routing-stream-counts', (partition) => {
       const statistics = this.statisticsAt(partition);
