@@ -82,6 +82,19 @@ it('delivers nothing that a new TTL has expired, even before its row has it', ()
     },
   ));
 
+it('expires each message on time under a new TTL, although the clock had stepped back between them', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const { cluster } = stage;
+    const rig = await QueueRig.create(stage, { 'queue.dead.letter': 'drop' });
+    await rig.publish(['before']);
+    cluster.machine(1).clock.setWallSkew(-3_600_000);
+    await cluster.run(10_000);
+    await rig.publish(['after']);
+    await setTtl({ stage, cluster }, '20000');
+    await cluster.run(21_000);
+    expect([rig.queue.stats().finished.expired, texts(await rig.take(2))]).toEqual([1, ['before']]);
+  }));
+
 it('delivers while a longer TTL is written, and keeps its consumers', () =>
   withBacklog(
     3,

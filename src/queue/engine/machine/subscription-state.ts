@@ -65,6 +65,8 @@ export interface ShortenedTtl {
 }
 
 export const FORWARDED_BASE = 32;
+/** The clocks of successive leaders may differ by this much without counting as a step. */
+const CLOCK_STEP_MS = 1000;
 
 export function writeTotals(encoder: Encoder, totals: Totals): void {
   encoder.number(totals.sequence);
@@ -134,6 +136,9 @@ export class SubscriptionState {
   readonly #counts: number[];
   readonly #bytes: number[];
   #urgent: number;
+  #lastAppendedAt = 0;
+  /** The first offset after the last step back of the append times. Steps before the loaded checkpoint are not known. */
+  #steppedBackAt = 0;
   /** Consecutive acquisitions mostly have one holder. */
   #recent: { readonly holder: string; readonly owner: number } | null = null;
 
@@ -288,6 +293,11 @@ export class SubscriptionState {
     return entry === null || this.isOutdated(entry[1] ?? 0) ? Infinity : (entry[0] ?? 0);
   }
 
+  /** Whether append times rise with the offset. */
+  get isInAppendOrder(): boolean {
+    return this.#steppedBackAt === 0 || (this.from(0)?.first ?? Infinity) >= this.#steppedBackAt;
+  }
+
   /** When the oldest run that lacks the shortened TTL needs it. Append times rise with the offset. */
   get nextShortenedExpiry(): number {
     const { shortened } = this;
@@ -342,6 +352,8 @@ export class SubscriptionState {
   /** Adds newly published messages. */
   publish(run: Run): void {
     increase(this.totals.events, CAUSE_CODES.published, run.last - run.first + 1);
+    if (run.appendedAt < this.#lastAppendedAt - CLOCK_STEP_MS) this.#steppedBackAt = run.first;
+    this.#lastAppendedAt = run.appendedAt;
     this.restore(run);
   }
 

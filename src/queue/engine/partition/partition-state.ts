@@ -280,7 +280,10 @@ export class PartitionState {
     const wanted = this.#options.shapeOf(group);
     const ttlMs = wanted.ttlMs ?? Infinity;
     const isOnlyShorter =
-      flagsOf(wanted) === flagsOf(shape) && state.outdated === null && ttlMs < (shape.ttlMs ?? Infinity);
+      flagsOf(wanted) === flagsOf(shape) &&
+      state.outdated === null &&
+      state.isInAppendOrder &&
+      ttlMs < (shape.ttlMs ?? Infinity);
     const lacksKeys = wanted.keyed && (!shape.keyed || state.outdated?.lacksKeys === true);
     const range = { from: 0, end: cursor ?? this.applied };
     subscription.shape = wanted;
