@@ -141,7 +141,11 @@ export class Controller {
     this.#applied = applied;
     this.#impairments = new Impairments(ports.self, settings.sessionTimeout);
     this.#transfers = new LeaderTransfers(ports.rpc);
-    this.#moves = new MoveVerifications(ports, 3 * settings.sessionTimeout);
+    this.#moves = new MoveVerifications(
+      ports,
+      3 * settings.sessionTimeout,
+      () => this.#active?.autopilot.isRepairWaiting === true,
+    );
   }
 
   /** The moves that wait for a verification or a repair. Empty unless this node is the controller. */

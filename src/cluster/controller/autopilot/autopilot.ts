@@ -58,6 +58,8 @@ export function presenceTimes({ clusterConfigs }: MetadataImage, settings: Autop
 }
 
 export class Autopilot {
+  /** In the last round, a move for another goal than balance had to wait for its receiver's copies. */
+  isRepairWaiting = false;
   readonly #policy: PolicyContext;
   readonly #ports: Ports;
   readonly #settings: AutopilotSettings;
@@ -125,6 +127,7 @@ export class Autopilot {
     if (paused !== null && wasPaused === null) this.#policy.sink.log('warn', 'autopilot is paused', { reason: paused });
     this.#remember(round, report);
     this.#runningAtLimit = 0;
+    this.isRepairWaiting = plan.awaited.length > 0;
     if (paused !== null || mode === 'off') return;
     if (voters !== null) {
       this.#policy.sink.log('info', 'autopilot assigns voters', { reason: voters.reason, voters: voters.nodes.join() });

@@ -6,11 +6,12 @@
 import { groupId } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import { mayFill, STEP_BYTES_MAX, Verification } from '../../../replication/repair/index.ts';
 import type { Disagreement, VerifiedReplica } from '../../../replication/repair/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
-import { queueMode } from '../../metadata/index.ts';
+import { isOnlyBalancing, queueMode } from '../../metadata/index.ts';
 import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import { damagedSchedules } from './damaged-schedules.ts';
 import { differenceObstacle } from './differing-copies.ts';
@@ -21,6 +22,10 @@ const RETRY_MAX_MS = 10_000;
 /** Each further round reads what was appended during the one before. */
 const ROUNDS_MAX = 3;
 const RENEWAL_MS = 2000;
+/** A move for balance reads in small steps. After each, it pauses for this many times as long as the step took. */
+const PACED_STEP_BYTES = 512 << 10;
+const PAUSE_FACTOR = 3;
+const PAUSE_MAX_MS = 1000;
 
 export interface Removal {
   readonly partition: Partition;
@@ -51,6 +56,8 @@ interface Job extends Removal {
   readonly verification: Verification;
   /** The leaving replicas that were unfenced at the last decision. */
   unfenced: readonly NodeId[];
+  /** Nothing depends on the move, as of the last decision. */
+  isPaced: boolean;
   /** A failure or a wait has let some replicas read ranges without the others. */
   wasInterrupted: boolean;
   /** The disagreement that blocks the move. */
@@ -75,14 +82,19 @@ interface Ports {
 export class MoveVerifications implements MoveGate {
   readonly #ports: Ports;
   readonly #lifetimeMs: number;
+  readonly #isRepairWaiting: () => boolean;
   readonly #jobs = new Map<string, Job>();
   readonly #queue = new Set<Job>();
   readonly #running = new Set<Job>();
   /** Counts by group, for as long as there are jobs. */
   readonly #requests = new Map<string, number>();
 
-  /** @param lifetimeMs longer than the time between two decisions about a waiting move */
-  constructor(ports: Ports, lifetimeMs: number) {
+  /**
+   * @param lifetimeMs longer than the time between two decisions about a waiting move
+   * @param isRepairWaiting whether a more urgent move cannot start until others have completed
+   */
+  constructor(ports: Ports, lifetimeMs: number, isRepairWaiting: () => boolean) {
+    this.#isRepairWaiting = isRepairWaiting;
     this.#ports = ports;
     this.#lifetimeMs = lifetimeMs;
   }
@@ -158,6 +170,7 @@ export class MoveVerifications implements MoveGate {
         silent,
         verification,
         unfenced,
+        isPaced: false,
         wasInterrupted: false,
         dispute: null,
         state: 'blocked',
@@ -168,18 +181,19 @@ export class MoveVerifications implements MoveGate {
       this.#jobs.set(key, job);
     }
     job.unfenced = unfenced;
+    job.isPaced = isOnlyBalancing(image, partition) && !this.#isRepairWaiting();
     if (job.state !== 'verified') job.expiresAt = now + this.#lifetimeMs;
     if (job.state === 'blocked' && now >= job.retryAt) {
       job.state = 'queued';
       this.#queue.add(job);
-      this.#startQueued();
+      this.#startQueued([job]);
     }
     return job;
   }
 
-  #startQueued(): void {
-    for (const job of this.#queue) {
-      if (this.#running.size >= RUNNING_MAX) return;
+  #startQueued(jobs: Iterable<Job> = this.#queue): void {
+    for (const job of jobs) {
+      if (!this.#mayStart(job)) continue;
       this.#queue.delete(job);
       this.#running.add(job);
       job.state = 'running';
@@ -190,9 +204,30 @@ export class MoveVerifications implements MoveGate {
     }
   }
 
+  /** A node reads for one paced job at a time. Those jobs take no place from the others. */
+  #mayStart({ isPaced, staying, unfenced }: Job): boolean {
+    const running = [...this.#running];
+    if (!isPaced) return running.filter((other) => !other.isPaced).length < RUNNING_MAX;
+    const nodes = [...staying, ...unfenced];
+    return !running.some(({ verification }) => verification.replicas.some(({ node }) => nodes.includes(node)));
+  }
+
+  /** The rounds that follow read what is left, and what was appended meanwhile. */
+  async #readPaced(job: Job): Promise<void> {
+    const [{ clock }, { verification }] = [this.#ports, job];
+    await verification.open();
+    while (this.#running.has(job) && job.isPaced) {
+      const startedAt = clock.now();
+      if ((await verification.step(PACED_STEP_BYTES)) === null) break;
+      await sleep(clock, Math.min(PAUSE_FACTOR * (clock.now() - startedAt), PAUSE_MAX_MS));
+    }
+    job.wasInterrupted ||= verification.replicas.some(({ failure }) => failure !== null);
+  }
+
   async #attempt(job: Job): Promise<void> {
     const { verification, topic, partition } = job;
     job.silent.clear();
+    if (job.isPaced) await this.#readPaced(job);
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
       const before = verification.checkedBytes;
       await verification.open();
