@@ -217,7 +217,7 @@ export class DeliveryMemory {
   /** Reads have found much more than they had reserved. */
   get isOverdrawn(): boolean {
     const { max, reserved } = this.#account();
-    return reserved - this.#keptBytes > Math.min(max, 4 * SHARE_BYTES_MAX);
+    return reserved - this.#keptCharge > Math.min(max, 4 * SHARE_BYTES_MAX);
   }
 
   /** Pages that are kept for a later read have to give way. */
@@ -228,8 +228,14 @@ export class DeliveryMemory {
 
   /** Charges such pages, or with a negative `change` releases them. */
   noteKept(change: number): void {
+    const before = this.#keptCharge;
     this.#keptBytes += change;
-    this.#account().reserved += change;
+    this.#account().reserved += this.#keptCharge - before;
+  }
+
+  /** The newest page is kept whatever its size. One very large page must not shrink all other responses. */
+  get #keptCharge(): number {
+    return Math.min(this.#keptBytes, Math.floor(this.#account().max / 2));
   }
 
   /**
