@@ -12,7 +12,7 @@ import { EMPTY_RUN, readSegments, segmentFor } from '../segment/segment-read.ts'
 import type { LogHoles } from '../repair/log-holes.ts';
 import type { KnownTerms } from '../segment/batch-place.ts';
 import type { ReadHint, SegmentRun } from '../segment/segment-read.ts';
-import { readPart } from '../segment/segment-part.ts';
+import { readCachedPart, readPart } from '../segment/segment-part.ts';
 import { findRegion } from '../segment/segment-region.ts';
 import type { FileRegion, RegionLoss } from '../zero-copy.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
@@ -96,6 +96,8 @@ export class LogReader {
       return part;
     }
     if (moving !== null) return null;
+    const cached = readCachedPart(this.#set, place, from, length);
+    if (cached !== null) return cached;
     return this.#set.ports.files.inTurn(() =>
       cuts === this.#view.cuts ? readPart(this.#set, place, from, length) : Promise.resolve(null),
     );

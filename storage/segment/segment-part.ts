@@ -6,6 +6,18 @@ import { segmentFor } from './segment-read.ts';
 import { seekBatch } from './segment-seek.ts';
 import type { SegmentSet } from './segment-set.ts';
 
+/** Null unless the batch has been located, its file is open and the page cache has the bytes. */
+export function readCachedPart(set: SegmentSet, place: BatchPlace, from: number, length: number): Buffer | null {
+  const segment = segmentFor(set.segments, place.base);
+  if (place.position === null || segment === undefined || segment.removed) return null;
+  const open = set.ports.files.tryUse(segment.path);
+  if (open === null) return null;
+  const part = Buffer.allocUnsafe(length);
+  const isRead = open.file.readIfCached?.(part, place.position + from) === true;
+  open.release();
+  return isRead ? part : null;
+}
+
 /** Null if they cannot be read. The caller then reads the whole batch, which meets the same fault and reports it. */
 export async function readPart(
   set: SegmentSet,

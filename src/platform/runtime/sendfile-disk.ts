@@ -4,7 +4,7 @@
  * That a page is cached does not show that it is the one we wrote: it may have been changed, or evicted and read back from a bad disk.
  * Another process must open the file for that, which inotify reports. Our own disk reads show in the process's I/O counter.
  */
-import { closeSync, constants, fstatSync } from 'node:fs';
+import { closeSync, constants, fstatSync, readSync } from 'node:fs';
 import type { BigIntStats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { DiskError } from '../../../storage/index.ts';
@@ -21,6 +21,9 @@ const WATCH_AFTER_BYTES = 1 << 20;
 const PAUSE_MS = 1000;
 /** The unit in which bytes become suspect. */
 const CHUNK_BYTES = 1 << 20;
+/** Asking the page cache costs more than a small read, so one answer holds for a region of this size, and for this long. */
+const REGION_BYTES = 16 << 20;
+const REGION_CHECK_MS = 1000;
 
 type FileArguments = ConstructorParameters<typeof NodeDiskFile>;
 
@@ -29,8 +32,17 @@ interface Shared {
   readonly log: LogSink;
   /** By the path with which they were opened. */
   readonly watched: Map<string, SegmentFile>;
-  cache: LinuxPageCache | null;
+  /** Or why this system has none. */
+  cache: LinuxPageCache | Error | null;
   hasReported: boolean;
+}
+
+function pageCacheOf(shared: Shared, probe: number): LinuxPageCache | Error {
+  try {
+    return (shared.cache ??= new LinuxPageCache(probe));
+  } catch (error) {
+    return (shared.cache = error as Error);
+  }
 }
 
 export class SendfileDisk extends NodeDisk {
@@ -103,6 +115,8 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   readonly #reads = new Set<{ readonly from: number; readonly to: number }>();
   #blocksRead = 0;
   readonly #sends = new Set<Promise<unknown>>();
+  /** By their first byte. `cachedEnd` is that byte unless the whole region was cached. */
+  readonly #regions = new Map<number, { readonly checkedAt: number; readonly cachedEnd: number }>();
 
   constructor(shared: Shared, file: FileArguments) {
     super(...file);
@@ -167,6 +181,31 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     return this.#reading(position, target.length, () => super.read(target, position, isUncached));
   }
 
+  readIfCached(target: Uint8Array, position: number): boolean {
+    if (position + target.length > this.#cachedEnd(position)) return false;
+    // Even a cached read can start a read-ahead.
+    const { from, to } = this.#reachOf(position, target.length);
+    if (this.#state === 'large') for (const chunk of chunksOf(from, Math.min(to, this.#end))) this.#suspect.add(chunk);
+    try {
+      return readSync(this.#descriptor, target, 0, target.length, position) === target.length;
+    } catch {
+      // The caller's `read` meets the same fault.
+      return false;
+    }
+  }
+
+  #cachedEnd(position: number): number {
+    const [start, now] = [position - (position % REGION_BYTES), this.#shared.clock.now()];
+    const known = this.#regions.get(start);
+    if (known !== undefined && now - known.checkedAt < REGION_CHECK_MS) return known.cachedEnd;
+    const cache = pageCacheOf(this.#shared, this.#descriptor);
+    if (cache instanceof Error) return start;
+    const end = Math.min(start + REGION_BYTES, cache.sizeOf(this.#descriptor));
+    const cachedEnd = end > start && cache.isCached(this.#descriptor, start, end - start) ? end : start;
+    this.#regions.set(start, { checkedAt: now, cachedEnd });
+    return cachedEnd;
+  }
+
   override async truncate(size: number): Promise<void> {
     if (this.#end > 0) this.#unwatch('retired');
     await Promise.all(this.#sends);
@@ -187,7 +226,10 @@ class SegmentFile extends NodeDiskFile implements FilePages {
       if (!(await isOnSupportedFileSystem(this.path))) throw new Error('the file system is neither ext4 nor XFS');
       this.#readAheadBytes = await readAheadBytes(this.path);
       if (this.#state !== 'large') return;
-      const cache = (shared.cache ??= new LinuxPageCache(this.#descriptor));
+      // An earlier failure may have passed.
+      if (shared.cache instanceof Error) shared.cache = null;
+      const cache = pageCacheOf(shared, this.#descriptor);
+      if (cache instanceof Error) throw cache;
       if (!cache.hasDirectIo(this.#descriptor))
         throw new Error('the file has no direct I/O in 4 KiB blocks, as with data=journal or software encryption');
       this.#watched = { cache, id: cache.watch(this.#descriptor) };
@@ -230,9 +272,13 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     return this.#writtenAt - before >= PAUSE_MS && !this.#watched.cache.isCached(this.#descriptor, this.#end - 1, 1);
   }
 
+  /** The kernel reads up to two windows ahead, and widens the window to a larger request. The third allows for alignment. */
+  #reachOf(position: number, length: number): { readonly from: number; readonly to: number } {
+    return { from: position, to: position + length + 3 * Math.max(length, this.#readAheadBytes) };
+  }
+
   async #reading<T>(position: number, length: number, read: () => T | Promise<T>): Promise<T> {
-    // The kernel reads up to two windows ahead, and widens the window to a larger request. The third allows for alignment.
-    const reach = { from: position, to: position + length + 3 * Math.max(length, this.#readAheadBytes) };
+    const reach = this.#reachOf(position, length);
     this.#noteDiskReads();
     this.#reads.add(reach);
     try {

@@ -170,3 +170,19 @@ it('blames the kernel version only if it is too old', () => {
   for (const old of ['5.15.0-91-generic', '6.4.16']) expect(cachestatFailure(old)).toContain('needs Linux 6.5');
   for (const recent of ['6.5-rc1', '6.12.3', '7.0.0']) expect(cachestatFailure(recent)).toContain('seccomp');
 });
+
+withSegment('cached bytes are read at once, and are then no longer sent unchecked', ({ file, at, isIntact }) => {
+  const part = Buffer.alloc(4096);
+  expect(file.readIfCached(part, at + 100)).toBe(true);
+  expect(part.equals(DATA.subarray(100, 4196))).toBe(true);
+  expect(isIntact()).toBe(false);
+  expect(file.readIfCached(part, at + DATA.length - 100)).toBe(false);
+});
+
+withSegment('evicted bytes are not read at once', async ({ file, at }) => {
+  await file.datasync();
+  const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
+  const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
+  loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
+  expect(file.readIfCached(Buffer.alloc(4096), at)).toBe(false);
+});
