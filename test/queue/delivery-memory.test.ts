@@ -95,3 +95,9 @@ it.each([1, 200])('charges what %d held messages of a batch of 200 keep alive', 
   );
   expect([isView, held.bytes > batch.bytes.length]).toEqual([count === 200, count === 200]);
 });
+
+it('charges kept pages at most half of the response memory', () => {
+  const { responses, memory } = account();
+  const charges = [MIB, 40 * MIB, -MIB, -40 * MIB].map((change) => (memory.noteKept(change), responses.reserved / MIB));
+  expect(charges).toEqual([1, 16, 16, 0]);
+});
