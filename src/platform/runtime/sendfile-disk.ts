@@ -182,7 +182,8 @@ class SegmentFile extends NodeDiskFile implements FilePages {
   }
 
   readIfCached(target: Uint8Array, position: number): boolean {
-    if (position + target.length > this.#cachedEnd(position)) return false;
+    // On XFS a read waits for the inode's lock too.
+    if (this.#writesInPool > 0 || position + target.length > this.#cachedEnd(position)) return false;
     // Even a cached read can start a read-ahead.
     const { from, to } = this.#reachOf(position, target.length);
     if (this.#state === 'large') for (const chunk of chunksOf(from, Math.min(to, this.#end))) this.#suspect.add(chunk);

@@ -186,3 +186,10 @@ withSegment('evicted bytes are not read at once', async ({ file, at }) => {
   loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
   expect(file.readIfCached(Buffer.alloc(4096), at)).toBe(false);
 });
+
+withSegment('nothing is read at once during a large write', async ({ file, at }) => {
+  const writing = file.write([DATA], at + DATA.length);
+  const wasRead = file.readIfCached(Buffer.alloc(4096), at);
+  await writing;
+  expect([wasRead, file.readIfCached(Buffer.alloc(4096), at)]).toEqual([false, true]);
+});
