@@ -5,7 +5,8 @@
  * Each step has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
  *
  * The first failing stage ends the run, which prints the command that repeats it alone. A skipped test is a failure,
- * so is a project without tests. The last line is `N passed, N failed`: tests, and one for each other step.
+ * so is a project without tests. Failures are listed again at the end, where a truncated log still shows them.
+ * The last line is `N passed, N failed`: tests, and one for each other step.
  *
  *   npm run check                   the fast tier, as `npm test`
  *   npm run check -- --tier slow    what `npm run test:all` adds; `--tier all` runs both
@@ -64,9 +65,10 @@ const slowStage = [
     tests('arrows'),
     tests('drills'),
     online(tests('package')),
+    // After the real processes, whose timeouts suffer when two simulations share the cores with them.
+    tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'),
   ],
   [background(tests('simulation', 'campaigns', 'pairs'))],
-  [background(tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'))],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
 if (!Object.hasOwn(tiers, tier)) {
@@ -85,6 +87,9 @@ const faultProperties = {
 
 const scratch = mkdtempSync(join(tmpdir(), 'flotilla-check-'));
 const totals = { passed: 0, failed: 0 };
+const failures = [];
+const FAILURES_SHOWN = 10;
+const FAILURE_LENGTH_MAX = 600;
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
 /** With NODE_EXTRA_CA_CERTS, every Node process parses certificates as it starts. Only online steps need them. */
@@ -132,8 +137,14 @@ function reportTests(step, { ok, output, summary }) {
     report = JSON.parse(readFileSync(summary, 'utf8'));
   } catch {
     // vitest died before it could say anything: no file, or half of one.
-    report = { projects: {}, files: {}, errors: 1 };
+    report = {
+      projects: {},
+      files: {},
+      errors: 1,
+      failures: [`${step.name}: ${output.slice(-FAILURE_LENGTH_MAX / 2)}`],
+    };
   }
+  failures.push(...report.failures);
   let good = ok && report.errors === 0;
   for (const name of step.projects) {
     const { files, passed, failed, skipped, milliseconds } = report.projects[name] ?? emptySum();
@@ -160,6 +171,7 @@ function reportTool(step, { ok, output }, since) {
   say(ok, `${step.name} (${seconds(since)})`);
   totals[ok ? 'passed' : 'failed'] += 1;
   if (!ok) console.log(`${output.trimEnd()}\n  again: ${step.repeat}`);
+  if (!ok) failures.push(`${step.repeat}: ${output.trimEnd().slice(-FAILURE_LENGTH_MAX / 2)}`);
   return ok;
 }
 
@@ -185,6 +197,8 @@ for (const stage of tiers[tier]) {
   if (!good && !all) break;
 }
 rmSync(scratch, { recursive: true, force: true });
+for (const failure of failures.slice(0, FAILURES_SHOWN))
+  console.log(`\nfailed: ${failure.slice(0, FAILURE_LENGTH_MAX)}`);
 console.log(`\n${good ? 'all good' : 'not good'} after ${seconds(started)}`);
 console.log(`${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = good ? 0 : 1;

@@ -1,6 +1,6 @@
 /**
  * A vitest reporter that writes, per project and per file, how many tests passed, failed and were skipped, as JSON to the file
- * named by `TEST_SUMMARY`: what `scripts/check.mjs` adds up. Errors outside of tests count as failures.
+ * named by `TEST_SUMMARY`: what `scripts/check.mjs` adds up. It also lists the failures. Errors outside of tests count as failures.
  */
 import { writeFileSync } from 'node:fs';
 
@@ -16,6 +16,13 @@ function add(sum, module) {
   }
 }
 
+function failuresOf(module) {
+  const failed = [...module.children.allTests('failed')].map((test) => [test.fullName, test.result().errors[0]]);
+  return [...module.errors().map((error) => ['(the file)', error]), ...failed].map(
+    ([name, error]) => `${module.relativeModuleId} > ${name}: ${error?.message}`,
+  );
+}
+
 /** vitest constructs what the module exports by default. */
 export default class TestSummary {
   onTestRunEnd(modules, errors) {
@@ -26,6 +33,7 @@ export default class TestSummary {
       add((files[module.relativeModuleId] ??= emptySum()), module);
     }
     const path = process.env['TEST_SUMMARY'];
-    if (path !== undefined) writeFileSync(path, JSON.stringify({ projects, files, errors: errors.length }));
+    const failures = [...modules.flatMap(failuresOf), ...errors.map(({ message }) => `outside of tests: ${message}`)];
+    if (path !== undefined) writeFileSync(path, JSON.stringify({ projects, files, errors: errors.length, failures }));
   }
 }
