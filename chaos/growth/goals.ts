@@ -119,8 +119,9 @@ function* partitionGaps(stage: GrowthStage, named: NamedPartition): Generator<Ga
   if (canSpread(stage, replicas, spare)) yield { goal: 'racks', text, isFixable: canSpread(stage, replicas, roomy) };
 }
 
-/** Whether two of `nodes` share a rack while one of `spare` is in a rack that has none of them. */
+/** Whether one of `spare` is in a rack that has at least two fewer of `nodes` than another. */
 function canSpread(stage: GrowthStage, nodes: readonly number[], spare: readonly number[]): boolean {
-  const racks = new Set(nodes.map((node) => stage.rackOf(node)));
-  return racks.size < nodes.length && spare.some((node) => !racks.has(stage.rackOf(node)));
+  const inRackOf = (node: number): number => nodes.filter((each) => stage.rackOf(each) === stage.rackOf(node)).length;
+  const most = Math.max(...nodes.map(inRackOf));
+  return spare.some((node) => inRackOf(node) + 2 <= most);
 }
