@@ -1,6 +1,6 @@
 /** Examples of the planner's choices: balance, drains, replication factors, workers, space, limits and obstacles. */
 import { expect, it } from 'vitest';
-import { isUneven } from '../../../src/cluster/controller/autopilot/situation.ts';
+import { isUneven, isWorthwhile } from '../../../src/cluster/controller/autopilot/unevenness.ts';
 import { planInSlices, planMoves } from '../../../src/cluster/controller/placement/index.ts';
 import { ALL_GOALS, bytesOn, MIB, nameOf, node, settled, topic } from './planning.ts';
 
@@ -150,6 +150,17 @@ it('calls the counts on unequal disks even from an equal share to that of the di
   const onFirst = (count) => [...topic('a', Array(count).fill(0), [1]), ...topic('b', Array(20 - count).fill(0), [2])];
   const verdicts = [0, 4, 7, 10, 14].map((count) => isUneven({ nodes, partitions: onFirst(count) }, MIB));
   expect(verdicts).toEqual([true, false, false, false, true]);
+});
+
+it('starts balancing beside a disk that can take nothing only for a noticeable gain', () => {
+  const nodes = [node(1, disk(0)), node(2, disk(0)), node(3, disk(800, 1000))];
+  const starts = (sizes) => {
+    const partitions = [...topic('a', [60 * MIB, ...sizes], [1]), ...topic('b', [50 * MIB, 0, 0], [2])];
+    const { steps } = plan(nodes, partitions, { automatic: true });
+    return [steps.length > 0, isWorthwhile({ nodes, partitions }, steps, MIB)];
+  };
+  expect(starts([MIB / 2, MIB / 2])).toEqual([true, false]);
+  expect(starts([5 * MIB, 5 * MIB])).toEqual([true, true]);
 });
 
 it('balances unasked only onto disks that are known to have room', () => {

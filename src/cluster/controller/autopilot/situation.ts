@@ -44,7 +44,6 @@ export interface Situation {
 }
 
 const ABSENT_SHARE_MAX = 0.4;
-const UNEVEN_SHARE = 0.2;
 
 export function nodesIn({ nodes }: Situation, ...states: readonly NodeState[]): readonly NodeId[] {
   return nodes.filter(({ state }) => states.includes(state)).map(({ node }) => node);
@@ -159,48 +158,4 @@ function planned(
       copiedBytes: adding.reduce((sum, node) => sum + reports.sizeOn(node, partition), 0),
     },
   };
-}
-
-/**
- * Whether a machine is more than 20% off its share of the bytes or replicas, or a worker off its machine's mean. The planner alone
- * would also even out single replicas and preferred leaders, which every restart and new topic disturbs.
- */
-export function isUneven({ nodes, partitions }: Snapshot, negligibleBytes: number): boolean {
-  const open = nodes.filter(({ liveness, restriction }) => liveness === 'live' && restriction === undefined);
-  const loads = new Map(open.map(({ node }) => [node, { bytes: 0, count: 0 }]));
-  for (const { replicas, bytes } of partitions) {
-    for (const node of replicas) {
-      const load = loads.get(node);
-      if (load === undefined) continue;
-      load.bytes += bytes;
-      load.count += 1;
-    }
-  }
-  const machines = [...new Set(open.map(({ machine }) => machine))].map((id) => {
-    const workers = open.filter(({ machine }) => machine === id);
-    const each = (key: 'bytes' | 'count'): number[] => workers.map(({ node }) => loads.get(node)?.[key] ?? 0);
-    return { capacity: workers[0]?.disk?.capacityBytes ?? 1, bytes: sumOf(each('bytes')), counts: each('count') };
-  });
-  const [bytes, capacities] = [machines.map((each) => each.bytes), machines.map(({ capacity }) => capacity)];
-  const counts = machines.map((each) => sumOf(each.counts));
-  const byCapacity = offShare(counts, 1, capacities);
-  return (
-    offShare(bytes, negligibleBytes, capacities).some(Boolean) ||
-    // Even bytes on unequal disks mean uneven counts, so anything between an equal share and the disk's share is fine.
-    offShare(counts, 1).some((side, at) => side !== 0 && side === byCapacity[at]) ||
-    machines.some((each) => offShare(each.counts, 1).some(Boolean))
-  );
-}
-
-/** For each value: 1 if it is too far above its share, -1 if too far below, and otherwise 0. */
-function offShare(values: readonly number[], negligible: number, weights = values.map(() => 1)): readonly number[] {
-  const perWeight = sumOf(values) / sumOf(weights);
-  return values.map((value, at) => {
-    const share = perWeight * (weights[at] ?? 0);
-    return Math.abs(value - share) > Math.max(UNEVEN_SHARE * share, negligible) ? Math.sign(value - share) : 0;
-  });
-}
-
-function sumOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0);
 }
