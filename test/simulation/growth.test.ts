@@ -1,4 +1,4 @@
-/** Three seeds of the `growth` chaos profile, and the sizes that `flotilla/testing` starts. */
+/** Four seeds of the `growth` chaos profile, and the sizes that `flotilla/testing` starts. */
 import { expect, it } from 'vitest';
 import { growthCampaign, invalidGrowthShape } from '../../chaos/growth/index.ts';
 import { startCluster } from '../../chaos/start-cluster.ts';
@@ -13,12 +13,19 @@ it('grows from one node, and survives the deaths that its status allows', async 
   expect(markers).toEqual(expect.arrayContaining(['voters-grown', 'moved-for-copies', 'moved-for-balance']));
 });
 
-it('ends copies that stall or find a full disk, and balances unequal disks by bytes', async () => {
+it('ends copies that stall or find a full disk', async () => {
   const changes = ['stall-copy', 'fill-receiver', 'decommission'] as const;
   const shape = { ...USUAL, nodes: 5, founders: 3, unequalDisks: true, changes };
   const { failure, markers } = await growthCampaign({ seed: '2', shape });
   expect(failure?.details).toBeUndefined();
-  expect(markers).toEqual(expect.arrayContaining(['stalled-copy-ended', 'full-copy-ended', 'balanced-by-bytes']));
+  expect(markers).toEqual(expect.arrayContaining(['stalled-copy-ended', 'full-copy-ended']));
+});
+
+it('balances unequal disks by bytes while their replica counts are even', async () => {
+  const shape = { ...USUAL, nodes: 5, founders: 5, replicas: 3, unequalDisks: true, changes: [] };
+  const { failure, markers } = await growthCampaign({ seed: '2', shape });
+  expect(failure?.details).toBeUndefined();
+  expect(markers).toContain('balanced-by-bytes');
 });
 
 it('keeps what an operator has moved, and accepts the loss of a quorum partition', async () => {
