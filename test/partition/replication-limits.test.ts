@@ -99,3 +99,17 @@ it('saves no budget while a sender has nothing to copy, and others have its shar
   // Now it waits, and its timer is late.
   expect(sendsAfter(1000)).toBe(11);
 });
+
+it('saves no budget after a copy that was cancelled while it waited', async () => {
+  const clock = new ManualClock();
+  const limits = limitsOf('isr', 1, 'copies', SET_RATE);
+  const throttle = new SendThrottle(
+    clock,
+    () => limits,
+    () => undefined,
+  );
+  const sendTwice = () => [1, 2].map(() => throttle.reserve(limits, 20) !== null);
+  expect(sendTwice()).toEqual([true, false]);
+  await clock.advance(1000);
+  expect(sendTwice()).toEqual([true, false]);
+});

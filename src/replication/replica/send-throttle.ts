@@ -39,8 +39,8 @@ interface Bucket {
   /** Exempt writes that the balance had no room for. */
   credit: number;
   refilledAt: number;
-  /** The last send had to wait. */
-  isAwaited: boolean;
+  /** A send that had to wait is expected back until then: for ever until its retry, and briefly after that. */
+  awaitedUntil: number;
 }
 
 export class SendThrottle {
@@ -62,7 +62,7 @@ export class SendThrottle {
   reserve(limits: readonly RateLimit[], wanted: ByteCount, written = 0): Reservation | null {
     const buckets = limits.map((limit) => this.#refill(limit, written));
     const mustWait = buckets.some(({ balance }) => balance < 0);
-    for (const bucket of buckets) bucket.isAwaited = mustWait;
+    for (const bucket of buckets) bucket.awaitedUntil = mustWait ? Infinity : -Infinity;
     if (mustWait) {
       this.#retryLater();
       return null;
@@ -86,11 +86,11 @@ export class SendThrottle {
   #refill(limit: RateLimit, written: number): Bucket {
     const [{ key, exemptsWrites }, bytesPerSecond] = [limit, this.#rateOf(limit)];
     const now = this.#clock.now();
-    const bucket = this.#buckets.get(key) ?? { balance: 0, credit: 0, refilledAt: now, isAwaited: false };
+    const bucket = this.#buckets.get(key) ?? { balance: 0, credit: 0, refilledAt: now, awaitedUntil: -Infinity };
     const earned = (bytesPerSecond * (now - bucket.refilledAt)) / 1000;
     const burst = bytesPerSecond * BURST_SECONDS;
     // While this node had nothing to send, the other senders had its share of the receiver's rate.
-    const wasIdle = !bucket.isAwaited && earned > burst;
+    const wasIdle = now > bucket.awaitedUntil && earned > burst;
     bucket.balance = Math.min(bucket.balance + earned, wasIdle ? 0 : burst);
     if (exemptsWrites === true && burst >= 1) {
       const saved = now - bucket.refilledAt < CREDIT_LIFETIME_MS ? bucket.credit : 0;
@@ -111,6 +111,8 @@ export class SendThrottle {
     this.#clock.setTimer(RETRY_INTERVAL, () => {
       const isBusy = this.#clock.now() - dueAt > BUSY_LATENESS_MS;
       this.#share = isBusy ? Math.max(SHARE_MIN, this.#share / 2) : Math.min(1, this.#share + SHARE_STEP);
+      const returnsBy = this.#clock.now() + 1000 * BURST_SECONDS;
+      for (const bucket of this.#buckets.values()) bucket.awaitedUntil = Math.min(bucket.awaitedUntil, returnsBy);
       this.#waiting = false;
       this.#retry();
     });
