@@ -3,8 +3,8 @@
  * reads the log later, and whoever looks into bytes that were not admitted must refuse them or read them, nothing else.
  */
 import { offset as toOffset, term } from '../raft/index.ts';
-import { admitBatch } from '../src/partition/admission.ts';
-import type { AdmissionRules } from '../src/partition/admission.ts';
+import { admitBatch } from '../src/partition/writes/admission.ts';
+import type { AdmissionRules } from '../src/partition/writes/admission.ts';
 import {
   batchEndOffset,
   BATCH_HEADER_SIZE,

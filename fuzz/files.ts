@@ -14,7 +14,7 @@ import { FrameError } from '../src/replication/peer/frame-error.ts';
 import { FrameReader } from '../src/replication/peer/frame-reader.ts';
 import { replayJournal } from '../storage/journal/journal-replay.ts';
 import { decodeSnapshot } from '../storage/data/snapshot-files.ts';
-import { decodeGroupRecord } from '../storage/log/group-record.ts';
+import { decodeGroupRecord } from '../storage/log/checkpoint/group-record.ts';
 import { scanSegmentBytes } from '../storage/segment/batch-scan.ts';
 import { decodeOffsetIndex } from '../storage/segment/offset-index.ts';
 import { decodeTermCheckpoint } from '../storage/segment/term-checkpoint.ts';

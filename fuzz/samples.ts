@@ -12,7 +12,7 @@ import { crc32c } from '../storage/index.ts';
 import { JOURNAL_HEADER_BYTES } from '../storage/journal/index.ts';
 import { encodeRecordHead, prepareEntry, RECORD_HEADER_BYTES } from '../storage/journal/journal-record.ts';
 import type { JournalEntry } from '../storage/journal/journal-record.ts';
-import { encodeGroupRecord } from '../storage/log/group-record.ts';
+import { encodeGroupRecord } from '../storage/log/checkpoint/group-record.ts';
 import { checksum, UNCOVERED_BYTES } from '../storage/segment/batch-header.ts';
 import { OffsetIndex } from '../storage/segment/offset-index.ts';
 import { encodeTermCheckpoint } from '../storage/segment/term-checkpoint.ts';

@@ -17,7 +17,7 @@ import type { LoggedBatch, WholeLog } from './replica-log.ts';
 
 /** Offsets per log that are looked up through its indexes. */
 const LOOKUPS = 8;
-/** Batches of a producer that a replica must know; see `src/partition/producer-state.ts`. */
+/** Batches of a producer that a replica must know; see `src/partition/producers/producer-state.ts`. */
 const WINDOW = 5;
 const ONE = byteCount(1);
 

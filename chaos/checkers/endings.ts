@@ -10,7 +10,7 @@
 import type { CoreState } from '../../raft/index.ts';
 import { hasVote, partitionVoters, reassigningPartitions } from '../../src/cluster/metadata/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
-import { logDirectory } from '../../src/partition/hosting.ts';
+import { logDirectory } from '../../src/partition/hosting/hosting.ts';
 import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';

@@ -1,6 +1,6 @@
 /** The face of topic partitions hosted by this node. */
-export { admitClientBatch } from './admission.ts';
-export type { Admitted, BatchOrigin, VerifyTransaction } from './admission.ts';
+export { admitClientBatch } from './writes/admission.ts';
+export type { Admitted, BatchOrigin, VerifyTransaction } from './writes/admission.ts';
 export type {
   Acknowledgement,
   DivergedRead,
@@ -9,24 +9,24 @@ export type {
   PartitionRefusal,
   ProduceOutcome,
 } from './outcome.ts';
-export type { ForwardMark } from './forward-marks.ts';
+export type { ForwardMark } from './producers/forward-marks.ts';
 export type { QueueHooks } from './queue-hooks.ts';
-export { TV2_SINCE } from './partition-writes.ts';
-export type { SequencedBatch } from './producer.ts';
-export type { DescribedProducer } from './producer-state.ts';
-export type { AbortedTransaction } from './aborted-transaction.ts';
-export type { MarkerOutcome, TransactionMarker } from './transaction-marker.ts';
+export { TV2_SINCE } from './writes/partition-writes.ts';
+export type { SequencedBatch } from './producers/producer.ts';
+export type { DescribedProducer } from './producers/producer-state.ts';
+export type { AbortedTransaction } from './transactions/aborted-transaction.ts';
+export type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
 export { dependsOn, isLowOnSpace, refusesSends } from './disk-space.ts';
 export { Partition } from './partition.ts';
 export type { PartitionHooks, PartitionId, ReaderView, Watcher } from './partition.ts';
-export type { Leading } from './partition-writes.ts';
-export { AT_ONCE_MAX } from './deferred-assignments.ts';
-export { Hosting, logDirectory, partitionGroup, partitionOf } from './hosting.ts';
-export type { HostingOptions, ReplicaSpec } from './hosting.ts';
-export type { ReplicaStage } from './replica-stage.ts';
+export type { Leading } from './writes/partition-writes.ts';
+export { AT_ONCE_MAX } from './hosting/deferred-assignments.ts';
+export { Hosting, logDirectory, partitionGroup, partitionOf } from './hosting/hosting.ts';
+export type { HostingOptions, ReplicaSpec } from './hosting/hosting.ts';
+export type { ReplicaStage } from './hosting/replica-stage.ts';
 export { partitionSettings } from './partition-settings.ts';
 export type { NodeTopicDefaults, PartitionSettings } from './partition-settings.ts';
-export { CLIENT_SETTINGS, ControllerRequests, REQUEST_TIMEOUT } from './controller-requests.ts';
+export { CLIENT_SETTINGS, ControllerRequests, REQUEST_TIMEOUT } from './hosting/controller-requests.ts';
 export { LogMaintenance } from './maintenance/log-maintenance.ts';
 export { FailedReplicas } from './recovery/failed-replicas.ts';
 export { FoundLogs } from './recovery/found-logs.ts';
@@ -35,21 +35,21 @@ export type { LossAccepted, LossOptions, LossOutcome } from './recovery/loss-out
 export { allGroups, groupName, nodeScrubber, topicGroups } from './scrub/node-scrub.ts';
 export { namedRange, VerifyJob } from './scrub/verify-job.ts';
 export type { NamedRange, VerifyReport, VerifyResult } from './scrub/verify-job.ts';
-export { QuorumGroups } from './quorum-groups.ts';
-export { replicationLimits } from './replication-limits.ts';
-export type { ImportRun } from './imported-batches.ts';
-export type { ImportEnd, ImportOutcome } from './partition-import.ts';
-export { importedProducerId, isImportedProducer } from './producer.ts';
+export { QuorumGroups } from './quorum/quorum-groups.ts';
+export { replicationLimits } from './hosting/replication-limits.ts';
+export type { ImportRun } from './writes/imported-batches.ts';
+export type { ImportEnd, ImportOutcome } from './writes/partition-import.ts';
+export { importedProducerId, isImportedProducer } from './producers/producer.ts';
 export { NodeBackups } from './backup/node-backups.ts';
 export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
-export { windowBatches } from './producer-window.ts';
-export { ProducerExchange } from './producer-exchange.ts';
+export { windowBatches } from './producers/producer-window.ts';
+export { ProducerExchange } from './producers/producer-exchange.ts';
 export { isDeletedElsewhere, isServedElsewhere, isUncommitted } from './recovery/unfilled-holes.ts';
 export { GapRecovery } from './recovery/gap-recovery.ts';
 export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';
 export type { TransactionSpan } from './recovery/transaction-spans.ts';
-export { whyOutOfSync } from './quorum-in-sync.ts';
+export { whyOutOfSync } from './quorum/quorum-in-sync.ts';
 export { QueueHoles } from './recovery/queue-holes.ts';
 export { forceVoters } from './recovery/reset-quorum.ts';

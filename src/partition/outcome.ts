@@ -5,7 +5,7 @@
 import type { NodeId, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun, FileRegion } from '../../storage/index.ts';
 import type { BatchFit } from '../message/index.ts';
-import type { AbortedTransaction } from './aborted-transaction.ts';
+import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 
 export type PartitionRefusal =
   /** This node does not lead it, or not any more. `leader` as far as known. */

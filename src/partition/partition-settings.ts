@@ -19,8 +19,8 @@ import { present } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { Compression } from '../../storage/compression/index.ts';
 import type { FlushPolicy, LogSettings } from '../../storage/index.ts';
-import { BATCH_BYTES_LIMIT } from './admission.ts';
-import type { AdmissionRules } from './admission.ts';
+import { BATCH_BYTES_LIMIT } from './writes/admission.ts';
+import type { AdmissionRules } from './writes/admission.ts';
 
 /** The settings of the topic that the partition itself acts on. */
 export interface PartitionSettings {

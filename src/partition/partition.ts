@@ -15,9 +15,9 @@ import type { ByteCount, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun, CompactionLimits, CompactionNeed } from '../../storage/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
-import { abortedIn } from './aborted-index.ts';
-import type { BatchOrigin } from './admission.ts';
-import type { ForwardMark } from './forward-marks.ts';
+import { abortedIn } from './transactions/aborted-index.ts';
+import type { BatchOrigin } from './writes/admission.ts';
+import type { ForwardMark } from './producers/forward-marks.ts';
 import type {
   Acknowledgement,
   DivergedRead,
@@ -26,18 +26,18 @@ import type {
   PartitionRefusal,
   ProduceOutcome,
 } from './outcome.ts';
-import type { ImportRun } from './imported-batches.ts';
-import { PartitionImport } from './partition-import.ts';
-import type { ImportEnd, ImportOutcome } from './partition-import.ts';
+import type { ImportRun } from './writes/imported-batches.ts';
+import { PartitionImport } from './writes/partition-import.ts';
+import type { ImportEnd, ImportOutcome } from './writes/partition-import.ts';
 import type { PartitionSettings } from './partition-settings.ts';
-import { PartitionWrites } from './partition-writes.ts';
-import type { Leading } from './partition-writes.ts';
-import type { ProducerPeers } from './producer-replay.ts';
-import { ProducerTracker } from './producer-tracker.ts';
+import { PartitionWrites } from './writes/partition-writes.ts';
+import type { Leading } from './writes/partition-writes.ts';
+import type { ProducerPeers } from './producers/producer-replay.ts';
+import { ProducerTracker } from './producers/producer-tracker.ts';
 import type { QueueHooks } from './queue-hooks.ts';
 import { readPastEmpty } from './read-past-empty.ts';
-import type { AbortedTransaction } from './aborted-transaction.ts';
-import type { MarkerOutcome, TransactionMarker } from './transaction-marker.ts';
+import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
+import type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
 import { TopicTraffic } from './traffic.ts';
 
 export interface PartitionId {

@@ -1,6 +1,6 @@
 /** How a partition of a queue topic reports to the queue engine, which is a layer above it. */
 import type { StoredBatch } from '../../storage/index.ts';
-import type { Admitted, BatchOrigin } from './admission.ts';
+import type { Admitted, BatchOrigin } from './writes/admission.ts';
 import type { PartitionRefusal } from './outcome.ts';
 
 export interface QueueHooks {

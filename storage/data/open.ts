@@ -18,9 +18,15 @@ import { readRanges, runWithSharedScans } from '../journal/record-scan.ts';
 import type { JournalPass, LogRecovery } from '../journal/record-scan.ts';
 import type { KeyValueChange, KeyValueError } from '../key-value.ts';
 import type { DiskLog } from '../log/disk-log.ts';
-import { decodeGroupRecord, encodeGroupRecord, GROUP_PREFIX, GROUP_PREFIX_END, groupKey } from '../log/group-record.ts';
-import type { GroupRecord } from '../log/group-record.ts';
-import { TailBudget } from '../log/tail-budget.ts';
+import {
+  decodeGroupRecord,
+  encodeGroupRecord,
+  GROUP_PREFIX,
+  GROUP_PREFIX_END,
+  groupKey,
+} from '../log/checkpoint/group-record.ts';
+import type { GroupRecord } from '../log/checkpoint/group-record.ts';
+import { TailBudget } from '../log/read/tail-budget.ts';
 import type { OpenStore, StoreOptions } from '../open-store.ts';
 import { PLAIN_LOG } from '../replica-log.ts';
 import { readWhole } from '../read-whole.ts';

@@ -31,8 +31,8 @@ import type { SegmentSet } from '../segment/segment-set.ts';
 import type { SpaceAccount, SpaceUse } from '../space-account.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { FileRegion } from '../zero-copy.ts';
-import { FileMoves } from './file-moves.ts';
-import type { FileMove } from './file-moves.ts';
+import { FileMoves } from './compaction/file-moves.ts';
+import type { FileMove } from './compaction/file-moves.ts';
 import {
   compactedAtMost,
   encodeGroupRecord,
@@ -40,26 +40,26 @@ import {
   reachedBy,
   rewrittenFrom,
   REBUILD_FORMAT,
-} from './group-record.ts';
-import type { GroupRecord, Reached } from './group-record.ts';
+} from './checkpoint/group-record.ts';
+import type { GroupRecord, Reached } from './checkpoint/group-record.ts';
 import { effectiveSettings, recoveredOf } from './log-beginning.ts';
-import { captureOf } from './log-capture.ts';
-import type { LogCapture } from './log-capture.ts';
-import { LogCleaner } from './log-cleaner.ts';
+import { captureOf } from './checkpoint/log-capture.ts';
+import type { LogCapture } from './checkpoint/log-capture.ts';
+import { LogCleaner } from './compaction/log-cleaner.ts';
 import type { HostedLog, LogEnvironment } from './log-environment.ts';
 import { failureOf, LogFailed } from './log-failed.ts';
 import { LogHealth } from './log-health.ts';
-import { LogPipeline } from './log-pipeline.ts';
-import type { LogStep } from './log-pipeline.ts';
-import { LogReader } from './log-reader.ts';
+import { LogPipeline } from './write/log-pipeline.ts';
+import type { LogStep } from './write/log-pipeline.ts';
+import { LogReader } from './read/log-reader.ts';
 import { applyOperation, invalidOperation, reaches, wipedTo, withoutLost } from './log-state.ts';
 import type { LogFacts, LogOperation } from './log-state.ts';
 import { termBefore } from '../segment/batch-place.ts';
-import { changesRecovery, PolicyChange } from './policy-change.ts';
+import { changesRecovery, PolicyChange } from './write/policy-change.ts';
 import { retentionTarget } from './retention.ts';
-import { SavedStates } from './saved-states.ts';
+import { SavedStates } from './checkpoint/saved-states.ts';
 import { quarantineSuffix } from './suffix-copy.ts';
-import { memoryOf, Tail } from './tail.ts';
+import { memoryOf, Tail } from './read/tail.ts';
 
 /** One per group; made by `DiskStore` and by recovery. */
 export class DiskLog implements ReplicaLog, HostedLog {

@@ -9,10 +9,10 @@ import type { Warn } from '../open-store.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { SpaceAccount } from '../space-account.ts';
-import type { ReadAhead } from './read-ahead.ts';
-import type { ReferencePolicy } from './reference-policy.ts';
-import type { StartStates } from './start-state.ts';
-import type { TailBudget } from './tail-budget.ts';
+import type { ReadAhead } from './read/read-ahead.ts';
+import type { ReferencePolicy } from './write/reference-policy.ts';
+import type { StartStates } from './checkpoint/start-state.ts';
+import type { TailBudget } from './read/tail-budget.ts';
 
 /** What the host must know of a log. */
 export interface HostedLog {

@@ -9,7 +9,7 @@ import { surveySegment } from '../segment/segment-survey.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { LogEnvironment } from './log-environment.ts';
-import type { LogPipeline } from './log-pipeline.ts';
+import type { LogPipeline } from './write/log-pipeline.ts';
 
 /** While the disk is full: how often to check whether the log was closed, and after how many checks to retry. */
 const POLL_INTERVAL = millis(250);

@@ -15,7 +15,7 @@ import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch, isGapBatch, readBatchHeader, storedRecords, walkRawRecords } from '../batch/index.ts';
 import { covers } from '../log-integrity.ts';
 import type { OffsetRange } from '../log-integrity.ts';
-import type { Compactable } from '../log/compaction.ts';
+import type { Compactable } from '../log/compaction/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Steps } from '../steps.ts';

@@ -4,7 +4,7 @@ import type { Offset } from '../../raft/index.ts';
 import type { DiskError } from '../disk.ts';
 import type { Hole, OffsetRange } from '../log-integrity.ts';
 import type { LogFailed } from '../log/log-failed.ts';
-import type { LogPipeline } from '../log/log-pipeline.ts';
+import type { LogPipeline } from '../log/write/log-pipeline.ts';
 import type { LogFacts } from '../log/log-state.ts';
 import type { StoredBatch } from '../replica-log.ts';
 import { isDamage } from '../segment/damage.ts';

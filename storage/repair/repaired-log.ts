@@ -1,6 +1,6 @@
 /** What verification and repair see of a `DiskLog`, and how an attempt ends early. */
 import type { Offset } from '../../raft/index.ts';
-import type { LogCleaner } from '../log/log-cleaner.ts';
+import type { LogCleaner } from '../log/compaction/log-cleaner.ts';
 import type { HostedLog, LogEnvironment } from '../log/log-environment.ts';
 import type { ReplicaLog } from '../replica-log.ts';
 import type { HoledLog, LogHoles } from './log-holes.ts';

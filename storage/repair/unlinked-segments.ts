@@ -9,7 +9,7 @@ import { DiskError, remakeDirectory } from '../disk.ts';
 import type { DiskFile } from '../disk.ts';
 import { orDiskError } from '../history-file.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
-import type { LogPipeline } from '../log/log-pipeline.ts';
+import type { LogPipeline } from '../log/write/log-pipeline.ts';
 import { FileWindow, salvageInto } from '../segment/file-window.ts';
 import { removeIfThere } from '../segment/segment-index.ts';
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';

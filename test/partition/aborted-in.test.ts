@@ -1,6 +1,6 @@
 /** Which aborted transactions a read of a compacted log lists. */
 import { expect, it } from 'vitest';
-import { abortedIn } from '../../src/partition/aborted-index.ts';
+import { abortedIn } from '../../src/partition/transactions/aborted-index.ts';
 import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
 
 const ABORTED = { producerId: 7, firstOffset: 0, markerOffset: 2, lastStableOffset: 3 };

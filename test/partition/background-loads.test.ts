@@ -1,6 +1,6 @@
 /** The producer state of idle replicas is loaded in the background. */
 import { expect, it } from 'vitest';
-import { BackgroundLoads } from '../../src/partition/background-loads.ts';
+import { BackgroundLoads } from '../../src/partition/producers/background-loads.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 
 it('reads a few logs at once, and a slow one does not delay the others', async () => {

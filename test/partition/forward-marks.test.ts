@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { present } from '../../raft/index.ts';
 import { buildForwardedBatch, HEADERS, readForwardId, textHeader } from '../../src/message/index.ts';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { ProducerState } from '../../src/partition/producer-state.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 import { buildBatch, checkProduce, readBatchHeader, stampBatch } from '../../storage/batch/index.ts';
 
 const ID = { topicId: 'source', partition: 2, group: 'a:b', metadataOffset: 9, term: 3, sequence: 7 };

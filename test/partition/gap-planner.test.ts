@@ -1,8 +1,8 @@
 /** Random transactional logs lose random ranges. Each record's outcome after the plan is compared with its true one. */
 import { expect, it } from 'vitest';
 import { offset, seededRandom, term } from '../../raft/index.ts';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { ProducerState } from '../../src/partition/producer-state.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 import { gapBatch } from '../../src/partition/recovery/gap-batches.ts';
 import { GapPlanner } from '../../src/partition/recovery/gap-planner.ts';
 import { buildBatch, buildControlBatch, markerBody, readBatchHeader, stampBatch } from '../../storage/batch/index.ts';

@@ -3,8 +3,8 @@
  * replayed, it gives the producers of Kafka's own snapshots and the entries of its transaction index.
  */
 import { expect, it } from 'vitest';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { ProducerState } from '../../src/partition/producer-state.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 import { nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { kafkaDumps, kafkaFiles } from '../cli/log-dump/kafka-directory.ts';
 

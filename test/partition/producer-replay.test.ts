@@ -1,8 +1,8 @@
 /** A rebuild of producer state whose saved state has a transaction open that compaction has removed. */
 import { expect, it } from 'vitest';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { isAnyRepaired, ProducerReplay, STATE_NAME } from '../../src/partition/producer-replay.ts';
-import { ProducerState } from '../../src/partition/producer-state.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { isAnyRepaired, ProducerReplay, STATE_NAME } from '../../src/partition/producers/producer-replay.ts';
+import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 import { readBatchHeader, writeBatchHeader } from '../../storage/batch/index.ts';
 import { keyed } from '../storage/keyed-batches.ts';
 import { Copy } from '../storage/repair-rig.ts';

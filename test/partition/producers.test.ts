@@ -3,10 +3,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { offset } from '../../raft/index.ts';
 import { readBatchHeader } from '../../storage/batch/index.ts';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { ProducerState, sequenceAfter } from '../../src/partition/producer-state.ts';
-import type { ProducerEntry } from '../../src/partition/producer.ts';
-import { WaitingAcks } from '../../src/partition/waiting-acks.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { ProducerState, sequenceAfter } from '../../src/partition/producers/producer-state.ts';
+import type { ProducerEntry } from '../../src/partition/producers/producer.ts';
+import { WaitingAcks } from '../../src/partition/writes/waiting-acks.ts';
 import { batchOf, DAY, markerBatch, PartitionRig } from './partition-rig.ts';
 
 function replayed(rig: PartitionRig, node = 1): Uint8Array {

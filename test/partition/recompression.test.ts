@@ -1,7 +1,7 @@
 /** compression.type: the leader compresses anew what came by another codec, and keeps what came by the right one. */
 import { describe, expect, it } from 'vitest';
-import { admitBatch } from '../../src/partition/admission.ts';
-import type { AdmissionRules } from '../../src/partition/admission.ts';
+import { admitBatch } from '../../src/partition/writes/admission.ts';
+import type { AdmissionRules } from '../../src/partition/writes/admission.ts';
 import { batchCrc, buildBatch, compressedBatch, readBatchHeader, readRecords } from '../../storage/batch/index.ts';
 import type { Compression } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';

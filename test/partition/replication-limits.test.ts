@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { emptyImage } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
-import { replicationLimits } from '../../src/partition/replication-limits.ts';
+import { replicationLimits } from '../../src/partition/hosting/replication-limits.ts';
 import { SendThrottle } from '../../src/replication/replica/send-throttle.ts';
 import { ManualClock } from '../cluster/controller/manual-clock.ts';
 

@@ -5,10 +5,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId, offset } from '../../raft/index.ts';
-import { overlapping } from '../../src/partition/aborted-index.ts';
-import type { AbortedEntry } from '../../src/partition/aborted-index.ts';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { ProducerState } from '../../src/partition/producer-state.ts';
+import { overlapping } from '../../src/partition/transactions/aborted-index.ts';
+import type { AbortedEntry } from '../../src/partition/transactions/aborted-index.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 import { ALL_BYTES, batchOf, DAY, markerBatch, NO_VIEW, PartitionRig, WALL } from './partition-rig.ts';
 import type { Sequenced } from './partition-rig.ts';
 

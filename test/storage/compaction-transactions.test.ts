@@ -5,8 +5,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byteCount, offset, term } from '../../raft/index.ts';
-import { producerEntryOf } from '../../src/partition/producer-entry.ts';
-import { ProducerState } from '../../src/partition/producer-state.ts';
+import { producerEntryOf } from '../../src/partition/producers/producer-entry.ts';
+import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 import {
   buildBatch,
   buildControlBatch,

@@ -1,7 +1,7 @@
 /** The table of keys of a compaction: the same as a map of strings, within its memory. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hashKey, KeyOffsets } from '../../storage/log/key-offsets.ts';
+import { hashKey, KeyOffsets } from '../../storage/log/compaction/key-offsets.ts';
 
 function hex(text: string): string {
   const hash = new Uint32Array(4);

@@ -1,7 +1,7 @@
 /** A receive buffer is reused only after its last holder. */
 import { expect, it } from 'vitest';
 import { hold, ReceiveBuffers } from '../../storage/receive-buffers.ts';
-import { Tail } from '../../storage/log/tail.ts';
+import { Tail } from '../../storage/log/read/tail.ts';
 import { change, makeBatch, StoreRig } from './store-rig.ts';
 
 function poisoningPool() {

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { offset, term } from '../../raft/index.ts';
 import type { JournalOperation } from '../../storage/journal/journal-record.ts';
 import type { PlacedRecord } from '../../storage/journal/journal-replay.ts';
-import type { GroupRecord } from '../../storage/log/group-record.ts';
-import { planRecovery } from '../../storage/log/recovery-plan.ts';
-import type { RecoveryPlan } from '../../storage/log/recovery-plan.ts';
+import type { GroupRecord } from '../../storage/log/checkpoint/group-record.ts';
+import { planRecovery } from '../../storage/log/recovery/recovery-plan.ts';
+import type { RecoveryPlan } from '../../storage/log/recovery/recovery-plan.ts';
 import { DamageError } from '../../storage/segment/damage.ts';
 import { GROUP, makeBatch } from './store-rig.ts';
 

@@ -1,8 +1,8 @@
 /** Large batches are synced in their segment, and the journal only refers to them. */
 import { describe, expect, it } from 'vitest';
 import { LatencyHistogram } from '../../storage/latency-histogram.ts';
-import { ReferencePolicy } from '../../storage/log/reference-policy.ts';
-import { SegmentReferences } from '../../storage/log/segment-references.ts';
+import { ReferencePolicy } from '../../storage/log/write/reference-policy.ts';
+import { SegmentReferences } from '../../storage/log/write/segment-references.ts';
 import { change, GROUP, makeBatch, OTHER, StoreRig } from './store-rig.ts';
 
 const SMALL = { segmentBytesMax: 10_000 };

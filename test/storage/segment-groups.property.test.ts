@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { offset } from '../../raft/index.ts';
-import { segmentGroups } from '../../storage/log/segment-groups.ts';
+import { segmentGroups } from '../../storage/log/compaction/segment-groups.ts';
 
 const BYTES_MAX = 100;
 const sizes = fc.array(

@@ -1,8 +1,8 @@
 /** The memory of all tails together. */
 import { expect, it } from 'vitest';
 import { offset } from '../../raft/index.ts';
-import { TailBudget } from '../../storage/log/tail-budget.ts';
-import { Tail } from '../../storage/log/tail.ts';
+import { TailBudget } from '../../storage/log/read/tail-budget.ts';
+import { Tail } from '../../storage/log/read/tail.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { change, makeBatch, StoreRig } from './store-rig.ts';
 

@@ -1,6 +1,6 @@
 /** The in-memory tail of a log. */
 import { expect, it } from 'vitest';
-import { Tail } from '../../storage/log/tail.ts';
+import { Tail } from '../../storage/log/read/tail.ts';
 
 const batchTo = (end) => ({ position: { end, bytes: 10 }, bytes: Buffer.alloc(10) });
 

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { buildBatch, compressedBatch, readBatchHeader, readRecords } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
-import { CleanedTransactions } from '../../storage/log/cleaned-transactions.ts';
-import { cleanBatch, seeKeys } from '../../storage/log/cleaning.ts';
-import { KeyOffsets } from '../../storage/log/key-offsets.ts';
+import { CleanedTransactions } from '../../storage/log/compaction/cleaned-transactions.ts';
+import { cleanBatch, seeKeys } from '../../storage/log/compaction/cleaning.ts';
+import { KeyOffsets } from '../../storage/log/compaction/key-offsets.ts';
 import { firstRecordFrom } from '../../storage/segment/record-times.ts';
 import { WorkBudget } from '../../storage/work-budget.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';

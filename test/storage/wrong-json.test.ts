@@ -5,8 +5,8 @@ import { decodeSnapshot } from '../../storage/data/snapshot-files.ts';
 import { crc32c } from '../../storage/index.ts';
 import { decodeRecord, encodeRecordHead, prepareEntry } from '../../storage/journal/journal-record.ts';
 import type { JournalEntry } from '../../storage/journal/journal-record.ts';
-import { decodeGroupRecord, encodeGroupRecord } from '../../storage/log/group-record.ts';
-import type { GroupRecord } from '../../storage/log/group-record.ts';
+import { decodeGroupRecord, encodeGroupRecord } from '../../storage/log/checkpoint/group-record.ts';
+import type { GroupRecord } from '../../storage/log/checkpoint/group-record.ts';
 
 const GROUP = groupId('t:0');
 const RECORD: GroupRecord = {

@@ -9,7 +9,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Replicas } from '../../replication/replica/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
-import type { Hosting } from '../hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 
 /** No caller stops commits for longer. */

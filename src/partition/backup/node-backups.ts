@@ -6,7 +6,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
-import type { Hosting } from '../hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import { CutParticipant } from './cut-participant.ts';
 import type { ParticipantOptions } from './cut-participant.ts';
 import { Holds } from './holds.ts';

@@ -9,7 +9,7 @@ import { memoryBudget } from '../../config/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Replicas } from '../../replication/replica/index.ts';
-import type { Hosting } from '../hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 import { CompactionLoop } from './compaction-loop.ts';
 import type { CleanerSettings } from './compaction-loop.ts';

@@ -6,7 +6,7 @@ import type { Voter } from '../../../raft/index.ts';
 import { readBatchHeader, readControlBatch } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import type { Gap } from '../../cluster/metadata/index.ts';
-import type { ProducerState } from '../producer-state.ts';
+import type { ProducerState } from '../producers/producer-state.ts';
 import { endsSpan, extendSpan } from './transaction-spans.ts';
 import type { TransactionSpan } from './transaction-spans.ts';
 

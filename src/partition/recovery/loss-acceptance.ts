@@ -16,9 +16,9 @@ import type { BrokerLife, ControllerClient, ItemResult } from '../../cluster/con
 import { checkingNodes } from '../../cluster/metadata/index.ts';
 import type { ImageWaiters, MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import { REQUEST_TIMEOUT } from '../controller-requests.ts';
-import { partitionGroup } from '../hosting.ts';
-import type { Hosting } from '../hosting.ts';
+import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
+import { partitionGroup } from '../hosting/hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 import type { GapRecovery } from './gap-recovery.ts';
 import { refused } from './loss-outcome.ts';

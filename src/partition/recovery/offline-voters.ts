@@ -5,7 +5,7 @@ import type { Clock } from '../../../storage/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { PeerTransport } from '../../replication/peer/index.ts';
-import type { Hosting } from '../hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 
 export interface OfflineVotersPorts {

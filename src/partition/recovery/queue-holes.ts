@@ -13,8 +13,8 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
-import { REQUEST_TIMEOUT } from '../controller-requests.ts';
-import type { Hosting } from '../hosting.ts';
+import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 import type { GapRecovery, Release } from './gap-recovery.ts';
 

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import { availableVoters, isOfflineReplica, isUncheckedIsr } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import type { Outage, ReplicaState } from '../replica-stage.ts';
+import type { Outage, ReplicaState } from '../hosting/replica-stage.ts';
 
 /** A replica that stepped aside returns after this long even if nobody took over. */
 const STEP_ASIDE_MS_MAX = 10_000;

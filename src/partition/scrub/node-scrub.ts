@@ -10,8 +10,8 @@ import type { Ports } from '../../platform/ports/index.ts';
 import { SCRUB_DEFAULTS, Scrubber } from '../../replication/repair/index.ts';
 import type { LogRepairs } from '../../replication/repair/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
-import { partitionGroup, partitionOf } from '../hosting.ts';
-import type { Hosting } from '../hosting.ts';
+import { partitionGroup, partitionOf } from '../hosting/hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 
 interface ScrubbedNode {
   readonly options: { readonly config: NodeConfig; readonly ports: Ports; readonly store: Store };

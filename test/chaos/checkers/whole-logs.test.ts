@@ -6,7 +6,7 @@ import type { LoggedBatch, WholeLog } from '../../../chaos/checkers/replica-log.
 import { compareLogs } from '../../../chaos/checkers/whole-logs.ts';
 import { byteCount, offset, term } from '../../../raft/index.ts';
 import type { CoreState } from '../../../raft/index.ts';
-import { ProducerState } from '../../../src/partition/producer-state.ts';
+import { ProducerState } from '../../../src/partition/producers/producer-state.ts';
 
 function batch(base: number, end: number, extra: Partial<LoggedBatch> = {}): LoggedBatch {
   return { base, end, term: 1, sum: base, crc: base, producer: null, ...extra };

@@ -8,8 +8,8 @@ import type { MetadataImage, Partition as PartitionRecord } from '../../../src/c
 import { emptyImage } from '../../../src/cluster/metadata/index.ts';
 import { FailedReplicas } from '../../../src/partition/recovery/failed-replicas.ts';
 import type { FailedReplicasPorts } from '../../../src/partition/recovery/failed-replicas.ts';
-import { nextState, OPENING } from '../../../src/partition/replica-stage.ts';
-import type { Outage, ReplicaEvent, ReplicaState } from '../../../src/partition/replica-stage.ts';
+import { nextState, OPENING } from '../../../src/partition/hosting/replica-stage.ts';
+import type { Outage, ReplicaEvent, ReplicaState } from '../../../src/partition/hosting/replica-stage.ts';
 import { ManualClock } from '../../cluster/controller/manual-clock.ts';
 
 const GROUP = groupId('id:0');

@@ -1,0 +1,107 @@
+/**
+ * Idle replicas that have yet to be given their newest assignment.
+ *
+ * A failover or restart changes every partition. A new term costs each replica a journal record and a round trip, and busy partitions
+ * would wait behind thousands of idle ones. So an idle replica is assigned when it is used, or else in a background slice.
+ * To the replication protocol that is metadata arriving late, which it must tolerate anyway.
+ */
+import { millis } from '../../../raft/index.ts';
+import type { GroupId } from '../../../raft/index.ts';
+import type { Clock, Timer } from '../../../storage/index.ts';
+import type { UncheckedLogs } from './unchecked-logs.ts';
+
+/** Deferring fewer gains little, and a restarted cluster would be reported unhealthy for longer. */
+export const AT_ONCE_MAX = 1000;
+const SLICE_REPLICAS = 100;
+const SLICE_PAUSE = millis(10);
+/** How long background slices wait after a change to the brokers, while clients find their new leaders. */
+const HEAD_START_MS = 1000;
+/** Further changes extend the wait to at most this. A flapping broker must not postpone the slices for ever. */
+const WAIT_MS_MAX = 3000;
+/** Most of a slice's cost comes later, with syncs and replies. Full slices on a saturated node would pile that up before requests. */
+const BUSY_UTILIZATION = 0.75;
+const BUSY_SLICE_SHARE = 1 / 20;
+
+export interface DeferralOptions {
+  readonly clock: Clock;
+  readonly sliceReplicas?: number | undefined;
+}
+
+export class DeferredAssignments {
+  /** A change to no more idle replicas than these is not deferred. */
+  readonly atOnceMax: number;
+  readonly #options: DeferralOptions;
+  readonly #assign: (group: GroupId) => void;
+  readonly #unchecked: UncheckedLogs;
+  /** Oldest first. */
+  readonly #groups = new Set<GroupId>();
+  #timer: Timer | null = null;
+  #notBefore = Number.NEGATIVE_INFINITY;
+  #waitingSince = 0;
+
+  constructor(options: DeferralOptions, assign: (group: GroupId) => void, unchecked: UncheckedLogs) {
+    this.#unchecked = unchecked;
+    this.atOnceMax = options.sliceReplicas ?? AT_ONCE_MAX;
+    this.#options = options;
+    this.#assign = assign;
+  }
+
+  get size(): number {
+    return this.#groups.size;
+  }
+
+  has(group: GroupId): boolean {
+    return this.#groups.has(group);
+  }
+
+  add(group: GroupId): void {
+    if (this.#timer === null) this.#waitingSince = this.#options.clock.now();
+    this.#groups.add(group);
+    this.#schedule();
+  }
+
+  delete(group: GroupId): void {
+    this.#groups.delete(group);
+  }
+
+  /** Assigns the replica now, if it is waiting. */
+  run(group: GroupId): void {
+    if (this.#groups.size > 0 && this.#groups.delete(group)) this.#assign(group);
+  }
+
+  giveHeadStart(): void {
+    this.#notBefore = this.#options.clock.now() + HEAD_START_MS;
+  }
+
+  /** A starting node serves nobody until its last log is open, so the wait counts from then. */
+  restartWait(): void {
+    this.#waitingSince = this.#options.clock.now();
+    this.giveHeadStart();
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#groups.clear();
+  }
+
+  #schedule(): void {
+    this.#timer ??= this.#options.clock.setTimer(SLICE_PAUSE, () => {
+      if (this.#options.clock.now() >= Math.min(this.#notBefore, this.#waitingSince + WAIT_MS_MAX)) this.#runSlice();
+      this.#timer = null;
+      if (this.#groups.size > 0) this.#schedule();
+    });
+  }
+
+  #runSlice(): void {
+    // Moves and rebuilds may be waiting for the checks.
+    if (this.#unchecked.size > 0) return void this.#unchecked.checkAll();
+    const { clock, sliceReplicas = SLICE_REPLICAS } = this.#options;
+    const isBusy = (clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
+    let left = Math.ceil(sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));
+    for (const group of this.#groups) {
+      this.run(group);
+      left -= 1;
+      if (left === 0) return;
+    }
+  }
+}
