@@ -15,6 +15,8 @@ import type { ByteCount, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun, CompactionLimits, CompactionNeed } from '../../storage/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
+import { OPENING } from './hosting/replica-stage.ts';
+import type { ReplicaState } from './hosting/replica-stage.ts';
 import { abortedIn } from './transactions/aborted-index.ts';
 import type { BatchOrigin } from './writes/admission.ts';
 import type { ForwardMark } from './producers/forward-marks.ts';
@@ -113,7 +115,7 @@ export class Partition {
   #settings: PartitionSettings;
   #leading: Leading | null = null;
   #highWatermark: Offset = toOffset(0);
-  #failed: string | null = null;
+  #state: ReplicaState = OPENING;
   /** Where this leader is to move the log start once no pin holds it back. */
   #wantedLogStart = 0;
 
@@ -153,24 +155,21 @@ export class Partition {
     this.#replica = replica;
     replica.beforeTrim = (logStart) => this.#producers.beforeTrim(logStart);
     this.#highWatermark = replica.highWatermark;
-    if (this.#failed !== null || this.#settings.queue === undefined) return;
+    if (this.failed !== null || this.#settings.queue === undefined) return;
     this.#producers.load();
     this.#hooks.onQueuePartition?.(this);
   }
 
-  /**
-   * The replica is offline, for good: its log has failed, or contradicts its leader's. All waits end, every later request
-   * is refused with `reason`. Its replica must be closed.
-   */
-  fail(reason: string): void {
-    if (this.#failed !== null) return;
-    this.#failed = reason;
-    this.#end();
+  /** An outage ends all waits, and later requests are refused. A reopened log gets a new `Partition`, so this one stays offline. */
+  onState(state: ReplicaState): void {
+    const before = this.#state;
+    this.#state = state;
+    if (before.outage === null && state.outage !== null) this.#end();
   }
 
-  /** Why nothing is served from here any more; null while all is well. */
+  /** Why its stage is `blocked` or `failed`; null in the other stages. */
   get failed(): string | null {
-    return this.#failed;
+    return this.#state.outage?.reason ?? null;
   }
 
   get replica(): Replica {
@@ -390,7 +389,7 @@ export class Partition {
 
   /** Null when this node leads (or `anyReplica`) and `term` (null: not given) is its own. */
   refuseRead(term: number | null, anyReplica = false): PartitionRefusal | null {
-    if (this.#failed !== null) return this.notServing();
+    if (this.failed !== null) return this.notServing();
     const known = this.replica.term;
     if (term !== null && term < known) return { kind: 'stale-term' };
     if (term !== null && term > known) return { kind: 'unknown-term' };
@@ -437,7 +436,7 @@ export class Partition {
    * from the log. Resolves to the bytes freed; rejects with the log's failure.
    */
   async compact(limits?: CompactionLimits, endMax = Infinity): Promise<number> {
-    const stableEnd = this.#failed === null ? this.#compactableEnd() : null;
+    const stableEnd = this.failed === null ? this.#compactableEnd() : null;
     if (stableEnd === null) return 0;
     const { state, expiredEnd } = this.#producers;
     const [wallNow, end] = [this.#hooks.wallNow(), toOffset(Math.min(stableEnd, endMax))];
@@ -463,7 +462,7 @@ export class Partition {
 
   /** Null: there is nothing to compact. */
   compactionNeed(): CompactionNeed | null {
-    if (this.#failed !== null || !this.#settings.log.compact) return null;
+    if (this.failed !== null || !this.#settings.log.compact) return null;
     const stableEnd = this.#compactableEnd();
     if (stableEnd === null) return null;
     const need = this.replica.log.compactionNeed(this.#hooks.wallNow(), stableEnd, this.#producers.expiredEnd);
@@ -477,7 +476,7 @@ export class Partition {
 
   /** See `ReplicaLog.rollIfOld`. */
   rollIfOld(wallNow: number): Promise<void> {
-    return this.#failed === null ? this.replica.log.rollIfOld(wallNow) : Promise.resolve();
+    return this.failed === null ? this.replica.log.rollIfOld(wallNow) : Promise.resolve();
   }
 
   /** Calls back, maybe at once, when the high watermark is at or above `end`, or this leadership is lost. */
@@ -487,7 +486,7 @@ export class Partition {
 
   /** What the replica's core says; passed on by its owner. */
   notice(notice: Notice): void {
-    if (this.#failed !== null) return;
+    if (this.failed !== null) return;
     switch (notice.kind) {
       case 'commit':
         this.#highWatermark = notice.highWatermark;
@@ -551,7 +550,7 @@ export class Partition {
 
   /** Why nothing can be done here. */
   notServing(): PartitionRefusal {
-    if (this.#failed !== null) return { kind: 'storage', reason: this.#failed };
+    if (this.failed !== null) return { kind: 'storage', reason: this.failed };
     return { kind: 'not-leader', leader: this.#replica?.status().leader ?? null };
   }
 

@@ -48,6 +48,7 @@ class HostingRig {
       groups,
       // None of these logs has failed.
       salvageLog: () => Promise.resolve(null),
+      closeLog: () => Promise.resolve(),
       deleteLog: async (group) => {
         work.push(`delete ${group}`);
         await this.#pause();
@@ -266,6 +267,23 @@ describe('assignments of idle replicas', () => {
     rig.apply(...created(1, 'orders', [2, 2, null]));
     await rig.clock.advance(10);
     expect([rig.hosting.deferred, termsOf(rig)]).toEqual([1, [1, 1, 0]]);
+  });
+
+  it('end with an outage, after which only the reopened partition serves', async () => {
+    const rig = await slicedRig(2);
+    const [{ hosting }, group] = [rig, groupId(GROUP)];
+    const old = hosting.partition(topicIdOf(1), 0);
+    const seen = () => [hosting.stageOf(group), hosting.deferred, old.failed, hosting.willLead(old)];
+    rig.apply(...elected(3, 2));
+    expect(seen()).toEqual(['dormant', 5, null, false]);
+    hosting.takeOffline(group, 'a conflict');
+    rig.apply(...elected(1, 3));
+    expect(hosting.use(topicIdOf(1), 0).replica.term).toBe(1);
+    expect(seen()).toEqual(['failed', 4, 'a conflict', false]);
+    hosting.reopen(group);
+    await rig.clock.advance(100);
+    expect(seen()).toEqual(['active', 0, 'a conflict', false]);
+    expect([hosting.use(topicIdOf(1), 0).failed, hosting.outages]).toEqual([null, 1]);
   });
 
   it('are dropped with their topic', async () => {

@@ -1,5 +1,5 @@
 /**
- * Idle replicas that have yet to be given their newest assignment.
+ * Paces the background assignment of the replicas whose state is deferred.
  *
  * A failover or restart changes every partition. A new term costs each replica a journal record and a round trip, and busy partitions
  * would wait behind thousands of idle ones. So an idle replica is assigned when it is used, or else in a background slice.
@@ -50,10 +50,6 @@ export class DeferredAssignments {
     return this.#groups.size;
   }
 
-  has(group: GroupId): boolean {
-    return this.#groups.has(group);
-  }
-
   add(group: GroupId): void {
     if (this.#timer === null) this.#waitingSince = this.#options.clock.now();
     this.#groups.add(group);
@@ -62,11 +58,6 @@ export class DeferredAssignments {
 
   delete(group: GroupId): void {
     this.#groups.delete(group);
-  }
-
-  /** Assigns the replica now, if it is waiting. */
-  run(group: GroupId): void {
-    if (this.#groups.size > 0 && this.#groups.delete(group)) this.#assign(group);
   }
 
   giveHeadStart(): void {
@@ -99,7 +90,7 @@ export class DeferredAssignments {
     const isBusy = (clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
     let left = Math.ceil(sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));
     for (const group of this.#groups) {
-      this.run(group);
+      this.#assign(group);
       left -= 1;
       if (left === 0) return;
     }

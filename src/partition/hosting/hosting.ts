@@ -137,9 +137,9 @@ export class Hosting {
   /** Indexes of `#entries`. */
   readonly #quorum = new Set<Entry>();
   readonly #recovering = new Set<Entry>();
+  readonly #deferred: DeferredAssignments;
   /** Openings and deletions of each group's log under way: one after the other, since a partition may leave and come back. */
   readonly #work = new Map<GroupId, Promise<void>>();
-  readonly #deferred: DeferredAssignments;
   readonly #loads = new BackgroundLoads();
   readonly #unchecked = new UncheckedLogs(this.#loads, (group) => this.refreshStage(group));
   #opening = 0;
@@ -154,8 +154,7 @@ export class Hosting {
     this.#options = options;
     this.#deferred = new DeferredAssignments(
       options.deferral,
-      (group) =>
-        this.#assign(present(this.#entries.get(group), 'a deferred replica'), present(this.#image, 'an image')),
+      (group) => this.#wake(group),
       this.#unchecked,
     );
   }
@@ -168,7 +167,7 @@ export class Hosting {
   /** Like `partition`, for serving a request: its role is that of the applied metadata, and its producer state is loaded or loading. */
   use(topicId: string, index: number): Partition | null {
     const group = partitionGroup(topicId, index);
-    this.#deferred.run(group);
+    this.#wake(group);
     const partition = this.#entries.get(group)?.partition ?? null;
     partition?.producers.load();
     return partition;
@@ -176,14 +175,15 @@ export class Hosting {
 
   /** The hosted partitions, in the roles of the applied metadata. */
   useAll(): readonly Partition[] {
-    for (const { replica } of this.all()) this.#deferred.run(replica.group);
+    for (const { replica } of this.all()) this.#wake(replica.group);
     return this.all();
   }
 
   /** What its deferred assignment makes it; null if it has none. For reports, which must not end the deferral. */
-  deferredRole({ replica: { group }, failed }: Partition): { role: 'leader' | 'follower' | 'idle'; term: Term } | null {
-    if (failed !== null || !this.#deferred.has(group)) return null;
-    const { leader, leaderTerm } = present(this.#entries.get(group), 'a deferred replica').record;
+  deferredRole(partition: Partition): { role: 'leader' | 'follower' | 'idle'; term: Term } | null {
+    const entry = this.#entries.get(partition.replica.group);
+    if (entry?.partition !== partition || !entry.state.isDeferred) return null;
+    const { leader, leaderTerm } = entry.record;
     return { role: leader === null ? 'idle' : leader === this.#options.self ? 'leader' : 'follower', term: leaderTerm };
   }
 
@@ -193,7 +193,7 @@ export class Hosting {
 
   /** Call before the replica receives a message. Leaders set the pace: an idle follower's greetings would flood a saturated one. */
   beforeMessage(group: GroupId, kind: Message['kind']): void {
-    if (kind !== 'append-reply') this.#deferred.run(group);
+    if (kind !== 'append-reply') this.#wake(group);
   }
 
   /** Whether a message is from after an unclean election that this node has yet to apply. An old log must not meet the new one. */
@@ -261,28 +261,27 @@ export class Hosting {
     if (entry !== undefined) this.#refresh(entry);
   }
 
-  #refresh(entry: Entry): void {
+  #refresh(entry: Entry, kind: 'changed' | 'deferred' | 'assigned' = 'changed'): void {
     if (entry.partition !== null)
-      this.#advance(entry, { kind: 'changed', activity: this.#activity(entry.partition.replica) });
+      this.#advance(entry, { kind, activity: activityOf(entry.partition.replica) });
   }
 
-  #activity({ group, log }: Replica): Activity {
-    return {
-      isDormant: this.#deferred.has(group) || !log.isChecked,
-      hasHoles: log.integrity.holes.length > 0,
-      isIncomplete: log.rebuildTo !== undefined,
-    };
-  }
-
-  #advance(entry: Entry, event: ReplicaEvent): void {
-    const before = entry.state;
+  /** The only place that changes a replica's state, and the indexes and counts that follow from it. */
+  #advance(entry: Entry, event: ReplicaEvent, partition: Partition | null = entry.partition): void {
+    const { group, state: before } = entry;
     const state = nextState(before, event);
     entry.state = state;
     if (before.stage === 'opening' && state.stage !== 'opening') this.#opening -= 1;
+    if (before.outage === null && state.outage !== null) this.#outages += 1;
+    if (state.isDeferred) this.#deferred.add(group);
+    else this.#deferred.delete(group);
+    if (!isRunning(state)) this.#unchecked.delete(group);
     const isRecovering = isRunning(state) ? isOfflineReplica(entry.record, this.#options.self) : state.outage !== null;
-    if (!isRecovering) return void this.#recovering.delete(entry);
-    this.#recovering.add(entry);
-    if (state !== before) this.#options.onRecovering();
+    if (isRecovering) this.#recovering.add(entry);
+    else this.#recovering.delete(entry);
+    if (isRecovering && state !== before) this.#options.onRecovering();
+    if (state.stage === 'removed') partition?.close();
+    else partition?.onState(state);
   }
 
   /** Brings what is hosted in line with `image`. Ignored until the image holds this life's registration, and once closed. */
@@ -309,7 +308,7 @@ export class Hosting {
         if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known, idle);
     }
     if (previous?.brokers !== image.brokers) this.#deferred.giveHeadStart();
-    if (idle.length > this.#deferred.atOnceMax) for (const entry of idle) this.#defer(entry);
+    if (idle.length > this.#deferred.atOnceMax) for (const entry of idle) this.#refresh(entry, 'deferred');
     else for (const entry of idle) this.#assign(entry, image);
     for (const change of changes) this.#removeUnassigned(change);
     if (previous === null) this.#deleteOrphans(image);
@@ -322,11 +321,7 @@ export class Hosting {
   close(): void {
     this.#closed = true;
     this.#deferred.close();
-    this.#unchecked.clear();
-    for (const entry of this.#entries.values()) {
-      this.#advance(entry, { kind: 'removed' });
-      entry.partition?.close();
-    }
+    for (const entry of this.#entries.values()) this.#advance(entry, { kind: 'removed' });
     this.#entries.clear();
     this.#quorum.clear();
     this.#hosted = null;
@@ -344,7 +339,7 @@ export class Hosting {
     entry.topic = topic;
     entry.record = record;
     const { partition } = entry;
-    if (partition === null || partition.failed !== null) return;
+    if (partition === null || !isRunning(entry.state)) return;
     const { minInsyncReplicas } = partition.settings;
     this.#configure(entry, partition, image);
     if (partition.settings.minInsyncReplicas === minInsyncReplicas && this.#mayDefer(entry, partition, image))
@@ -384,11 +379,8 @@ export class Hosting {
     entry.stopWaiting?.();
     this.#entries.delete(entry.group);
     this.#quorum.delete(entry);
-    this.#deferred.delete(entry.group);
-    this.#unchecked.delete(entry.group);
     this.#hosted = null;
     this.#advance(entry, { kind: 'removed' });
-    entry.partition?.close();
     if (entry.partition !== null) this.#options.stopReplica(entry.group);
   }
 
@@ -445,7 +437,7 @@ export class Hosting {
 
   /** Blocks a leader's replica until another node leads, or for a limited time. Does nothing on a follower. */
   stepAside(group: GroupId, reason: string): void {
-    this.#deferred.run(group);
+    this.#wake(group);
     const entry = this.#entries.get(group);
     if (entry === undefined || entry.partition === null || entry.partition.leading === null) return;
     entry.partition.replica.input({ kind: 'resign' });
@@ -453,17 +445,16 @@ export class Hosting {
   }
 
   #stop(entry: Entry, partition: Partition, cause: Outage['cause'], reason: string): void {
-    const { group, state } = entry;
+    this.#fault(entry, partition, cause, reason);
+    this.#options.stopReplica(entry.group);
+  }
+
+  #fault(entry: Entry, partition: Partition, cause: Outage['cause'], reason: string): void {
     const { hooks, sink } = this.#options;
-    const counted = isRunning(state) ? partition.replica.term : null;
-    this.#advance(entry, { kind: 'fault', outage: { cause, reason, term: counted, since: hooks.now() } });
-    if (state.outage === null) this.#outages += 1;
+    const counted = isRunning(entry.state) ? present(entry.partition, 'a running partition').replica.term : null;
+    this.#advance(entry, { kind: 'fault', outage: { cause, reason, term: counted, since: hooks.now() } }, partition);
     const { topic, index } = partition.id;
     sink.log('error', 'replica is offline', { topic, partition: index, stage: entry.state.stage, reason });
-    partition.fail(reason);
-    this.#deferred.delete(group);
-    this.#unchecked.delete(group);
-    this.#options.stopReplica(group);
   }
 
   /** Tries the log of a blocked or failed replica again. It gives up no record. */
@@ -538,7 +529,7 @@ export class Hosting {
     assert(image !== null, 'a log was opened without an image');
     const id = { topicId: topic.id, topic: topic.name, index: record.index };
     const partition = new Partition(id, settings, this.#options.hooks, this.traffic.of(id.topic));
-    if (failure !== null) partition.fail(describeFailure(failure));
+    if (failure !== null) this.#fault(entry, partition, causeOf(failure), describeFailure(failure));
     const restarted = !created && (record.leaderTerm > 0 || log.recovered.hardState.term > 0);
     const replica = this.#options.startReplica({
       id,
@@ -557,8 +548,8 @@ export class Hosting {
     partition.attach(replica);
     entry.partition = partition;
     this.#hosted = null;
-    if (failure !== null) return this.#stop(entry, partition, causeOf(failure), describeFailure(failure));
-    this.#advance(entry, { kind: 'opened', activity: this.#activity(replica) });
+    if (failure !== null) return this.#options.stopReplica(entry.group);
+    this.#advance(entry, { kind: 'opened', activity: activityOf(replica) });
     if (outage !== null)
       this.#options.sink.log('warn', 'replica reopened', { topic: id.topic, partition: id.index, end: log.logEnd });
     this.#configure(entry, partition, image);
@@ -571,12 +562,14 @@ export class Hosting {
     // Where another node leads already, this one catches up while it is fenced, and rejoins as soon as it is ready.
     const { leader } = entry.record;
     if (!isDeferred || (log.isChecked && leader !== null && leader !== this.#options.self)) this.#assign(entry, image);
-    else this.#defer(entry);
+    else this.#refresh(entry, 'deferred');
   }
 
-  #defer(entry: Entry): void {
-    this.#deferred.add(entry.group);
-    this.#refresh(entry);
+  /** Gives the replica its assignment now, if that is deferred. */
+  #wake(group: GroupId): void {
+    if (this.#deferred.size === 0) return;
+    const entry = this.#entries.get(group);
+    if (entry?.state.isDeferred === true) this.#assign(entry, present(this.#image, 'an image'));
   }
 
   #mayDefer(entry: Entry, partition: Partition, image: MetadataImage): boolean {
@@ -611,9 +604,8 @@ export class Hosting {
 
   #assign(entry: Entry, image: MetadataImage): void {
     const { group, partition, record } = entry;
-    this.#deferred.delete(group);
-    if (partition === null || partition.failed !== null) return;
-    this.#refresh(entry);
+    if (partition === null || !isRunning(entry.state)) return;
+    this.#refresh(entry, 'assigned');
     if (this.#unchecked.has(group)) void this.#unchecked.check(group);
     const floor = electionFloor(record, partition.replica.log);
     if (floor !== undefined) partition.replica.input({ kind: 'election-floor', position: floor });
@@ -659,6 +651,14 @@ export class Hosting {
       this.#delete(group);
     }
   }
+}
+
+function activityOf({ log }: Replica): Activity {
+  return {
+    isChecked: log.isChecked,
+    hasHoles: log.integrity.holes.length > 0,
+    isIncomplete: log.rebuildTo !== undefined,
+  };
 }
 
 function causeOf({ kind, transient }: LogFailure): Outage['cause'] {

@@ -44,6 +44,8 @@ export interface ReplicaState {
   readonly stage: ReplicaStage;
   /** Not null in the stages `blocked` and `failed`. */
   readonly outage: Outage | null;
+  /** It runs, and has yet to be given its newest assignment. */
+  readonly isDeferred: boolean;
   readonly isReopening: boolean;
   /** Recent attempts to reopen its log, the time of the last one, and the end of its backoff. */
   readonly retries: number;
@@ -51,17 +53,16 @@ export interface ReplicaState {
   readonly retryAt: number;
 }
 
-/** What decides the stage of a running replica. */
+/** What the log of a running replica contributes to its stage. */
 export interface Activity {
-  /** Its assignment or the check of its files is deferred. */
-  readonly isDormant: boolean;
+  readonly isChecked: boolean;
   readonly hasHoles: boolean;
   /** It may lack records that it once acknowledged. */
   readonly isIncomplete: boolean;
 }
 
 export type ReplicaEvent =
-  | { readonly kind: 'opened' | 'changed'; readonly activity: Activity }
+  | { readonly kind: 'opened' | 'changed' | 'deferred' | 'assigned'; readonly activity: Activity }
   | { readonly kind: 'fault'; readonly outage: Outage }
   | { readonly kind: 'reopen' | 'rebuild'; readonly now: number }
   | { readonly kind: 'removed' };
@@ -69,6 +70,7 @@ export type ReplicaEvent =
 export const OPENING: ReplicaState = {
   stage: 'opening',
   outage: null,
+  isDeferred: false,
   isReopening: false,
   retries: 0,
   triedAt: 0,
@@ -89,17 +91,19 @@ export function nextState(state: ReplicaState, event: ReplicaEvent): ReplicaStat
   if (state.stage === 'removed') return state;
   switch (event.kind) {
     case 'opened':
-      return { ...state, stage: runningStage(event.activity), outage: null, isReopening: false };
-    case 'changed': {
-      const stage = isRunning(state) ? runningStage(event.activity) : state.stage;
-      return stage === state.stage ? state : { ...state, stage };
-    }
+      return { ...state, stage: runningStage(event.activity, state.isDeferred), outage: null, isReopening: false };
+    case 'changed':
+      return whileRunning(state, event.activity, state.isDeferred);
+    case 'deferred':
+      return whileRunning(state, event.activity, true);
+    case 'assigned':
+      return whileRunning(state, event.activity, false);
     case 'fault': {
       const { cause, reason } = event.outage;
       const { term, since } = state.outage ?? event.outage;
       const retries = since > state.retryAt + STABLE_MS ? 0 : state.retries;
       const outage = { cause, reason, term, since };
-      return { ...state, stage: STAGE_OF_CAUSE[cause], outage, isReopening: false, retries };
+      return { ...state, stage: STAGE_OF_CAUSE[cause], outage, isDeferred: false, isReopening: false, retries };
     }
     case 'reopen':
     case 'rebuild': {
@@ -112,8 +116,14 @@ export function nextState(state: ReplicaState, event: ReplicaEvent): ReplicaStat
   }
 }
 
-function runningStage({ isDormant, hasHoles, isIncomplete }: Activity): ReplicaStage {
+function whileRunning(state: ReplicaState, activity: Activity, isDeferred: boolean): ReplicaState {
+  if (!isRunning(state)) return state;
+  const stage = runningStage(activity, isDeferred);
+  return stage === state.stage && isDeferred === state.isDeferred ? state : { ...state, stage, isDeferred };
+}
+
+function runningStage({ isChecked, hasHoles, isIncomplete }: Activity, isDeferred: boolean): ReplicaStage {
   if (isIncomplete) return 'rebuilding';
   if (hasHoles) return 'repairing';
-  return isDormant ? 'dormant' : 'active';
+  return isDeferred || !isChecked ? 'dormant' : 'active';
 }

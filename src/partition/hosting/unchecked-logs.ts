@@ -31,10 +31,6 @@ export class UncheckedLogs {
     this.#partitions.delete(group);
   }
 
-  clear(): void {
-    this.#partitions.clear();
-  }
-
   async check(group: GroupId): Promise<void> {
     const partition = this.#partitions.get(group);
     if (partition === undefined) return;

@@ -83,7 +83,7 @@ class Rig {
   }
 
   open(isIncomplete = false): void {
-    this.#advance({ kind: 'opened', activity: { isDormant: false, hasHoles: false, isIncomplete } });
+    this.#advance({ kind: 'opened', activity: { isChecked: true, hasHoles: false, isIncomplete } });
   }
 
   apply(change: Partial<PartitionRecord>): void {
