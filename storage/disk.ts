@@ -68,8 +68,8 @@ export interface DiskFile {
    * `isUncached`: reads from the device where the system allows it. Completed writes are seen either way.
    */
   read(target: Uint8Array, position: number, isUncached?: boolean): Promise<number>;
-  /** Fills `target` at once if the page cache has those bytes. False: use `read`, which also reports any failure. */
-  readIfCached?(target: Uint8Array, position: number): boolean;
+  /** Reads at once if the page cache has those bytes. Null: use `read`, which also reports any failure. */
+  readIfCached?(position: number, length: number): Buffer | null;
   /** Makes all completed writes of this file durable. After a failure the file must never be trusted again. */
   datasync(): Promise<void>;
   /** Cuts or extends (with zeros) to `size` bytes. */

@@ -12,10 +12,9 @@ export function readCachedPart(set: SegmentSet, place: BatchPlace, from: number,
   if (place.position === null || segment === undefined || segment.removed) return null;
   const open = set.ports.files.tryUse(segment.path);
   if (open === null) return null;
-  const part = Buffer.allocUnsafe(length);
-  const isRead = open.file.readIfCached?.(part, place.position + from) === true;
+  const part = open.file.readIfCached?.(place.position + from, length) ?? null;
   open.release();
-  return isRead ? part : null;
+  return part;
 }
 
 /** Null if they cannot be read. The caller then reads the whole batch, which meets the same fault and reports it. */

@@ -24,6 +24,8 @@ const CHUNK_BYTES = 1 << 20;
 /** Asking the page cache costs more than a small read, so one answer holds for a region of this size, and for this long. */
 const REGION_BYTES = 16 << 20;
 const REGION_CHECK_MS = 1000;
+/** Access to the page cache can fail for a while, as with EMFILE. Reads try again after this long. */
+const CACHE_RETRY_MS = 10_000;
 
 type FileArguments = ConstructorParameters<typeof NodeDiskFile>;
 
@@ -32,8 +34,8 @@ interface Shared {
   readonly log: LogSink;
   /** By the path with which they were opened. */
   readonly watched: Map<string, SegmentFile>;
-  /** Or why this system has none. */
-  cache: LinuxPageCache | Error | null;
+  cache: LinuxPageCache | null;
+  retryAt: number;
   hasReported: boolean;
 }
 
@@ -41,7 +43,8 @@ function pageCacheOf(shared: Shared, probe: number): LinuxPageCache | Error {
   try {
     return (shared.cache ??= new LinuxPageCache(probe));
   } catch (error) {
-    return (shared.cache = error as Error);
+    shared.retryAt = shared.clock.now() + CACHE_RETRY_MS;
+    return error as Error;
   }
 }
 
@@ -50,7 +53,7 @@ export class SendfileDisk extends NodeDisk {
 
   constructor(clock: Clock, log: LogSink) {
     super(clock);
-    this.#shared = { clock, log, watched: new Map(), cache: null, hasReported: false };
+    this.#shared = { clock, log, watched: new Map(), cache: null, retryAt: -Infinity, hasReported: false };
   }
 
   override open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -181,17 +184,18 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     return this.#reading(position, target.length, () => super.read(target, position, isUncached));
   }
 
-  readIfCached(target: Uint8Array, position: number): boolean {
+  readIfCached(position: number, length: number): Buffer | null {
     // On XFS a read waits for the inode's lock too.
-    if (this.#writesInPool > 0 || position + target.length > this.#cachedEnd(position)) return false;
+    if (this.#writesInPool > 0 || position + length > this.#cachedEnd(position)) return null;
     // Even a cached read can start a read-ahead.
-    const { from, to } = this.#reachOf(position, target.length);
+    const { from, to } = this.#reachOf(position, length);
     if (this.#state === 'large') for (const chunk of chunksOf(from, Math.min(to, this.#end))) this.#suspect.add(chunk);
+    const bytes = Buffer.allocUnsafe(length);
     try {
-      return readSync(this.#descriptor, target, 0, target.length, position) === target.length;
+      return readSync(this.#descriptor, bytes, 0, length, position) === length ? bytes : null;
     } catch {
       // The caller's `read` meets the same fault.
-      return false;
+      return null;
     }
   }
 
@@ -199,6 +203,7 @@ class SegmentFile extends NodeDiskFile implements FilePages {
     const [start, now] = [position - (position % REGION_BYTES), this.#shared.clock.now()];
     const known = this.#regions.get(start);
     if (known !== undefined && now - known.checkedAt < REGION_CHECK_MS) return known.cachedEnd;
+    if (this.#shared.cache === null && now < this.#shared.retryAt) return start;
     const cache = pageCacheOf(this.#shared, this.#descriptor);
     if (cache instanceof Error) return start;
     const end = Math.min(start + REGION_BYTES, cache.sizeOf(this.#descriptor));
@@ -227,8 +232,6 @@ class SegmentFile extends NodeDiskFile implements FilePages {
       if (!(await isOnSupportedFileSystem(this.path))) throw new Error('the file system is neither ext4 nor XFS');
       this.#readAheadBytes = await readAheadBytes(this.path);
       if (this.#state !== 'large') return;
-      // An earlier failure may have passed.
-      if (shared.cache instanceof Error) shared.cache = null;
       const cache = pageCacheOf(shared, this.#descriptor);
       if (cache instanceof Error) throw cache;
       if (!cache.hasDirectIo(this.#descriptor))

@@ -172,11 +172,21 @@ it('blames the kernel version only if it is too old', () => {
 });
 
 withSegment('cached bytes are read at once, and are then no longer sent unchecked', ({ file, at, isIntact }) => {
-  const part = Buffer.alloc(4096);
-  expect(file.readIfCached(part, at + 100)).toBe(true);
-  expect(part.equals(DATA.subarray(100, 4196))).toBe(true);
+  expect(file.readIfCached(at + 100, 4096).equals(DATA.subarray(100, 4196))).toBe(true);
   expect(isIntact()).toBe(false);
-  expect(file.readIfCached(part, at + DATA.length - 100)).toBe(false);
+  expect(file.readIfCached(at + DATA.length - 100, 4096)).toBeNull();
+});
+
+withSegment('reads leave the thread pool again after a transient failure', async ({ file: { path }, at }) => {
+  let now = 0;
+  const disk = new SendfileDisk({ now: () => now }, null);
+  const [file, closed] = [await disk.open(path, 'write'), await disk.open(path, 'write')];
+  onTestFinished(() => file.close());
+  // The first probe of the page cache fails with EBADF.
+  await closed.close();
+  expect([closed.readIfCached(at, 16), file.readIfCached(at, 16)]).toEqual([null, null]);
+  now += 10_000;
+  expect(file.readIfCached(at, 16)?.equals(DATA.subarray(0, 16))).toBe(true);
 });
 
 withSegment('evicted bytes are not read at once', async ({ file, at }) => {
@@ -184,12 +194,12 @@ withSegment('evicted bytes are not read at once', async ({ file, at }) => {
   const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
   const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
   loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
-  expect(file.readIfCached(Buffer.alloc(4096), at)).toBe(false);
+  expect(file.readIfCached(at, 4096)).toBeNull();
 });
 
 withSegment('nothing is read at once during a large write', async ({ file, at }) => {
   const writing = file.write([DATA], at + DATA.length);
-  const wasRead = file.readIfCached(Buffer.alloc(4096), at);
+  const wasRead = file.readIfCached(at, 4096) !== null;
   await writing;
-  expect([wasRead, file.readIfCached(Buffer.alloc(4096), at)]).toEqual([false, true]);
+  expect([wasRead, file.readIfCached(at, 4096) !== null]).toEqual([false, true]);
 });
