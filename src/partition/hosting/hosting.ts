@@ -152,11 +152,7 @@ export class Hosting {
 
   constructor(options: HostingOptions) {
     this.#options = options;
-    this.#deferred = new DeferredAssignments(
-      options.deferral,
-      (group) => this.#wake(group),
-      this.#unchecked,
-    );
+    this.#deferred = new DeferredAssignments(options.deferral, (group) => this.#wake(group), this.#unchecked);
   }
 
   /** The hosted partition, or null when it is not hosted or its log is still being opened. Its role may be outdated: see `use`. */
@@ -262,8 +258,7 @@ export class Hosting {
   }
 
   #refresh(entry: Entry, kind: 'changed' | 'deferred' | 'assigned' = 'changed'): void {
-    if (entry.partition !== null)
-      this.#advance(entry, { kind, activity: activityOf(entry.partition.replica) });
+    if (entry.partition !== null) this.#advance(entry, { kind, activity: activityOf(entry.partition.replica) });
   }
 
   /** The only place that changes a replica's state, and the indexes and counts that follow from it. */
