@@ -141,3 +141,28 @@ it('keeps the messages that are not indexed yet through an erasure', () =>
     expect(await cluster.wait(leader.history.erase(''))).toBe('erased');
     expect(state.at(COUNT - 1).location).toBeGreaterThanOrEqual(leader.partition.logStart);
   }));
+
+async function withManyDue(rig) {
+  const delayed = MIXED.map((message) => ({ ...message, key: undefined, delay: 60_000 }));
+  for (let count = 0; count < 4; count += 1) await rig.publish(delayed);
+  const { clock } = rig.leader;
+  const wallNow = clock.wallNow.bind(clock);
+  clock.wallNow = () => wallNow() + 120_000;
+  return rig.queue.stored.state;
+}
+
+it('makes one slice of messages due in a turn of the event loop, however many turns the partition has', () =>
+  withQueue({}, async (rig, cluster) => {
+    const state = await withManyDue(rig);
+    for (let turns = 0; turns < 4; turns += 1) rig.leader.turn(false);
+    expect(state.count('ready')).toBeLessThan(1.1 * COUNT);
+    await cluster.until(() => state.count('ready') === 4 * COUNT, 1000, 'all are due');
+  }));
+
+it('serves a consumer with a selector while many messages become due', () =>
+  withQueue({}, async (rig, cluster) => {
+    rig.queue.attach({ holder: 'picky', credit: 1, selector: () => true, onDeliveries: () => undefined });
+    const state = await withManyDue(rig);
+    await cluster.until(() => state.count('acquired') === 1, 1000, 'it has a message');
+    expect(state.count('delayed')).toBeGreaterThan(0);
+  }));

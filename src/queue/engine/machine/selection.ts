@@ -9,12 +9,15 @@ import { earlier, FRONT, positionAfter, positionOf, precedes } from './ready-lin
 import type { Position } from './ready-line.ts';
 import type { Run } from './run.ts';
 import { SelectorIndex } from './selector-index.ts';
+import type { Later } from './sweeper.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 import type { MessageState } from './types.ts';
 
 export interface MachineEnvironment extends MachineClock {
   /** For pauses; see `longNow`. Default: `now`. */
   readonly longNow?: () => number;
+  /** Without it, each turn gets a full slice of due and expired messages. */
+  readonly later?: Later;
   /** The host calls `onSent` for each grant. Otherwise a grant counts as sent at once. */
   readonly reportsSends?: boolean;
   /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */
@@ -31,8 +34,6 @@ export type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
 
 /** Runs or filtered messages that one call handles, so that a large backlog cannot block the event loop. */
 export const STEPS_MAX = 2000;
-/** In a large backlog, each due or expired run is on a page of its own, and every replica loads them in one turn. */
-const PAGE_LOADS_MAX = 96;
 
 type Verdict = 'unknown' | 'filtered' | 'unwanted' | 'wanted';
 
@@ -109,20 +110,6 @@ export class Selection {
     if (active === this.#active) return;
     this.#active = active;
     this.#groups.unpinUnavailable();
-  }
-
-  /** Handles runs until there is none, or until the turn has done enough. */
-  drain(next: () => Run | null, handle: (run: Run) => void): void {
-    const { pager } = this.#transitions.state;
-    const loadsMax = pager.loads + PAGE_LOADS_MAX;
-    let steps = STEPS_MAX;
-    for (let run = next(); run !== null; run = next()) {
-      handle(run);
-      steps -= 1;
-      if (steps > 0 && pager.loads < loadsMax) continue;
-      this.steps = 0;
-      return;
-    }
   }
 
   onAttached({ options: { selectorKey } }: MachineConsumer): void {

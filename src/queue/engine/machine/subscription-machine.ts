@@ -20,6 +20,7 @@ import type { HeaderTest, MachineEnvironment } from './selection.ts';
 import { StuckConsumers } from './stuck-consumers.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import { Surplus } from './surplus.ts';
+import { Sweeper } from './sweeper.ts';
 import { Transitions } from './transitions.ts';
 import type { Target } from './transitions.ts';
 import type {
@@ -86,6 +87,7 @@ export class SubscriptionMachine extends SubscriptionView {
   readonly #transitions: Transitions;
   readonly #consumers: Consumers;
   readonly #selection: Selection;
+  readonly #sweeper: Sweeper;
   readonly #surplus: Surplus;
   readonly #stuck: StuckConsumers;
   readonly #stalled = new Set<MachineConsumer>();
@@ -102,9 +104,10 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#consumers = new Consumers(() => environment.wallNow());
     this.#selection = new Selection(transitions, environment, this.#consumers);
     this.#stuck = new StuckConsumers(this.#consumers, environment, (consumer) => this.#hasMessage(consumer));
+    this.#sweeper = new Sweeper(state.pager, environment.later);
     this.#surplus = new Surplus({
       transitions,
-      selection: this.#selection,
+      sweeper: this.#sweeper,
       consumers: this.#consumers,
       clock: environment,
       isDelivering: () => this.#room() > 0,
@@ -153,7 +156,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   /** Whether work was cut short since the last `tick`. */
   get interrupted(): boolean {
-    return this.#selection.steps <= 0;
+    return this.#selection.steps <= 0 || this.#sweeper.isUnfinished;
   }
 
   /** Messages that fail `filter` are finished when they are next in line. */
@@ -530,10 +533,11 @@ export class SubscriptionMachine extends SubscriptionView {
     const { state } = this;
     const wallNow = this.#environment.wallNow();
     this.#selection.steps = STEPS_MAX;
+    this.#sweeper.isUnfinished = false;
     this.#selection.followActiveConsumer();
     this.#stuck.tick();
     this.#transitions.expireLocks(STEPS_MAX);
-    this.#selection.drain(
+    this.#sweeper.sweep(
       () => (state.lowest('delayed') <= wallNow ? state.first('delayed') : null),
       (run) => {
         const hasExpired = (state.expiryOf(run) || Infinity) < run.mark && !state.isOutdated(run.first);
@@ -545,7 +549,7 @@ export class SubscriptionMachine extends SubscriptionView {
     if (this.policy.forwardTopic === null || this.pausedMs > 0 || this.policy.isPaused === true) return;
     // Messages stay revocable until the forwarder has taken the earlier ones.
     if (state.first('forwarding', ...this.#forwardingFrom) !== null) return;
-    this.#selection.drain(
+    this.#sweeper.sweep(
       () => this.#selection.ready(),
       (run) => this.#transitions.force(run, 'forwarding', 'due'),
     );

@@ -3,7 +3,7 @@
  */
 import type { Consumers } from './consumers.ts';
 import type { Run } from './run.ts';
-import type { Selection } from './selection.ts';
+import type { Sweeper } from './sweeper.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 
 /** How often messages that are kept for a waiting consumer are looked at again. */
@@ -11,7 +11,7 @@ const SPARED_CHECK_MS = 50;
 
 export interface SurplusParts {
   readonly transitions: Transitions;
-  readonly selection: Selection;
+  readonly sweeper: Sweeper;
   readonly consumers: Consumers;
   readonly clock: MachineClock;
   /** Whether any message may be acquired now. */
@@ -92,26 +92,26 @@ export class Surplus {
   }
 
   #expire(wallTime: number): void {
-    const { transitions, selection } = this.#parts;
+    const { transitions, sweeper } = this.#parts;
     const { state } = transitions;
-    selection.drain(
+    sweeper.sweep(
       () => (state.nextShortenedExpiry <= wallTime ? state.from(state.shortened?.from ?? 0) : null),
       (run) => state.shorten(run),
     );
-    selection.drain(
+    sweeper.sweep(
       () => (state.nextListedExpiry <= wallTime ? state.first('expiring') : null),
       (run) => transitions.deadLetter(run, 'expired'),
     );
   }
 
   #dropHead(): void {
-    const { transitions, selection } = this.#parts;
+    const { transitions, sweeper } = this.#parts;
     const { lengthMax, bytesMax, overflow, countsValueBytes } = transitions.policy;
     this.#overflowSince = Infinity;
     if (overflow !== 'drop-head') return;
     // The size of an outdated run's values is not known.
     const isKnown = ({ first }: Run): boolean => countsValueBytes !== true || !transitions.state.isOutdated(first);
-    selection.drain(
+    sweeper.sweep(
       () => {
         const head = this.exceedsLimit(0, 0) ? transitions.state.first('ready') : null;
         return head !== null && isKnown(head) ? head : null;

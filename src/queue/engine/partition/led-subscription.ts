@@ -601,6 +601,7 @@ export class LedSubscription implements Subscription {
       term,
       logEnd: () => partition.logEnd,
       reportsSends: true,
+      later: (callback) => WorkBudget.of(clock).later(callback),
       incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),
       damage: this.#host.reader,
