@@ -46,6 +46,13 @@ async function segment() {
   return { disk, file, at, isIntact, errors };
 }
 
+async function evict(file): Promise<void> {
+  await file.datasync();
+  const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
+  const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
+  loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
+}
+
 function withSegment(name: string, body: (made: Awaited<ReturnType<typeof segment>>) => Promise<void> | void): void {
   it(name, async () => {
     const made = await segment();
@@ -118,10 +125,7 @@ withSegment('a write through another descriptor is noticed', ({ file, at, isInta
 
 withSegment('evicted pages stay suspect after they were read back', async ({ file, at, isIntact }) => {
   await file.write([DATA], at + DATA.length);
-  await file.datasync();
-  const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
-  const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
-  loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
+  await evict(file);
   expect(isIntact()).toBe(false);
   await file.read(Buffer.alloc(DATA.length), at);
   expect(isIntact()).toBe(false);
@@ -190,10 +194,7 @@ withSegment('reads leave the thread pool again after a transient failure', async
 });
 
 withSegment('evicted bytes are not read at once', async ({ file, at }) => {
-  await file.datasync();
-  const isOurs = (link: string): boolean => existsSync(link) && readlinkSync(link) === file.path;
-  const descriptor = readdirSync('/proc/self/fd').find((name) => isOurs(`/proc/self/fd/${name}`));
-  loadLibc().call('posix_fadvise', Number(descriptor), 0, 0, POSIX_FADV_DONTNEED);
+  await evict(file);
   expect(file.readIfCached(at, 4096)).toBeNull();
 });
 
