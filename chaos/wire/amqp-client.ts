@@ -90,7 +90,7 @@ export class AmqpClient extends WireClient {
   #beat(): void {
     this.#clock.setTimer(millis(HEARTBEAT_SECONDS * 500), () => {
       if (this.closed) return;
-      if (++this.#silentTicks > SILENT_TICKS_MAX) return this.destroy();
+      if (this.isReading && ++this.#silentTicks > SILENT_TICKS_MAX) return this.destroy();
       this.#writer.beginFrame(FrameType.Heartbeat, 0);
       this.#writer.endFrame();
       this.#flush();

@@ -10,6 +10,7 @@ export abstract class WireClient {
   closeReason: string | null = null;
   /** The broker has said why it will close the connection, or was asked to. */
   expectsClose = false;
+  protected isReading = true;
   onClose: () => void = () => undefined;
   #connection: Connection | null = null;
   #connecting: { cancel(): void } | null = null;
@@ -33,6 +34,12 @@ export abstract class WireClient {
 
   write(...buffers: readonly Uint8Array[]): void {
     this.#connection?.write(buffers);
+  }
+
+  setReading(isReading: boolean): void {
+    this.isReading = isReading;
+    if (isReading) this.#connection?.resume();
+    else this.#connection?.pause();
   }
 
   /** Sends what was written, then closes. */

@@ -55,6 +55,13 @@ export class AmqpUser {
     await Promise.all(link.channels.map(({ ended }) => ended));
   }
 
+  /** Stops reading the open connection, until the result is called. */
+  async stopReading(): Promise<() => void> {
+    const link = await this.#link;
+    link?.client.setReading(false);
+    return () => link?.client.setReading(true);
+  }
+
   /** Sends a request once, and reports its outcome to the operation. */
   async attempt<Name extends MethodName>(
     operation: Operation | null,

@@ -5,6 +5,7 @@ import { hashed, refusedDeadLetters } from './exchanges.ts';
 import { deletedDelays, fanOut } from './fan-outs.ts';
 import { lengthLimit, policies, priorities, retryLoop, zeroTtl } from './limits.ts';
 import { bindings, deadLetterTargets, delayed } from './routing.ts';
+import { stalls } from './stalls.ts';
 import { streams } from './streams.ts';
 import { longJobs, poison, requeue, shared, work } from './work-queues.ts';
 
@@ -34,4 +35,5 @@ export const AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'amqp-zero-ttl': zeroTtl,
   'amqp-priorities': priorities,
   'amqp-streams': streams,
+  'amqp-stalls': stalls,
 };

@@ -1,0 +1,47 @@
+/** Consumers that stop reading their sockets until a node's response memory is full, beside a queue that must go on. */
+import type { TrackedQueue } from '../ledger/index.ts';
+import type { Scenario, ScenarioContext } from '../scenario.ts';
+import { AmqpUser, amqpScenario } from './amqp-user.ts';
+import { burst, send, startConsumer, startPublisher, toQueue } from './programs.ts';
+
+/** One of them is more than twice the response memory. */
+const LARGE_BYTES = 2_600_000;
+const LARGE_CONFIGS = [
+  { key: 'segment.bytes', value: String(4 << 20) },
+  { key: 'max.message.bytes', value: String(3 << 20) },
+];
+
+/** Reads nothing until a new consumer has had a message from `quiet`. */
+async function stall(amqp: AmqpUser, large: TrackedQueue, quiet: TrackedQueue): Promise<void> {
+  const { context, user } = amqp;
+  const stalled = await amqp.channel();
+  const resume = await amqp.stopReading();
+  void stalled.consume(large, user.pick(1, 0), (received) => stalled.settle(received, 'ack'));
+  await user.pause(500);
+  const other = new AmqpUser(context, 'neighbour');
+  const message = await send(other, await other.channel(), toQueue(quiet));
+  startConsumer(context, 'newcomer', quiet);
+  if (message.outcome === 'confirmed')
+    await context.expect(`${message.id} is delivered beside a stalled consumer`, () => quiet.deliveries.has(message));
+  if (user.oneIn(2)) await amqp.disconnect('reset');
+  else resume();
+  startConsumer(context, 'successor', large);
+}
+
+async function start(context: ScenarioContext): Promise<void> {
+  const admin = new AmqpUser(context, 'setup');
+  const [large, steady] = [await admin.queue('large'), await admin.queue('steady')];
+  await context.stage.admin.alterConfigs({ kind: 'topic', name: large.name }, LARGE_CONFIGS);
+  const quiet = await admin.queue('quiet');
+  const count = admin.user.pick(1, 1, 20);
+  await burst(admin, await admin.channel(), count, () => ({ ...toQueue(large), bytes: LARGE_BYTES / count }));
+  startPublisher(context, 'publisher', () => toQueue(steady));
+  startConsumer(context, 'worker', steady);
+  context.task('stalled', (user) => stall(new AmqpUser(context, user), large, quiet));
+}
+
+const plain = amqpScenario(start);
+export const stalls: Scenario = {
+  ...plain,
+  settings: [...(plain.settings ?? []), `queued.responses.max.bytes=${1 << 20}`],
+};
