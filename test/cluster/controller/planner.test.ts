@@ -1,6 +1,5 @@
 /** Examples of the planner's choices: balance, drains, replication factors, workers, space, limits and obstacles. */
 import { expect, it } from 'vitest';
-import { isUneven, isWorthwhile } from '../../../src/cluster/controller/autopilot/unevenness.ts';
 import { planInSlices, planMoves } from '../../../src/cluster/controller/placement/index.ts';
 import { ALL_GOALS, bytesOn, MIB, nameOf, node, settled, topic } from './planning.ts';
 
@@ -148,7 +147,7 @@ it('copies a replica unasked only if that evens out the machines, and not just o
 it('calls the counts on unequal disks even from an equal share to that of the disk', () => {
   const nodes = [node(1, disk(0, 1000)), node(2, disk(0, 4000))];
   const onFirst = (count) => [...topic('a', Array(count).fill(0), [1]), ...topic('b', Array(20 - count).fill(0), [2])];
-  const verdicts = [0, 4, 7, 10, 14].map((count) => isUneven({ nodes, partitions: onFirst(count) }, MIB));
+  const verdicts = [0, 4, 7, 10, 14].map((count) => plan(nodes, onFirst(count)).isUneven);
   expect(verdicts).toEqual([true, false, false, false, true]);
 });
 
@@ -156,11 +155,37 @@ it('starts balancing beside a disk that can take nothing only for a noticeable g
   const nodes = [node(1, disk(0)), node(2, disk(0)), node(3, disk(800, 1000))];
   const starts = (sizes) => {
     const partitions = [...topic('a', [60 * MIB, ...sizes], [1]), ...topic('b', [50 * MIB, 0, 0], [2])];
-    const { steps } = plan(nodes, partitions, { automatic: true });
-    return [steps.length > 0, isWorthwhile({ nodes, partitions }, steps, MIB)];
+    return [[], null].map((balancing) => plan(nodes, partitions, { automatic: true, balancing }).steps.length > 0);
   };
   expect(starts([MIB / 2, MIB / 2])).toEqual([true, false]);
   expect(starts([5 * MIB, 5 * MIB])).toEqual([true, true]);
+});
+
+it('judges the gain by all moves, and starts only those within the limits', () => {
+  const result = plan(plain(2), topic('t', Array(100).fill(MIB), [1]), { balancing: null, stepsMax: 1 });
+  expect(result).toMatchObject({ steps: [{ target: [2] }], hasMore: true, balancing: [1, 2] });
+});
+
+it('plans once for a cluster that stays uneven, and keeps the repairs and obstacles', () => {
+  const nodes = [node(1, disk(0)), node(2, disk(0)), node(3, { ...disk(0), lowOnSpace: true })];
+  const partitions = [
+    ...topic('a', [60 * MIB, MIB / 2, MIB / 2], [1]),
+    ...topic('b', [50 * MIB, 0, 0], [2]),
+    ...topic('short', [0], [3], { wanted: 2 }),
+    ...topic('c', [0, 0], [3]),
+  ];
+  let passes = 0;
+  const snapshot = {
+    nodes,
+    get partitions() {
+      passes += 1;
+      return partitions;
+    },
+  };
+  const result = planMoves(snapshot, { goals: ALL_GOALS, automatic: true, balancing: null, stepsMax: 1 });
+  expect(result).toMatchObject({ steps: [{ topic: 'short' }], hasMore: false });
+  expect(obstacles(result)).toEqual([1, 2, 3].map((id) => `${id} balance no-move`));
+  expect(passes).toBe(1);
 });
 
 it('balances unasked only onto disks that are known to have room', () => {

@@ -20,7 +20,7 @@ import {
 import type { AutopilotMode, MetadataImage, Partition } from '../../metadata/index.ts';
 import type { Impairments } from '../membership/impairments.ts';
 import { planInSlices } from '../placement/index.ts';
-import type { Goal, Plan, PlanOptions, Snapshot, Step } from '../placement/index.ts';
+import type { Goal, Step } from '../placement/index.ts';
 import type { PolicyContext } from '../policy.ts';
 import { DiskReports } from './disk-reports.ts';
 import { MoveWatch } from './move-watch.ts';
@@ -29,7 +29,6 @@ import { reportOf } from './report.ts';
 import type { AutopilotReport, Round } from './report.ts';
 import { candidatesOf, nodesIn, snapshotOf, whyNotBalancing, whyPaused } from './situation.ts';
 import type { NodeFacts, NodeState, Situation } from './situation.ts';
-import { byteObstacles, isUneven, isWorthwhile } from './unevenness.ts';
 import { nextVoterChange } from './voter-choice.ts';
 
 export interface AutopilotSettings {
@@ -161,28 +160,16 @@ export class Autopilot {
     const { negligibleBytes } = this.#settings;
     const budget = WorkBudget.of(this.#ports.clock);
     const snapshot = await budget.run(snapshotOf(situation));
-    const isDue = this.#balancing !== null || isUneven(snapshot, negligibleBytes);
-    const balanceWait = isDue ? whyNotBalancing(situation) : null;
+    const wait = whyNotBalancing(situation);
     const goals: Goal[] = ['copies', 'drains', 'racks'];
     if (mode !== 'repair') goals.push('disks');
-    if (mode !== 'repair' && isDue && balanceWait === null) goals.push('balance');
-    const options = { goals, automatic: true, negligibleBytes, balancing: this.#balancing ?? [], ...limits };
-    const plan = await this.#planMoves(snapshot, options);
+    if (mode !== 'repair' && wait === null) goals.push('balance');
+    const options = { goals, automatic: true, negligibleBytes, balancing: this.#balancing, ...limits };
+    const plan = await budget.run(planInSlices(snapshot, options));
+    const balanceWait = options.balancing !== null || plan.isUneven ? wait : null;
     const dead = nodesIn(situation, 'dead');
     const voters = nextVoterChange(situation.image, candidatesOf(situation), dead, this.#policy.self);
     return { situation, mode, paused: whyPaused(situation), balanceWait, voters, plan };
-  }
-
-  /** Whether balancing starts is judged by all of its moves, and not by those that fit into one round. */
-  async #planMoves(snapshot: Snapshot, options: PlanOptions): Promise<Plan> {
-    const { negligibleBytes } = this.#settings;
-    const planWith = (changes: Partial<PlanOptions>): Plan | Promise<Plan> =>
-      WorkBudget.of(this.#ports.clock).run(planInSlices(snapshot, { ...options, ...changes }));
-    if (this.#balancing !== null || !options.goals.includes('balance')) return planWith({});
-    const { steps } = await planWith({ stepsMax: Infinity, copiesPerMachineMax: Infinity });
-    if (isWorthwhile(snapshot, steps, negligibleBytes)) return planWith({});
-    const plan = await planWith({ goals: options.goals.filter((goal) => goal !== 'balance') });
-    return { ...plan, obstacles: [...plan.obstacles, ...byteObstacles(snapshot, negligibleBytes)] };
   }
 
   #situation(reports: DiskReports): Situation {

@@ -6,9 +6,10 @@
  */
 import type { Draft, Planned, Work } from './draft.ts';
 import { bestMachine, lowest } from './loads.ts';
-import type { Machine } from './loads.ts';
+import type { Deviation, Machine } from './loads.ts';
+import type { Obstacle } from './plan.ts';
 
-const BALANCE_START = 0.2;
+export const BALANCE_START = 0.2;
 const BALANCE_STOP = 0.1;
 const RELIEF_START = 0.85;
 const RELIEF_STOP = 0.8;
@@ -45,13 +46,26 @@ export class ByteBalance {
     const sum = (key: 'bytes' | 'weight'): number => machines.reduce((total, machine) => total + machine[key], 0);
     this.#draft = draft;
     this.#bytesPerWeight = sum('bytes') / sum('weight');
-    this.#started = new Set(machines.filter(({ id }) => options.balancing.includes(id)));
+    this.#started = new Set(machines.filter(({ id }) => options.balancing?.includes(id) === true));
   }
 
   /** The machines that are still too far off their share to start balancing, or to stop it. */
   uneven(threshold: 'start' | 'stop'): readonly Machine[] {
     if (threshold === 'stop') return [...this.#started].filter((machine) => this.#excess(machine, BALANCE_STOP) > 0);
     return this.#draft.machines.filter((machine) => this.#excess(machine, BALANCE_START) > 0);
+  }
+
+  deviations(): readonly Deviation[] {
+    return this.#draft.machines.map((machine) => ({
+      share: this.#bytesPerWeight * machine.weight,
+      surplus: this.#surplus(machine),
+      isUneven: this.#excess(machine, BALANCE_START) > 0,
+    }));
+  }
+
+  /** What stays unmet if nothing more moves. */
+  obstacles(): readonly Obstacle[] {
+    return this.uneven('start').map(({ id }) => ({ goal: 'balance', reason: 'no-move', machine: id }));
   }
 
   /** How much moving `bytes` lowers the sum of the costs. */

@@ -18,7 +18,7 @@ export interface Planned {
 const NEGLIGIBLE_BYTES = 1 << 20;
 
 export class Draft {
-  readonly options: Required<PlanOptions>;
+  options: Required<PlanOptions>;
   /** Those that may receive moves. */
   readonly machines: readonly Machine[];
   readonly partitions: Planned[] = [];
@@ -64,6 +64,13 @@ export class Draft {
       machine.incomingBytes += Math.max(0, Math.min(info.bytes, info.bytes * adding.length - copiedBytes));
       if (!isParked) machine.incomingCopies += 1;
     }
+  }
+
+  /** False if there were none. */
+  liftLimits(): boolean {
+    const { stepsMax, copiesPerMachineMax } = this.options;
+    this.options = { ...this.options, stepsMax: Infinity, copiesPerMachineMax: Infinity };
+    return Math.min(stepsMax, copiesPerMachineMax) < Infinity;
   }
 
   pursues(goal: Goal): boolean {

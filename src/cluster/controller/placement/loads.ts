@@ -4,6 +4,14 @@ import type { PlanDisk, PlanNode } from './plan.ts';
 
 export type Measure = 'replicas' | 'leads';
 
+/** How far a machine or worker is from its share of the bytes or replicas. */
+export interface Deviation {
+  readonly share: number;
+  /** Positive above the share. */
+  readonly surplus: number;
+  readonly isUneven: boolean;
+}
+
 /** Above this share of its disk, a machine receives only what no other can take. */
 export const RECEIVER_FILL_MAX = 0.75;
 

@@ -76,8 +76,8 @@ export interface PlanOptions {
   readonly copiesPerMachineMax?: number;
   /** Differences up to this size are not worth a copy. By default 1 MiB. */
   readonly negligibleBytes?: number;
-  /** The previous plan's `balancing`. */
-  readonly balancing?: readonly number[];
+  /** The previous plan's `balancing`. Null: balancing has not started, and starts only for a noticeable gain. */
+  readonly balancing?: readonly number[] | null;
 }
 
 /** One reassignment. The steps of a plan are safe in any order, and so is any subset of them. */
@@ -117,4 +117,6 @@ export interface Plan {
   readonly awaited: readonly number[];
   /** Machines that a limit left on their way from 20% to 10% off their share. */
   readonly balancing: readonly number[];
+  /** Before the steps, a machine or worker is more than 20% off its share of the bytes or replicas. */
+  readonly isUneven: boolean;
 }

@@ -1,0 +1,49 @@
+/**
+ * When balancing is worth starting: a machine is more than 20% off its share, and the moves would bring it noticeably closer.
+ *
+ * Balancing also evens out single replicas, preferred leaders and kilobytes. Every restart, new topic and write disturbs those, so
+ * without this rule a cluster that cannot be evened out would never come to rest.
+ */
+import { BALANCE_START, ByteBalance } from './byte-balance.ts';
+import type { Draft } from './draft.ts';
+import type { Deviation, Load } from './loads.ts';
+
+const GAIN_SHARE_MIN = 0.05;
+
+/** Of each machine's bytes and replicas, and of each worker's replicas. Their order does not change with the draft's steps. */
+export function deviationsOf(draft: Draft): readonly Deviation[] {
+  const { machines } = draft;
+  const byCapacity = countDeviations(machines, ({ weight }) => weight).map(sideOf);
+  // Even bytes on unequal disks mean uneven counts, so anything between an equal share and the disk's share is fine.
+  const replicas = countDeviations(machines).map((each, at) => ({
+    ...each,
+    isUneven: each.isUneven && sideOf(each) === byCapacity[at],
+  }));
+  const ofWorkers = machines.flatMap(({ workers }) => countDeviations(workers.filter(({ isOpen }) => isOpen)));
+  return [...new ByteBalance(draft).deviations(), ...replicas, ...ofWorkers];
+}
+
+/** Whether something that was uneven has come closer to its share, by at least 5% of that. */
+export function isNoticeableGain(before: readonly Deviation[], after: readonly Deviation[]): boolean {
+  return before.some(
+    ({ isUneven, surplus, share }, at) =>
+      isUneven && Math.abs(surplus) - Math.abs(after[at]?.surplus ?? 0) >= GAIN_SHARE_MIN * share,
+  );
+}
+
+function countDeviations<Holder extends Load>(
+  holders: readonly Holder[],
+  weightOf: (holder: Holder) => number = () => 1,
+): readonly Deviation[] {
+  const total = holders.reduce((sum, each) => sum + each.count('replicas'), 0);
+  const perWeight = total / holders.reduce((sum, each) => sum + weightOf(each), 0);
+  return holders.map((holder) => {
+    const share = perWeight * weightOf(holder);
+    const surplus = holder.count('replicas') - share;
+    return { share, surplus, isUneven: Math.abs(surplus) > Math.max(BALANCE_START * share, 1) };
+  });
+}
+
+function sideOf({ isUneven, surplus }: Deviation): number {
+  return isUneven ? Math.sign(surplus) : 0;
+}
