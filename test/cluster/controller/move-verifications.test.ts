@@ -60,6 +60,27 @@ it('verifies a repair at once beside moves for balance', async () => {
   expect(isVerified(0, 'copies', [1, 2])).toBe(true);
 });
 
+it('verifies four repairs at a time, and their queue holds up no move for balance on other nodes', async () => {
+  const { steps, isVerified, run } = scene({ stepMs: () => 100 });
+  const started = () => new Set(steps.map(({ group }) => group)).size;
+  for (let index = 0; index < 100; index += 1) isVerified(index, 'copies', [1, 2]);
+  await run(1);
+  expect(started()).toBe(4);
+  for (let index = 100; index < 200; index += 1) isVerified(index, 'copies', [1, 2]);
+  for (const index of [200, 201]) isVerified(index, 'balance', [3, 4]);
+  await run(3500);
+  expect(steps.some(({ group }) => group === 't:201')).toBe(true);
+  expect(started()).toBeLessThan(200);
+});
+
+it('starts a queued move for balance at once when it restores redundancy', async () => {
+  const { isVerified, run } = scene();
+  for (const index of [0, 1]) isVerified(index, 'balance', [1, 2]);
+  isVerified(1, 'balance', [1, 2], [2]);
+  await run(2 * STEP_MS);
+  expect(isVerified(1, 'balance', [1, 2], [2])).toBe(true);
+});
+
 it('stops pacing a move for balance once it restores redundancy', async () => {
   const { isVerified, run } = scene();
   isVerified(0, 'balance', [1, 2]);

@@ -85,6 +85,8 @@ export class MoveVerifications implements MoveGate {
   readonly #isRepairWaiting: () => boolean;
   readonly #jobs = new Map<string, Job>();
   readonly #queue = new Set<Job>();
+  /** Autopilot's limit of copies for each machine keeps this one short. */
+  readonly #pacedQueue = new Set<Job>();
   readonly #running = new Set<Job>();
   /** Counts by group, for as long as there are jobs. */
   readonly #requests = new Map<string, number>();
@@ -138,7 +140,7 @@ export class MoveVerifications implements MoveGate {
     for (const job of this.#jobs.values()) {
       if (job.expiresAt > now) continue;
       this.#jobs.delete(job.key);
-      this.#queue.delete(job);
+      this.#queueOf(job).delete(job);
       this.#running.delete(job);
     }
     if (this.#jobs.size === 0) this.#requests.clear();
@@ -181,35 +183,58 @@ export class MoveVerifications implements MoveGate {
       this.#jobs.set(key, job);
     }
     job.unfenced = unfenced;
-    job.isPaced = isOnlyBalancing(image, partition) && !this.#isRepairWaiting();
+    const isPaced = isOnlyBalancing(image, partition) && !this.#isRepairWaiting();
+    const changesQueue = isPaced !== job.isPaced && this.#queueOf(job).delete(job);
+    job.isPaced = isPaced;
     if (job.state !== 'verified') job.expiresAt = now + this.#lifetimeMs;
-    if (job.state === 'blocked' && now >= job.retryAt) {
+    if (changesQueue || (job.state === 'blocked' && now >= job.retryAt)) {
       job.state = 'queued';
-      this.#queue.add(job);
-      this.#startQueued([job]);
+      this.#queueOf(job).add(job);
+      if (isPaced) this.#startPaced([job]);
+      else this.#startUnpaced();
     }
     return job;
   }
 
-  #startQueued(jobs: Iterable<Job> = this.#queue): void {
-    for (const job of jobs) {
-      if (!this.#mayStart(job)) continue;
-      this.#queue.delete(job);
-      this.#running.add(job);
-      job.state = 'running';
-      void this.#attempt(job).then(() => {
-        this.#running.delete(job);
-        this.#startQueued();
-      });
+  #queueOf({ isPaced }: Job): Set<Job> {
+    return isPaced ? this.#pacedQueue : this.#queue;
+  }
+
+  #startQueued(): void {
+    this.#startUnpaced();
+    this.#startPaced(this.#pacedQueue);
+  }
+
+  /** Paced jobs take no place from these. */
+  #startUnpaced(): void {
+    let running = 0;
+    for (const { isPaced } of this.#running) if (!isPaced) running += 1;
+    for (const job of this.#queue) {
+      if (running >= RUNNING_MAX) return;
+      this.#start(job);
+      running += 1;
     }
   }
 
-  /** A node reads for one paced job at a time. Those jobs take no place from the others. */
-  #mayStart({ isPaced, staying, unfenced }: Job): boolean {
-    const running = [...this.#running];
-    if (!isPaced) return running.filter((other) => !other.isPaced).length < RUNNING_MAX;
-    const nodes = [...staying, ...unfenced];
-    return !running.some(({ verification }) => verification.replicas.some(({ node }) => nodes.includes(node)));
+  /** A paced job starts only on nodes that read for no other job. */
+  #startPaced(jobs: Iterable<Job>): void {
+    const reading = new Set([...this.#running].flatMap(readingNodes));
+    const isReading = (node: NodeId): boolean => reading.has(node);
+    for (const job of jobs) {
+      if (job.staying.some(isReading) || job.unfenced.some(isReading)) continue;
+      this.#start(job);
+      for (const node of readingNodes(job)) reading.add(node);
+    }
+  }
+
+  #start(job: Job): void {
+    this.#queueOf(job).delete(job);
+    this.#running.add(job);
+    job.state = 'running';
+    void this.#attempt(job).then(() => {
+      this.#running.delete(job);
+      this.#startQueued();
+    });
   }
 
   /** The rounds that follow read what is left, and what was appended meanwhile. */
@@ -336,6 +361,10 @@ export class MoveVerifications implements MoveGate {
     const reason = `the queue index on node ${furthest.node} may have the last copy of schedule ${furthest.names[0]}`;
     return `an operator: ${reason}. Cancel the move, so that it can lead, or give the schedule up with ${recover}`;
   }
+}
+
+function readingNodes({ verification }: Job): readonly NodeId[] {
+  return verification.replicas.map(({ node }) => node);
 }
 
 function stayingReplicas({ verification, staying }: Job): readonly VerifiedReplica[] {
