@@ -1,9 +1,10 @@
 /** Which copies a leader throttles. */
 import { expect, it } from 'vitest';
-import { emptyImage } from '../../src/cluster/metadata/index.ts';
+import { emptyImage, REASSIGNMENT_RATE } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
 import { replicationLimits } from '../../src/partition/hosting/replication-limits.ts';
 import { SendThrottle } from '../../src/replication/replica/send-throttle.ts';
+import { WriteCredit } from '../../src/replication/replica/write-credit.ts';
 import { ManualClock } from '../cluster/controller/manual-clock.ts';
 
 function limitsOf(replication, leader, goal, configs, isr = [1, 2, 3]) {
@@ -59,26 +60,60 @@ it('gives a copy for balance the full rate once its partition has lost a replica
   expect([yields([1, 2, 3]), yields([1, 2])]).toEqual([true, false]);
 });
 
+/** Copies that take turns for 10 s. `writes` gives the bytes appended in each 20 ms. Returns how much each has gained on its log. */
+function gains(configs, ...copies) {
+  const clock = new ManualClock();
+  const limits = limitsOf('isr', 1, 'balance', configs);
+  const throttle = new SendThrottle(
+    clock,
+    () => limits,
+    () => undefined,
+  );
+  const streams = copies.map((copy) => ({ writes: () => 0, batch: 1, ticks: 500, ...copy, written: 0, sent: 0 }));
+  for (const stream of streams) stream.credit = new WriteCredit(() => stream.written);
+  const queue = new Set(streams);
+  for (let tick = 0; tick < 500; tick += 1) {
+    clock.stall(20);
+    for (const stream of streams) stream.written += stream.writes(tick);
+    for (const stream of queue) {
+      const next = tick < stream.ticks ? throttle.reserve(limits, 1 << 20, stream.credit) : null;
+      if (next === null) continue;
+      const bytes = Math.max(stream.batch, next.bytesMax);
+      next.settle(bytes);
+      stream.sent += bytes;
+      queue.delete(stream);
+      if (tick + 1 < stream.ticks) queue.add(stream);
+    }
+  }
+  return streams.map(({ sent, written }) => sent - written);
+}
+
 it.each([[[]], [[['autopilot.throttled.rate', String(1 << 20)]]]])(
   'gains on bursts of writes with the configs %j',
   (configs) => {
-    const clock = new ManualClock();
-    const limits = limitsOf('isr', 1, 'balance', configs);
-    const throttle = new SendThrottle(
-      clock,
-      () => limits,
-      () => undefined,
-    );
-    let lag = 5 << 20;
-    for (let tick = 0; tick < 500 && lag > 0; tick += 1) {
-      clock.stall(20);
-      let written = tick % 50 === 0 ? 16 << 20 : 0;
-      lag += written;
-      for (let next; (next = throttle.reserve(limits, 1 << 20, written)) !== null; written = 0) lag -= next.bytesMax;
-    }
-    expect(lag).toBeLessThanOrEqual(0);
+    const [gain] = gains(configs, { writes: (tick) => (tick % 50 === 0 ? 16 << 20 : 0) });
+    expect(gain).toBeGreaterThanOrEqual(5 << 20);
   },
 );
+
+it('splits the rate evenly between the copies of a busy and a quiet partition', () => {
+  const perSecond = gains(SET_RATE, { writes: () => 100 }, {}).map((gain) => 100 * Math.round(gain / 1000));
+  expect(perSecond).toEqual([500, 500]);
+});
+
+it('gives no copy the credit of one that was cancelled', () => {
+  const [, gain] = gains(SET_RATE, { writes: () => 100_000, ticks: 1 }, {});
+  expect(gain).toBeLessThanOrEqual(10_000);
+});
+
+it('lets no large batches through for small writes', () => {
+  const [gain] = gains(SET_RATE, { writes: () => 2, batch: 500 });
+  expect(gain).toBeLessThanOrEqual(10_000);
+});
+
+it("gives no credit against an operator's throttle", () => {
+  expect(gains([[REASSIGNMENT_RATE, '1000']], { writes: () => 100 })).toEqual([10_000 - 50_000]);
+});
 
 it('saves no budget while a sender has nothing to copy, and others have its share', () => {
   const clock = new ManualClock();

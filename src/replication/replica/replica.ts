@@ -61,6 +61,7 @@ import type { SnapshotSender } from './snapshot-transfer.ts';
 import type { TurnQueue } from './turn-queue.ts';
 import { ElectionLog } from './election-log.ts';
 import type { Reservation, SendThrottle } from './send-throttle.ts';
+import { WriteCredit } from './write-credit.ts';
 import { fromInsideGap, holeMarkRun } from './stand-in-batches.ts';
 
 type SendBatches = Extract<Effect, { kind: 'send-batches' }>;
@@ -130,8 +131,8 @@ export class Replica {
   /** Set while the core handles an append that only announces the high watermark. */
   #isAnnouncement = false;
   #closed = false;
-  /** By peer, the log's size when a send to it last met a throttle. */
-  #throttledAt: Map<NodeId, number> | null = null;
+  /** By peer, the streams that are throttled. */
+  #throttled: Map<NodeId, { readonly term: Term; readonly credit: WriteCredit }> | null = null;
   #hasQuarantined = false;
 
   constructor(options: ReplicaOptions) {
@@ -282,13 +283,17 @@ export class Replica {
   #reserve({ peer, header, bytesMax }: SendBatches): Reservation | null | undefined {
     const { throttle } = this.#options;
     const limits = throttle?.limitsOf(this.group, peer);
-    if (limits === undefined || this.hasVoter(peer)) return undefined;
-    const size = this.log.sizeBytes;
-    // A new copy gets no credit for what was written since an earlier one.
-    if (header.prevOffset <= this.log.logStart) this.#throttledAt?.delete(peer);
-    const written = Math.max(0, size - (this.#throttledAt?.get(peer) ?? size));
-    (this.#throttledAt ??= new Map()).set(peer, size);
-    return throttle?.reserve(limits, bytesMax, written);
+    if (limits === undefined || this.hasVoter(peer)) {
+      this.#throttled?.delete(peer);
+      return undefined;
+    }
+    let stream = this.#throttled?.get(peer);
+    // A new copy or leadership gets no credit for what was written since an earlier one.
+    if (stream?.term !== header.term || header.prevOffset <= this.log.logStart) {
+      stream = { term: header.term, credit: new WriteCredit(() => this.log.sizeBytes) };
+      (this.#throttled ??= new Map()).set(peer, stream);
+    }
+    return throttle?.reserve(limits, bytesMax, stream.credit);
   }
 
   /** Only committed batches wait for the catch-up window, so it never delays a follower that is up to date. */
