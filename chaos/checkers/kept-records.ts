@@ -12,12 +12,13 @@ import { violated } from '../workload/history.ts';
 import type { SentRecord } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
 
-/** Everything that a client gets of a partition, from its start until nothing more comes: values by offset. */
+/** Everything that a client gets of a partition, from its start until nothing more comes or it has reached `end`: values by offset. */
 export async function readPartition(
   client: KafkaClient,
   topic: string,
   partition: number,
   isolation: 'committed' | 'uncommitted' = 'uncommitted',
+  end = Infinity,
 ): Promise<Map<number, string>> {
   const assignments = [{ topic, partition, from: 'earliest' as const }];
   const consumer = new Consumer(client, { assignments, maxWaitMs: 100, isolation });
@@ -25,6 +26,7 @@ export async function readPartition(
   for (let quiet = 0; quiet < 2;) {
     const batches = await consumer.poll();
     for (const { records } of batches) for (const record of records) found.set(record.offset, recordId(record));
+    if (batches.some(({ records }) => records.some(({ offset }) => offset >= end))) break;
     if (consumer.caughtUp && batches.length === 0) quiet += 1;
   }
   return found;

@@ -92,8 +92,14 @@ async function checkKept(stage: GrowthStage, lost: readonly number[]): Promise<v
     .owedPartitions()
     .filter(({ topic }) => PLAIN.test(topic.name))
     .map(async ({ name, topic, partition: { index } }) => {
-      const [label, values] = [history.label(topic.name, topic.id), await readPartition(client, topic.name, index)];
+      const label = history.label(topic.name, topic.id);
       const own = owed.filter((record) => record.topic === label && record.partition === index);
+      // The writers go on, and may never pause.
+      const end = own.reduce(
+        (max, { outcome }) => Math.max(max, outcome.kind === 'acked' ? (outcome.offset ?? 0) + 1 : 0),
+        0,
+      );
+      const values = await readPartition(client, topic.name, index, 'uncommitted', end);
       checked('N1', own.length);
       const missing = own.find(
         ({ id, outcome }) => outcome.kind === 'acked' && values.get(outcome.offset ?? -1) !== id,

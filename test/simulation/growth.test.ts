@@ -1,4 +1,4 @@
-/** Four seeds of the `growth` chaos profile, and the sizes that `flotilla/testing` starts. */
+/** A few seeds of the `growth` chaos profile, and the sizes that `flotilla/testing` starts. */
 import { expect, it } from 'vitest';
 import { growthCampaign, invalidGrowthShape } from '../../chaos/growth/index.ts';
 import { startCluster } from '../../chaos/start-cluster.ts';
@@ -35,6 +35,13 @@ it('keeps what an operator has moved, and accepts the loss of a quorum partition
   expect(failure?.details).toBeUndefined();
   expect(Object.keys(faults)).toEqual(changes);
   expect(markers).toContain('loss-accepted');
+});
+
+it('reads the records back after a death while the writers never pause', async () => {
+  const workload = { phases: { kind: 'always-busy' }, everyMs: 15, queues: null, transactions: 0 } as const;
+  const shape = { ...USUAL, mode: 'repair', nodes: 3, founders: 3, changes: [], workload } as const;
+  const { failure } = await growthCampaign({ seed: '1', shape });
+  expect(failure?.text).toBeUndefined();
 });
 
 it('refuses a shape that it cannot run', () => {
