@@ -73,8 +73,10 @@ export class DamagedDirectory {
     }
   }
 
+  /** A node deletes a segment's list first. So a list without its segment shows a loss, which must not pass for the log start. */
   async #bases(log: string): Promise<readonly Offset[]> {
-    return (await this.names(log)).flatMap((name) => segmentBaseOf(name) ?? []);
+    const names = (await this.names(log)).map((name) => name.replace(/\.(checksums|batches)$/, '.log'));
+    return [...new Set(names)].flatMap((name) => segmentBaseOf(name) ?? []);
   }
 }
 

@@ -12,10 +12,10 @@ import type { BatchHeader } from '../segment/batch-header.ts';
 import { ENTRY_BYTES, FIELD_BYTES } from '../segment/checksum-entries.ts';
 import type { ReadPorts } from '../segment/checksum-entries.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
 import { RELATIVE_MAX } from '../segment/segment.ts';
 import { readRemains } from './journal-batches.ts';
+import { nextBatch } from './next-batch.ts';
 
 /** Several batches have this CRC, or none. */
 const AMBIGUOUS = -1;
@@ -89,12 +89,16 @@ async function* fileBatches(
   onSkipped: (bytes: number) => void,
 ): AsyncGenerator<Candidate> {
   const ends = await listedEnds(ports, directory, base);
+  const facts = {
+    mayHold: ({ end }: BatchHeader): boolean => end > base && end - 1 - base <= RELATIVE_MAX,
+    isListed: ({ crc, end }: BatchHeader): boolean => ends.get(crc) === end,
+  };
   const file = await FileWindow.open(ports, `${directory}/${segmentFileName(base, 'log')}`);
   try {
     for (let position = 0, from: number | null = base; position < file.size;) {
       const header = await file.batchAt(position, file.size);
-      if (typeof header === 'string' || header.end <= base || header.end - 1 - base > RELATIVE_MAX) {
-        const next = await nextBatch(file, position + 1);
+      if (typeof header === 'string' || !facts.mayHold(header)) {
+        const next = await nextBatch(file, position, facts);
         onSkipped(next - position);
         [position, from] = [next, null];
         continue;
@@ -108,15 +112,4 @@ async function* fileBatches(
   } finally {
     await file.close();
   }
-}
-
-/** A batch that a payload contains is followed by neither a header nor the end of the file. */
-async function nextBatch(file: FileWindow, from: number): Promise<number> {
-  for await (const position of headerLookalikes(file, from, file.size)) {
-    const header = await file.batchAt(position, file.size);
-    if (typeof header === 'string') continue;
-    const next = position + header.bytes;
-    if (next === file.size || ((await headerAt(file, next))?.base ?? -1) >= header.end) return position;
-  }
-  return file.size;
 }

@@ -38,6 +38,19 @@ function flipAt(cluster, node: number, log: string, text: string) {
   disk.flipBit(path, 8 * Buffer.from(disk.cachedBytes(path)).indexOf(text));
 }
 
+function dropFirstBatches(cluster, node: number) {
+  const { disk } = cluster.machine(node);
+  for (const path of disk.paths().filter((each) => /(orders|ledger).*log$/.test(each))) {
+    const bytes = Buffer.from(disk.cachedBytes(path));
+    const { header, position } = scanSegmentBytes(bytes).batches.at(-3);
+    const trimmed = path.replace(/\d\.log$/, `${header.base}.log`);
+    copyAtRest(disk, path, trimmed);
+    overwriteAtRest(disk, trimmed, 0, bytes.subarray(position));
+    disk.truncateAtRest(trimmed, bytes.length - position);
+    removeAtRest(disk, path);
+  }
+}
+
 async function salvage(cluster, node: number, request = {}) {
   const machine = cluster.machine(node);
   machine.damageStore('/data/meta');
@@ -121,23 +134,38 @@ it('a topic whose creation is lost comes back, and replicas fill the holes of ea
   await expectAllBack(cluster);
 });
 
+it.each(['known', 'recreated'])('a %s topic waits for the longest salvaged log', async (kind) => {
+  const cluster = await written(3);
+  await stopWithoutJournals(cluster);
+  if (kind === 'recreated') flipAt(cluster, 1, '@metadata', 'orders');
+  for (const node of cluster.numbers()) {
+    if (node !== 3) for (const topic of Object.keys(TOPICS)) flipAt(cluster, node, topic, VALUES.at(-1));
+    await salvage(cluster, node, { newQuorum: node === 1 });
+  }
+  cluster.start(1);
+  await cluster.run(40_000);
+  expect(cluster.record('orders', 0).leader).toBeNull();
+  cluster.kill(1);
+  await expectAllBack(cluster);
+});
+
 it('logs may start above offset 0, without their voters entries', async () => {
   const cluster = await written(3);
   await stopWithoutJournals(cluster);
   for (const node of cluster.numbers()) {
-    const { disk } = cluster.machine(node);
-    for (const path of disk.paths().filter((each) => /(orders|ledger).*log$/.test(each))) {
-      const bytes = Buffer.from(disk.cachedBytes(path));
-      const { header, position } = scanSegmentBytes(bytes).batches.at(-3);
-      const trimmed = path.replace(/\d\.log$/, `${header.base}.log`);
-      copyAtRest(disk, path, trimmed);
-      overwriteAtRest(disk, trimmed, 0, bytes.subarray(position));
-      disk.truncateAtRest(trimmed, bytes.length - position);
-      removeAtRest(disk, path);
-    }
+    dropFirstBatches(cluster, node);
     await salvage(cluster, node, { newQuorum: node === 1 });
   }
   await expectAllBack(cluster, VALUES.slice(3));
+});
+
+it('a node that has lost its first segment does not make the others delete theirs', async () => {
+  const cluster = await written(3);
+  for (const node of cluster.numbers()) await cluster.wait(cluster.node(node).store.checkpoint());
+  await stopWithoutJournals(cluster);
+  dropFirstBatches(cluster, 1);
+  for (const node of cluster.numbers()) await salvage(cluster, node, { newQuorum: node === 1 });
+  await expectAllBack(cluster);
 });
 
 it('segments alone are enough', async () => {

@@ -1,7 +1,7 @@
 /** Reading a log without its group record. */
 import { expect, it } from 'vitest';
 import { removeTreeAtRest } from '../../chaos/sim/index.ts';
-import { isHoleMark } from '../../storage/batch/index.ts';
+import { crc32c, isHoleMark } from '../../storage/batch/index.ts';
 import { DamagedDirectory } from '../../storage/index.ts';
 import { GROUP, makeBatch, StoreRig } from './store-rig.ts';
 
@@ -39,6 +39,35 @@ it.each([
       expect(at === 4 || (mark.base <= position.base && position.end <= mark.end)).toBe(true);
       disk.flipBit(path, 800 * at + bit);
     }
+});
+
+/** The offsets that a salvage keeps after these bytes have changed. */
+async function keptAfter(level: number, append, damagedBytes: number[]) {
+  const rig = new StoreRig('salvage');
+  const store = await rig.open();
+  await rig.run(store.setFeatureLevel(level));
+  await rig.persist(await rig.openLog(store), { append });
+  await rig.run(store.close());
+  removeTreeAtRest(rig.machine.disk, '/data/journal');
+  for (const at of damagedBytes) rig.machine.disk.flipBit(`/data/logs/topic-a-0/${'0'.repeat(20)}.log`, 8 * at);
+  rig.kill();
+  const found = (await rig.run(read(rig))).filter(({ bytes }) => !isHoleMark(bytes));
+  return found.map(({ position: { base }, bytes }) => (append[base]?.bytes.equals(bytes) ? base : `wrong ${base}`));
+}
+
+it.each([4, 5, 6])('at level %i, batches in the payload of a damaged one are not taken for records', async (level) => {
+  const append = [0, 1, 2, 3].map((base) => makeBatch(base, 1, { bytes: base === 1 ? 400 : 100 }));
+  const { bytes } = append[1];
+  Buffer.concat([1, 2, 3].map((base) => makeBatch(base, 1, { fill: 99 }).bytes)).copy(bytes, 80);
+  bytes.writeUInt32BE(crc32c(bytes.subarray(21)), 17);
+  // Offset, length, magic, CRC, last offset and payload. Only a list helps when both the length and the CRC are lost.
+  for (const damaged of [[100], [109], [116], [118], [126], [170], ...(level > 4 ? [[109, 118]] : [])])
+    expect(await keptAfter(level, append, damaged), damaged.join()).toEqual([0, 2, 3]);
+});
+
+it.each([4, 5, 6])('at level %i, a batch between two damaged ones is kept', async (level) => {
+  const append = [0, 1, 2, 3, 4].map((base) => makeBatch(base, 1));
+  expect(await keptAfter(level, append, [170, 316])).toEqual([0, 2, 4]);
 });
 
 it.each([
