@@ -5,8 +5,10 @@
 import { crc32c } from './batch/index.ts';
 import { decompressSnappy } from './compression/snappy.ts';
 import type { Disk } from './disk.ts';
+import { orDiskError } from './history-file.ts';
 import { KeyValueError } from './key-value.ts';
-import type { KeyValueOpener } from './key-value.ts';
+import type { KeyValueOpener, OpenedKeyValue } from './key-value.ts';
+import { scan } from './key-value-scan.ts';
 import { readWhole } from './read-whole.ts';
 import { finish } from './steps.ts';
 
@@ -17,6 +19,7 @@ const TRAILER_BYTES = 5;
 const UNCOMPRESSED = 0;
 const CRC_MASK_DELTA = 0xa282_ead8;
 const INDEX_BYTES_MAX = 64 << 20;
+const READING_MARKER = 'READING-DAMAGED-TABLE';
 
 interface BlockHandle {
   readonly offset: number;
@@ -78,18 +81,43 @@ function isDamaged(table: Buffer): boolean {
   return ![footer.handle(), footer.handle()].every((index) => isIndexIntact(table, index));
 }
 
-/** Large stores are disposable, and their owners rebuild one that is refused as `damaged`. Each is checked at its first opening. */
+/** Checks each store at its first opening. Large ones are disposable, and their owners rebuild one that is refused as `damaged`. */
 export function checkingTables(opener: KeyValueOpener, disk: Disk): KeyValueOpener {
   const checked = new Set<string>();
   return {
     async openKeyValue(path, options) {
-      if (options?.large === true && !checked.has(path)) {
-        await checkTables(disk, path, false);
-        checked.add(path);
-      }
-      return opener.openKeyValue(path, options);
+      const open = (): Promise<OpenedKeyValue> => opener.openKeyValue(path, options);
+      if (checked.has(path)) return open();
+      return checkTables(disk, path, false).then(
+        () => {
+          checked.add(path);
+          return open();
+        },
+        async (damage: unknown) => {
+          const marker = `${path}/${READING_MARKER}`;
+          if (options?.large === true || (await orDiskError(disk.exists(marker))) === true) throw damage;
+          return readMarked(disk, marker, open);
+        },
+      );
     },
   };
+}
+
+/** The damage may be harmless, as in an overwritten value. If reading it aborts the process, the marker stays for the next start. */
+async function readMarked(disk: Disk, marker: string, open: () => Promise<OpenedKeyValue>): Promise<OpenedKeyValue> {
+  // If the directory takes no file, LevelDB reports that.
+  await orDiskError(disk.open(marker, 'create').then((file) => file.close()));
+  try {
+    const store = await open();
+    try {
+      await scan(store, () => true);
+    } finally {
+      await store.close();
+    }
+    return await open();
+  } finally {
+    await orDiskError(disk.removeFile(marker));
+  }
 }
 
 /** For a closed store. Rejects with {@link KeyValueError}, whose cause may be the disk's error. */

@@ -54,7 +54,9 @@ export function realClientPorts(): ClientPorts {
 const KEY_VALUES: LogPorts['keyValues'] = {
   async openKeyValue(...args) {
     const { LevelKeyValueOpener } = await import('../../storage/level-key-value.ts');
-    return await new LevelKeyValueOpener(new NodeDisk(), realPorts().clock).openKeyValue(...args);
+    const { checkingTables } = await import('../../storage/level-tables.ts');
+    const disk = new NodeDisk();
+    return await checkingTables(new LevelKeyValueOpener(disk, realPorts().clock), disk).openKeyValue(...args);
   },
 };
 

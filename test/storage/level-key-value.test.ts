@@ -121,3 +121,23 @@ test('a write waits for an open read, whose snapshot could make a compaction kee
   await store.close();
   await rig.close();
 });
+
+test('a small store with a damaged table is refused once reading it has ended a process', async () => {
+  const rig = await temporaryRig(new LevelKeyValueOpener());
+  const open = (opener = rig.port) => checkingTables(opener, new NodeDisk()).openKeyValue(rig.directory);
+  const store = await open();
+  await store.apply([{ kind: 'put', key: 'key', value: Buffer.from('value') }], { sync: true });
+  await store.close();
+  await (await open()).close();
+  const path = `${rig.directory}/${(await readdir(rig.directory)).find((name) => name.endsWith('.ldb'))}`;
+  const table = await readFile(path);
+  // The checksum of the last block, which LevelDB ignores.
+  table[table.length - 49] ^= 1;
+  await writeFile(path, table);
+  await (await open()).close();
+  await new Promise((aborted, refused) => {
+    open({ openKeyValue: async () => ({ range: () => new Promise(aborted) }) }).then(aborted, refused);
+  });
+  await expect(open()).rejects.toMatchObject({ kind: 'damaged' });
+  await rig.close();
+});
