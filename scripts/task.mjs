@@ -25,6 +25,7 @@ const TASKS = {
   'failover:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/failover.ts', 'kill nodes under RocketMQ gRPC load'],
   'failover:schedule': ['bin', 'test/e2e/operations/schedule-failover.ts', 'kill leaders while schedules run'],
   'failover:stomp': ['bin', 'interop/stomp/failover.ts', 'kill nodes under STOMP load'],
+  'every-file': ['bin', 'test/e2e/operations/every-file/main.ts', 'damage each kind of file, and read all back'],
   'fan-out': ['bin', 'bench/fan-out.ts', 'send one message to many queues and print resident memory'],
   fuzz: ['none', 'fuzz/main.ts', 'fuzz the decoders'],
   'fuzz:queues': ['none', 'fuzz/queues/main.ts', 'send any queue request to a simulated cluster with messages'],

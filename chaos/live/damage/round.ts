@@ -65,7 +65,7 @@ export interface RoundOptions {
 }
 
 /** The nodes live for seconds, so V8's optimizer only costs CPU. Setting the flag any earlier would invalidate the code cache. */
-function writeLauncher({ directory, program }: RoundOptions): string {
+export function writeLauncher({ directory, program }: Pick<RoundOptions, 'directory' | 'program'>): string {
   const path = join(directory, 'node.cjs');
   const later = "setTimeout(() => require('node:v8').setFlagsFromString('--no-opt'), 150);";
   writeFileSync(path, `require(${JSON.stringify(program)});\n${later}\n`);

@@ -1,0 +1,181 @@
+/** Brings three nodes back to health. It runs a command that changes data only after a node or another command has named it. */
+import assert from 'node:assert/strict';
+import { renameSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ManualCluster, RealNodeProcess } from '../../../../chaos/live/manual-cluster.ts';
+import { writeLauncher } from '../../../../chaos/live/damage/round.ts';
+import { flotillaProgram } from '../../../../chaos/live/node-program.ts';
+import { runCommand } from '../../command.ts';
+import type { CommandResult } from '../../command.ts';
+
+export const NODES = [1, 2, 3];
+const PATIENCE_MS = 60_000;
+/** How long nodes get to do by themselves what a command would force. */
+const GRACE_MS = 10_000;
+const SALVAGE = 'flotilla cluster salvage';
+const SETTINGS = {
+  'journal.file.bytes': 65_536,
+  'metadata.snapshot.bytes': 4096,
+  'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 1,
+  'tail.max.bytes': 0,
+  'controlled.shutdown.timeout.ms': 500,
+};
+
+export class Operator {
+  /** What the cluster did not do by itself. */
+  readonly steps = new Set<string>();
+  readonly gaps = new Set<string>();
+  readonly recreated: string[] = [];
+  readonly #cluster: ManualCluster;
+  readonly #program: string;
+  readonly #outputs: { readonly log: string }[] = [];
+  readonly #ready = new Set<RealNodeProcess>();
+  readonly #restarted = new Set<number>();
+
+  constructor(cluster: ManualCluster) {
+    this.#cluster = cluster;
+    this.#program = writeLauncher({ directory: cluster.dataDir, program: flotillaProgram() });
+  }
+
+  /** Of all processes and commands. */
+  get output(): string {
+    return this.#outputs.map(({ log }) => log).join('\n');
+  }
+
+  /** Resolves when all nodes are ready. */
+  async start(): Promise<void> {
+    for (const id of NODES) this.#start(id);
+    await this.#bringUp();
+  }
+
+  /** Resolves when `partition verify` and the status find nothing. */
+  async heal(): Promise<void> {
+    for (const since = performance.now(); ; await sleep(200)) {
+      await this.#bringUp();
+      const problem = await this.#treat(performance.now() - since > GRACE_MS);
+      if (problem === null) return;
+      assert.ok(performance.now() - since < PATIENCE_MS, `not healed: ${problem}`);
+    }
+  }
+
+  async #treat(isOverdue: boolean): Promise<string | null> {
+    const before = await this.#reasons();
+    if (before.some((reason) => /leader|offline/.test(reason))) {
+      if (this.steps.has('cluster salvage --new-quorum') || this.steps.has('cluster recover')) await this.#elect();
+      if (!isOverdue) return before.join('; ');
+    }
+    const { code, stdout, stderr } = await this.#run('partition verify --repair -o json');
+    if (code === 0) return (await this.#reasons()).join('; ') || null;
+    const { damaged = [], unchecked = [] } = JSON.parse(stdout || '{}');
+    const remaining = [...damaged.filter(({ repaired }) => !repaired), ...(isOverdue ? unchecked : [])];
+    for (const topic of new Set<string>(remaining.map((each) => each.topic)))
+      if (await this.#follow('partition recover', topic, '0', '--accept-loss')) this.gaps.add(topic);
+    return `${before.join('; ')} ${JSON.stringify([...remaining, ...unchecked])} ${stderr}`;
+  }
+
+  async #elect(): Promise<void> {
+    await this.#follow('cluster elect --unclean');
+    for (const [, command] of this.#outputs.at(-1).log.matchAll(/`flotilla (partition elect [^`]+)`/g))
+      await this.#follow(command);
+  }
+
+  async #reasons(): Promise<string[]> {
+    const url = `http://${this.#cluster.address(1, 'admin')}/v1/status`;
+    return fetch(url).then(
+      async (response) => (await response.json()).reasons,
+      (error) => [String(error)],
+    );
+  }
+
+  #start(id: number): void {
+    const node = this.#cluster.start(id, {
+      program: this.#program,
+      settings: { ...SETTINGS, voters: this.#cluster.voters(NODES) },
+    });
+    this.#outputs.push({ log: `$ flotilla node ${id}` }, node);
+    // `#bringUp` deals with an exit.
+    node.ready().then(
+      () => this.#ready.add(node),
+      () => undefined,
+    );
+  }
+
+  async #bringUp(): Promise<void> {
+    const node = (id: number): RealNodeProcess => this.#cluster.node(id);
+    for (let since = performance.now(); ; await sleep(50)) {
+      const down = NODES.filter((id) => !node(id).isRunning || !this.#ready.has(node(id)));
+      if (down.length === 0) return;
+      for (const id of down) if (!node(id).isRunning) await this.#onExit(id);
+      const waitedMs = performance.now() - since;
+      const damaged = down.filter((id) => node(id).log.includes(SALVAGE));
+      const exited = damaged.filter((id) => !node(id).isRunning);
+      if (exited.length === down.length || (damaged.length > 1 && waitedMs > GRACE_MS)) {
+        await this.#salvage(damaged);
+        since = performance.now();
+      } else assert.ok(waitedMs < PATIENCE_MS, `nodes ${down.join()} are not ready`);
+    }
+  }
+
+  /** LevelDB can end the process with a signal. A service manager would start it again, and once must be enough. */
+  async #onExit(id: number): Promise<void> {
+    const node = this.#cluster.node(id);
+    const code = await node.exited;
+    if (node.log.includes(SALVAGE)) return;
+    assert.ok(code === null && !this.#restarted.has(id), `node ${id} exited with ${code}: ${node.log.slice(-400)}`);
+    this.#restarted.add(id);
+    this.steps.add('a restart');
+    this.#start(id);
+  }
+
+  /** The procedure of docs/operate/salvage.md. */
+  async #salvage(damaged: readonly number[]): Promise<void> {
+    assert.ok(!this.steps.has('cluster salvage'), `nodes ${damaged.join()} do not start after a salvage`);
+    this.steps.add('cluster salvage');
+    const cluster = this.#cluster;
+    const survivors = NODES.filter((id) => !damaged.includes(id));
+    if (survivors.length < 2) await cluster.stopNodes();
+    if (survivors.length === 1) {
+      this.steps.add('cluster recover');
+      await this.#offline('recover', survivors[0], '--survivors', String(survivors[0]), '--accept-loss');
+    }
+    for (const id of damaged)
+      if (id === 1 && survivors.length === 0) {
+        this.steps.add('cluster salvage --new-quorum');
+        const others = [2, 3].map((other) => cluster.dataDirOf(other));
+        const report = await this.#offline('salvage', id, '-o', 'json', '--new-quorum', '--metadata-from', ...others);
+        this.recreated.push(...JSON.parse(report).metadata.recreatedTopics);
+      } else await this.#offline('salvage', id);
+    for (const directory of damaged.map((id) => cluster.dataDirOf(id))) {
+      rmSync(directory, { recursive: true });
+      renameSync(`${directory}.salvaged`, directory);
+    }
+    for (const id of NODES) if (!cluster.ids.includes(id)) this.#start(id);
+  }
+
+  async #offline(command: string, id: number, ...flags: string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.#run(
+      `cluster ${command} --node ${id} --data-dir`,
+      this.#cluster.dataDirOf(id),
+      ...flags,
+    );
+    assert.equal(code, 0, `cluster ${command} exited with ${code}: ${stderr}`);
+    return stdout;
+  }
+
+  async #follow(command: string, ...more: string[]): Promise<boolean> {
+    const isDone = this.output.includes(`\`flotilla ${command}`) && (await this.#run(command, ...more)).code === 0;
+    if (isDone) this.steps.add(command);
+    return isDone;
+  }
+
+  async #run(words: string, ...more: string[]): Promise<CommandResult> {
+    const args = [...words.split(' '), ...more];
+    const environment = { FLOTILLA_BOOTSTRAP: NODES.map((id) => this.#cluster.address(id)).join() };
+    const result = await runCommand(args, { environment, milliseconds: PATIENCE_MS });
+    this.#outputs.push({
+      log: `$ flotilla ${args.join(' ')}\n${result.stdout}${result.stderr}exit code ${result.code}`,
+    });
+    return result;
+  }
+}
