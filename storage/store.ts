@@ -96,6 +96,8 @@ export type SnapshotPace = (bytes: number) => Promise<boolean>;
 /** Snapshots of the metadata state machine: files beside the metadata log, newest wins. */
 export interface SnapshotStore {
   newest(): SnapshotMeta | null;
+  /** The newest file, if it failed its check at the start and has not been replaced. `last` is from its name. */
+  readonly damaged?: { readonly last: SnapshotMeta['last']; readonly failure: LogFailure } | undefined;
   /**
    * Writes a whole local snapshot durably (temp file, sync, rename, sync of the directory), then drops older ones. Does nothing
    * when there is a newer one. Resolves to the newest.

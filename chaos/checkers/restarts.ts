@@ -6,7 +6,7 @@
  * Compared with what the core said, not with disk images: together with `ballots.ts` and the power losses it shows whoever
  * says so too early, or forgets at start.
  */
-import { termBefore } from '../../raft/index.ts';
+import { lastPosition, METADATA_GROUP, termBefore } from '../../raft/index.ts';
 import type { CoreState, Offset, Term } from '../../raft/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 import { checked } from '../activity.ts';
@@ -27,6 +27,11 @@ type DiskFate = Readonly<Pick<SimDisk, 'restores' | 'losses'>>;
 /** It died while it stored a snapshot of another history than its log's: the start has dropped that log, however long. */
 function isReplaced(former: CoreState, { log }: CoreState): boolean {
   return former.storing === 'last chunk' && log.start === log.end && termBefore(former, log.end) !== log.startTerm;
+}
+
+/** The start has replaced a damaged metadata log by a peer's snapshot of a later term. */
+function isSuperseded(former: CoreState, { group, core: { log } }: Replica): boolean {
+  return group === METADATA_GROUP && log.start === log.end && log.startTerm > lastPosition(former.log).term;
 }
 
 export class Restarts {
@@ -61,7 +66,8 @@ export class Restarts {
       before !== undefined &&
       log.end > 0 &&
       log.end < before.end &&
-      !isReplaced(before.core, replica.core)
+      !isReplaced(before.core, replica.core) &&
+      !isSuperseded(before.core, replica)
     )
       violated(
         'D8',

@@ -6,7 +6,7 @@
  * | damage-segment  | a segment                                                    | a replica: it is copied anew              |
  * | damage-index    | indexes, checkpoints, saved producers                        | nothing: what is derived is derived again |
  * | damage-journal  | what was synced of the journal                               | the node: it refuses, and gets a new disk |
- * | damage-metadata | the metadata log or its snapshot                             | the node                                  |
+ * | damage-metadata | the metadata log or its snapshot                             | nothing: it is copied from the peers      |
  * | damage-store    | LevelDB: a file of it, or all                                | the node                                  |
  * | wipe, yesterday | the whole directory                                          | the node                                  |
  *

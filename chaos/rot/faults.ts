@@ -11,6 +11,7 @@ import type { Deed } from '../schedule/index.ts';
 import { SILENT_DAMAGE_KINDS } from '../sim/index.ts';
 import type { ByteRange, CopyBudget } from './copy-budget.ts';
 import { GAP_TOPICS } from './gaps.ts';
+import { METADATA_DAMAGE } from './metadata-faults.ts';
 import { movesWithinGap, passesForOwn, shiftsBatch } from './undetectable.ts';
 
 interface RotContext extends FaultContext {
@@ -323,6 +324,12 @@ export const DISRUPTIONS = {
 /** Only the running process can heal these, so a storm has them instead of crashes. */
 export const LIVE_DAMAGE = { 'damaged-store': damagedStore, 'unlinked-file': onAllReplicas(unlinkedFile) } as const;
 
-export const ROT_FAULTS = { ...BYTE_DAMAGE, ...DISRUPTIONS, ...LIVE_DAMAGE, 'every-copy': everyCopy } as const;
+export const ROT_FAULTS = {
+  ...BYTE_DAMAGE,
+  ...DISRUPTIONS,
+  ...LIVE_DAMAGE,
+  ...METADATA_DAMAGE,
+  'every-copy': everyCopy,
+} as const;
 export type RotFaultName = keyof typeof ROT_FAULTS;
 export const ROT_FAULT_NAMES = Object.keys(ROT_FAULTS);

@@ -20,6 +20,7 @@ import { ROT_FAULTS } from './faults.ts';
 import { GAP_TOPICS, Gaps } from './gaps.ts';
 import { watchHoles } from './markers.ts';
 import type { Reach } from './markers.ts';
+import { METADATA_DAMAGE, metadataBecomesWhole } from './metadata-faults.ts';
 import { asCampaign, drawRotShape } from './shape.ts';
 import type { FixedRotShape, RotShape } from './shape.ts';
 import { replicasBecomeWhole } from './whole-replicas.ts';
@@ -65,6 +66,8 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
       await cluster.until(() => cluster.stopping.size === 0, BOUNDS.inSync, 'the stops have ended');
     cluster.startDead();
     workload.stop();
+    if (shape.faults.some((fault) => fault in METADATA_DAMAGE))
+      await metadataBecomesWhole(cluster, BOUNDS.inSync + 2 * shape.scrubMs);
     await acceptLosses(stage, BOUNDS.controller);
     await replicasBecomeWhole(cluster, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
     const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));

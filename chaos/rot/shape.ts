@@ -24,6 +24,7 @@ export type FixedRotShape = Omit<FixedShape, 'profile' | 'faults' | Unused> &
 /** The clients fill some segments first. */
 const WARM_UP_MS = 1000;
 const DAMAGES_PER_DISRUPTION = 3;
+const METADATA_FAULTS = ['metadata-rot', 'metadata-rot', 'metadata-at-rest'] as const;
 
 function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
   return [first, ...others][random.below(others.length + 1)] ?? first;
@@ -36,7 +37,8 @@ function drawFaults(random: Random): readonly RotFaultName[] {
   const total: readonly RotFaultName[] = random.below(4) === 0 ? ['every-copy'] : [];
   const repeated = Array.from({ length: DAMAGES_PER_DISRUPTION }, () => [...damages, ...total]).flat();
   if (total.length === 0 && random.fork('live').below(5) === 0) return [...damages, ...some(LIVE_DAMAGE, 2)];
-  return [...repeated, ...some(DISRUPTIONS, 1 + random.below(3))];
+  const metadata = random.fork('metadata').below(3) === 0 ? METADATA_FAULTS : [];
+  return [...repeated, ...some(DISRUPTIONS, 1 + random.below(3)), ...metadata];
 }
 
 function drawWork(random: Random): NonNullable<FixedShape['workload']> {

@@ -13,7 +13,7 @@
 import { METADATA_GROUP, millis, present } from '../../raft/index.ts';
 import type { Millis, NodeId, Term, Voter } from '../../raft/index.ts';
 import { describeFailure, SMALL_WRITE_BYTES, WorkBudget } from '../../storage/index.ts';
-import type { SpaceUse } from '../../storage/index.ts';
+import type { LogFailure, SpaceUse } from '../../storage/index.ts';
 import {
   BrokerLifecycle,
   Controller,
@@ -23,7 +23,7 @@ import {
 } from '../cluster/controller/index.ts';
 import type { BrokerLife, CommandPort, LifecycleState } from '../cluster/controller/index.ts';
 import { MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
-import type { Bootstrap } from '../cluster/metadata-log/index.ts';
+import type { Bootstrap, StartupRepair } from '../cluster/metadata-log/index.ts';
 import {
   checkingNodes,
   emptyImage,
@@ -99,10 +99,12 @@ import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discove
 import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
-import { makeRepairs } from './repair-wiring.ts';
+import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
 const EAGER_INTERVAL = millis(5);
+/** A start ends if the metadata log is unreadable again after each of so many repairs. */
+const REPAIR_ROUNDS = 5;
 
 export class ClusterNode implements NodeServices {
   readonly options: ClusterNodeOptions;
@@ -115,6 +117,10 @@ export class ClusterNode implements NodeServices {
   readonly hosting: Hosting;
   readonly failed: FailedReplicas;
   readonly repairs: LogRepairs;
+  readonly startupRepair: StartupRepair;
+  /** Null unless the start found the metadata log damaged. Resolves when the node runs, has ended or stops. */
+  repairing: Promise<void> | null = null;
+  #hasHeardLeader = false;
   readonly losses: LossAcceptance;
   readonly queueHoles: QueueHoles;
   readonly scrub: Scrubber;
@@ -193,6 +199,7 @@ export class ClusterNode implements NodeServices {
     this.hosting = this.#makeHosting();
     serveAutopilot(this);
     this.repairs = makeRepairs(this);
+    this.startupRepair = makeStartupRepair(this, this.repairs, () => this.#connectPeers());
     this.backups = this.#makeBackups();
     const image = (): MetadataImage => this.image();
     this.queueEngine = this.#makeQueueEngine();
@@ -529,7 +536,7 @@ export class ClusterNode implements NodeServices {
     return this.#waiters.until(applied, timeoutMs);
   }
 
-  /** Resolves when the listeners are bound and the metadata group runs; readiness comes later (`onReady`). Rejects with ListenError. */
+  /** Resolves when the listeners are bound and the metadata group runs or is being repaired. Rejects with ListenError. */
   async start(): Promise<void> {
     await this.security.start();
     this.options.ports.clock.start(clockPeers(this));
@@ -540,10 +547,25 @@ export class ClusterNode implements NodeServices {
     }
     for (const [name, server] of Object.entries(this.protocols)) this.#boundPorts.set(name, await server.start());
     const opened = await this.#openMetadata();
-    if ('failed' in opened) {
-      this.options.onEnd({ kind: 'damaged', reason: describeFailure(opened.failed), cause: opened.failed.kind });
-      return;
+    if ('failed' in opened) this.repairing = this.#repairAndRun(opened.failed);
+    else await this.#run(opened);
+  }
+
+  async #repairAndRun(damage: LogFailure, rounds = REPAIR_ROUNDS): Promise<void> {
+    this.#discovery.start();
+    const failed = rounds > 0 && damage.transient === undefined ? await this.startupRepair.run(damage) : damage;
+    if (this.#stopped) return;
+    if (failed !== null) {
+      const isReplaceable = failed.kind === 'damaged' && this.#hasHeardLeader;
+      return this.options.onEnd({ kind: 'damaged', reason: describeFailure(failed), isReplaceable });
     }
+    const opened = await this.#openMetadata();
+    if ('failed' in opened) return this.#repairAndRun(opened.failed, rounds - 1);
+    this.options.ports.log.log('warn', 'the metadata log is repaired');
+    await this.#run(opened);
+  }
+
+  async #run(opened: MetadataGroup): Promise<void> {
     this.options.store.onLogFailure((group, failure) => this.failed.onLogFailure(group, failure));
     this.options.store.onHoles((group) => this.hosting.refreshStage(group));
     this.options.store.onHeldUp((group, reason) => this.hosting.refuseWaiting(group, reason));
@@ -600,6 +622,8 @@ export class ClusterNode implements NodeServices {
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
+    this.startupRepair.stop();
+    if (this.repairing !== null) await this.repairing;
     const { config, ports } = this.options;
     const served = this.lifecycle.state === 'serving';
     this.serving.leave();
@@ -673,6 +697,7 @@ export class ClusterNode implements NodeServices {
   #peerEvents(): PeerEvents {
     return {
       onMessage: (from, group, message, attachment) => {
+        if (this.#metadata === null && group === METADATA_GROUP) this.#hasHeardLeader ||= message.kind === 'append';
         if (this.hosting.isPremature(group, message)) return;
         this.hosting.beforeMessage(group, message.kind);
         if (message.kind === 'pre-vote') this.#quorums.offlineVoters.onPreVote(from.node, group, message);
@@ -685,6 +710,7 @@ export class ClusterNode implements NodeServices {
         this.#bootstrap.onConnected(peer);
         this.replicas.onConnected(peer);
         this.rpc.streams.onConnected(peer.node);
+        this.startupRepair.onConnected(peer.node);
         this.repairs.onConnected();
       },
       onDisconnected: (node) => {
@@ -704,7 +730,8 @@ export class ClusterNode implements NodeServices {
   }
 
   #connectPeers(): void {
-    this.transport.setPeers(peerAddresses(this.#group().knownBrokers, this.options.config, this.#discovery.addresses));
+    const brokers = this.#metadata?.knownBrokers ?? this.startupRepair.brokers;
+    this.transport.setPeers(peerAddresses(brokers, this.options.config, this.#discovery.addresses));
   }
 
   #onImage(image: MetadataImage): void {

@@ -2,7 +2,7 @@
  * What a node is made of, and how it may end: the types between `start-node.ts` and `cluster-node.ts`.
  */
 import type { Incarnation } from '../../raft/index.ts';
-import type { LogFailure, Store } from '../../storage/index.ts';
+import type { Store } from '../../storage/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { ClusterPorts } from '../protocols/index.ts';
 
@@ -12,7 +12,8 @@ export type NodeEnd =
   | { readonly kind: 'superseded' }
   /** It founded a cluster although it was a member of another. */
   | { readonly kind: 'claimed'; readonly message: string; readonly next: string }
-  | { readonly kind: 'damaged'; readonly reason: string; readonly cause: LogFailure['kind'] };
+  /** `isReplaceable`: its files are damaged, and the other voters have a controller without it. */
+  | { readonly kind: 'damaged'; readonly reason: string; readonly isReplaceable: boolean };
 
 export interface ClusterNodeOptions {
   readonly config: NodeConfig;

@@ -97,7 +97,12 @@ async function recoverStore(
   ports: Ports,
   request: RecoveryRequest,
 ): Promise<RecoveryReport | StartRefused> {
-  const { log, image } = await replayMetadata(store, METADATA_LOG, (reason) => ports.host.exit(65, reason));
+  const { log, image } = await replayMetadata(store, METADATA_LOG, (reason) =>
+    ports.host.exit(
+      65,
+      `${reason}; start all surviving nodes to repair it, or see \`flotilla cluster salvage --help\``,
+    ),
+  );
   const refusal = invalidSurvivors(store, image, request.survivors) ?? (await runningLostNode(ports, image, request));
   if (refusal !== null) return refusal;
   const survivors = targetVoters(image, request.survivors, image.voters);

@@ -1,8 +1,11 @@
 /** Connects the repair of damaged logs to a node's store, metadata and partitions. */
 import { METADATA_GROUP, statusOf } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
+import { StartupRepair } from '../cluster/metadata-log/index.ts';
+import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { workerNodeId } from '../config/index.ts';
 import { isDeletedElsewhere, isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
 import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
@@ -10,6 +13,7 @@ import type { PeerTransport } from '../replication/peer/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
 import type { RepairOutcome } from '../replication/repair/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
+import { metadataLogSettings } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 
 /** The next leader may have the same trouble. */
@@ -21,20 +25,45 @@ interface RepairingNode {
   readonly transport: PeerTransport;
   readonly hosting: Hosting;
   readonly queueHoles: QueueHoles;
+  readonly metadata: MetadataGroup | null;
+  readonly startupRepair: StartupRepair;
   image(): MetadataImage;
+}
+
+export function makeStartupRepair(node: RepairingNode, repairs: LogRepairs, onBrokers: () => void): StartupRepair {
+  const { config, ports, store } = node.options;
+  const workers = Number(config.settings.find(({ key }) => key === 'workers')?.value);
+  return new StartupRepair({
+    self: config.node,
+    store,
+    settings: metadataLogSettings(config),
+    clock: ports.clock,
+    sink: ports.log,
+    streams: node.rpc.streams,
+    transport: node.transport,
+    repairs,
+    configuredVoters: config.voters.map((voter) => voter.node),
+    workers: Array.from({ length: workers > 1 ? workers : 0 }, (_, worker) => workerNodeId(config.machine, worker)),
+    joins: config.join.length > 0,
+    applied: () => node.metadata?.image ?? null,
+    onBrokers,
+  });
 }
 
 export function makeRepairs(node: RepairingNode): LogRepairs {
   const { config, ports, store } = node.options;
   const giveWay = givingWay(node);
+  const peersOf = (group: GroupId): readonly NodeId[] => replicasOf(node, group).filter((peer) => peer !== config.node);
   const repairs: LogRepairs = new LogRepairs({
     streams: node.rpc.streams,
     clock: ports.clock,
     sink: ports.log,
     logOf: (group) => store.logOf(group),
-    peersOf: (group) => replicasOf(node.image(), group).filter((peer) => peer !== config.node),
+    peersOf,
     mayAsk: (peer) => node.transport.status(peer)?.connected === true && !isOlder(node, peer),
     onUnfilled: (group, outcome) => {
+      if (group === METADATA_GROUP && node.metadata !== null)
+        void node.startupRepair.skipHole(node.metadata, peersOf(group));
       const partition = node.hosting.partition(...partitionOf(group));
       partition?.queueHooks?.onHoles();
       const { holes, isLost } = repairs.lasting(group);
@@ -79,8 +108,12 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
   };
 }
 
-function replicasOf(image: MetadataImage, group: GroupId): readonly NodeId[] {
-  if (group === METADATA_GROUP) return [...new Set([...image.voters.map(({ node }) => node), ...image.brokers.keys()])];
+function replicasOf(node: RepairingNode, group: GroupId): readonly NodeId[] {
+  const image = node.image();
+  if (group === METADATA_GROUP) {
+    if (node.metadata === null) return node.startupRepair.peers;
+    return [...new Set([...image.voters.map((voter) => voter.node), ...node.metadata.knownBrokers.keys()])];
+  }
   const [topicId, index] = partitionOf(group);
   return image.topicsById.get(topicId)?.partitions[index]?.replicas ?? [];
 }

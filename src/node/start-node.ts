@@ -4,8 +4,7 @@
  * Whatever keeps a node from starting is an answer for the operator with an exit code (sysexits: 78 configuration and
  * environment, 65 damaged or foreign data) and the next step, never a stack trace.
  */
-import { METADATA_GROUP, incarnation as toIncarnation } from '../../raft/index.ts';
-import type { GroupId } from '../../raft/index.ts';
+import { incarnation as toIncarnation, millis } from '../../raft/index.ts';
 import { openStore, quarantineDirectory, ReceiveBuffers, WorkBudget } from '../../storage/index.ts';
 import type { Store, StoreOptions, StoreRefusal } from '../../storage/index.ts';
 import { memoryBudget } from '../config/index.ts';
@@ -54,6 +53,8 @@ const SEGMENT_LAG_MS = 50;
 /** In a round below this size, a second copy in the journal is cheaper than a second sync. */
 const REFERENCE_BYTES_MIN = 256 * 1024;
 const REUSED_BUFFER_BYTES_MIN = 8 * 1024;
+/** The admin port stays closed meanwhile. If the repair fails later, the node exits and its next start rebuilds it. */
+const REBUILD_WAIT = millis(20_000);
 
 /** An operator who sets the size of the cache gets all of it. */
 function tailRetained({ settings }: NodeConfig): number {
@@ -105,12 +106,10 @@ export async function openDataDirectory(
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
   const ports = { ...machine, clock: new ClusterClock(machine.clock) };
   WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
-  let hasStarted = false;
   const options = {
     ...storeOptions(config, ports),
     checkedLogsMax: config.thresholds?.assignmentSlice ?? AT_ONCE_MAX,
-    // A node finds its peers in the metadata, so it cannot wait for them to repair that.
-    isRepairable: (group: GroupId) => group !== METADATA_GROUP || hasStarted,
+    isRepairable: () => true,
   };
   ReceiveBuffers.of(ports.clock).limits = {
     bufferBytesMin: config.thresholds?.reusedBuffer ?? REUSED_BUFFER_BYTES_MIN,
@@ -120,7 +119,6 @@ export async function startNode(config: NodeConfig, machine: Ports): Promise<Sta
   const opened = await openStore(options);
   const started = await startOn(config, ports, opened);
   const hasPeers = config.voters.length !== 1 || config.voters[0]?.node !== config.machine;
-  hasStarted = true;
   if (!config.rebuildOnDamage || !hasPeers) return started;
   const reason = await damageAtStart(opened, started);
   if (reason === null) return started;
@@ -130,11 +128,14 @@ export async function startNode(config: NodeConfig, machine: Ports): Promise<Sta
   return startOn(config, ports, (await quarantineDirectory(options)) ?? (await openStore(options)));
 }
 
-/** The store finds damage to its own files; damage to the metadata log has ended the node by the time it has started. */
+/** The store finds damage to its own files; damage to the metadata log counts once its repair has failed. */
 async function damageAtStart(opened: Store | StoreRefusal, started: StartResult): Promise<string | null> {
   if (started.kind === 'refused') return 'kind' in opened && opened.kind === 'damaged' ? started.message : null;
-  const end = await Promise.race([started.running.ended, Promise.resolve(null)]);
-  return end?.kind === 'damaged' && end.cause === 'damaged' ? end.reason : null;
+  const { node, ended } = started.running;
+  if (node.repairing === null) return null;
+  const late = new Promise<void>((resolve) => node.options.ports.clock.setTimer(REBUILD_WAIT, resolve));
+  const end = await Promise.race([ended, node.repairing, late]);
+  return end?.kind === 'damaged' && end.isReplaceable ? end.reason : null;
 }
 
 async function startOn(config: NodeConfig, ports: ClusterPorts, opened: Store | StoreRefusal): Promise<StartResult> {

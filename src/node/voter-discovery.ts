@@ -54,6 +54,7 @@ export class VoterDiscovery {
   readonly #onChange: () => void;
   readonly #seeds: readonly Seed[];
   readonly #addresses = new Map<NodeId, Endpoint>();
+  #started = false;
   #stopped = false;
 
   constructor(options: ClusterNodeOptions, transport: PeerTransport, rpc: Rpc, onChange: () => void) {
@@ -73,6 +74,8 @@ export class VoterDiscovery {
   }
 
   start(): void {
+    if (this.#started) return;
+    this.#started = true;
     const { config, ports } = this.#options;
     for (const seed of this.#seeds) {
       if (config.join.length > 0) void this.#poll(seed);

@@ -103,8 +103,10 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   const replayed = await replay(options, opened, found);
   if ('kind' in replayed) return replayed;
   const snapshots = new SnapshotFiles(options.disk, snapshotDirectory(logsPath(options.directory)));
-  const damaged = await snapshots.load();
-  if (damaged !== null) return damageRefusal(damaged);
+  const repairsMetadata = found.records.has(METADATA_GROUP) && options.isRepairable?.(METADATA_GROUP) === true;
+  if (repairsMetadata) await ensureMetadataDirectory(options);
+  const damaged = await snapshots.load(repairsMetadata);
+  if (damaged !== null && !repairsMetadata) return damageRefusal(damaged);
   // The journal waits by itself, and tells who writes.
   const files = new JournalFiles(
     given.disk,
@@ -167,6 +169,14 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   });
 }
 
+/** Without its directory the log would fail. With an empty one, its segments are holes and it keeps its end. */
+async function ensureMetadataDirectory({ disk, directory }: StoreOptions): Promise<void> {
+  const path = snapshotDirectory(logsPath(directory));
+  if (await disk.exists(path)) return;
+  await disk.makeDirectory(path);
+  await disk.syncDirectory(logsPath(directory));
+}
+
 /** An offline log could not sync the batches that bypassed the journal. It may be reopened many starts after the power loss. */
 function markUnsyncedLossy(records: Found['records'], formatVersion: number): readonly KeyValueChange[] {
   const changes: KeyValueChange[] = [];
@@ -191,7 +201,7 @@ function refusingDisk(
 ): LogFailure | null {
   for (const [group, { failure }] of logs) {
     const isOld = group !== METADATA_GROUP && records.get(group)?.failure !== null;
-    if (failure?.transient === 'denied' && isRepairable?.(group) === true) continue;
+    if (failure?.transient === 'denied' && group !== METADATA_GROUP && isRepairable?.(group) === true) continue;
     if (failure?.kind === 'disk' && !isOld) return failure;
   }
   return null;

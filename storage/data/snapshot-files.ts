@@ -48,6 +48,7 @@ export interface OpenSnapshot {
 
 /** One per log; call `load` first. */
 export class SnapshotFiles implements SnapshotStore {
+  damaged: SnapshotStore['damaged'];
   readonly #disk: Disk;
   readonly #directory: string;
   #newest: Found | null = null;
@@ -62,15 +63,23 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   /** Finds what is there; answers the damage when the newest snapshot does not check. Rejects with the disk's error. */
-  async load(): Promise<DamageError | null> {
+  async load(ioErrorIsDamage = false): Promise<DamageError | null> {
     if (!(await this.#disk.exists(this.#directory))) return null;
     await this.#removeUnfinished();
     const names = (await this.#disk.list(this.#directory)).map((entry) => entry.name);
     const newest = names.filter((name) => /^\d{20}-\d{10}\.snapshot$/.test(name)).at(-1);
     if (newest === undefined) return null;
     const path = `${this.#directory}/${newest}`;
-    const meta = present(await verify(this.#disk, path), 'the verdict on a snapshot');
-    if (typeof meta === 'string') return new DamageError(path, null, meta);
+    const verdict = verify(this.#disk, path);
+    const meta = present(
+      await (ioErrorIsDamage ? verdict.catch(reasonOfDamage) : verdict),
+      'the verdict on a snapshot',
+    );
+    if (typeof meta === 'string') {
+      const last = { end: offset(Number(newest.slice(0, 20))), term: term(Number(newest.slice(21, 31))) };
+      this.damaged = { last, failure: { kind: 'damaged', path, position: null, reason: meta } };
+      return new DamageError(path, null, meta);
+    }
     // A killed process may not have come to it; a log that is cut because of this snapshot must not outlive its name.
     await this.#disk.syncDirectory(this.#directory);
     this.#newest = { meta, path };
@@ -101,11 +110,7 @@ export class SnapshotFiles implements SnapshotStore {
   async verify(pace: SnapshotPace): Promise<string | null> {
     const newest = this.#newest;
     if (newest === null) return null;
-    const found = await verify(this.#disk, newest.path, pace).then(undefined, (error: unknown) => {
-      if (error instanceof DamageError) return error.reason;
-      if (error instanceof DiskError && (error.kind === 'io' || error.kind === 'missing')) return error.message;
-      throw error;
-    });
+    const found = await verify(this.#disk, newest.path, pace).catch(reasonOfDamage);
     if (found === null || this.#newest !== newest) return null;
     if (typeof found === 'string') return `${newest.path}: ${found}`;
     return isSame(found, newest.meta) ? null : `${newest.path}: the file holds another snapshot`;
@@ -237,6 +242,7 @@ export class SnapshotFiles implements SnapshotStore {
     await this.#disk.rename(from, path);
     await this.#disk.syncDirectory(this.#directory);
     this.#newest = { meta, path };
+    this.damaged = undefined;
     for (const { name } of await this.#disk.list(this.#directory)) {
       if (!/^\d{20}-\d{10}\.snapshot$/.test(name) || `${this.#directory}/${name}` >= path) continue;
       await removeIfThere(this.#disk, `${this.#directory}/${name}`);
@@ -258,6 +264,12 @@ export class SnapshotFiles implements SnapshotStore {
 /** Directory of the metadata log and its snapshots, below `logs/`. */
 export function snapshotDirectory(logs: string): string {
   return `${logs}/@${METADATA_GROUP}`;
+}
+
+function reasonOfDamage(error: unknown): string {
+  if (error instanceof DamageError) return error.reason;
+  if (error instanceof DiskError && (error.kind === 'io' || error.kind === 'missing')) return error.message;
+  throw error;
 }
 
 function isSame(left: SnapshotMeta, right: SnapshotMeta): boolean {

@@ -1,4 +1,4 @@
-/** Nodes whose key-value store, journal or metadata log was damaged while the whole cluster was down. */
+/** Nodes whose key-value store or journal was damaged while the whole cluster was down. */
 import { expect, it } from 'vitest';
 import { removeTreeAtRest } from '../../chaos/sim/index.ts';
 import { getCheckpoint, putJson } from '../../storage/data/data-keys.ts';
@@ -9,7 +9,6 @@ const REBUILD = { settings: ['data.rebuild.on.damage=true'] };
 const DAMAGE = {
   'key-value store': (machine) => machine.damageStore('/data/meta', { kind: 'lose-tail', at: 0.5 }),
   journal: ({ disk }) => removeTreeAtRest(disk, '/data/journal'),
-  'metadata log': ({ disk }) => removeTreeAtRest(disk, '/data/logs/@metadata'),
 };
 
 async function writeAndKill(stage) {

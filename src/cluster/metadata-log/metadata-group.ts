@@ -7,7 +7,7 @@
  *  now and then: image ─▶ snapshot file ─▶ log start moves up
  * ```
  */
-import { assert, byteCount, hearsMajority, METADATA_GROUP, present } from '../../../raft/index.ts';
+import { assert, byteCount, hearsMajority, METADATA_GROUP, present, termBefore } from '../../../raft/index.ts';
 import type {
   ByteCount,
   GroupConfig,
@@ -20,7 +20,7 @@ import type {
   Voter,
 } from '../../../raft/index.ts';
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
-import { describeFailure, failureOf, lastingFailure } from '../../../storage/index.ts';
+import { crc32c, describeFailure, failureOf, lastingFailure } from '../../../storage/index.ts';
 import type { Clock, LogFailure, LogSettings, ReplicaLog, Store } from '../../../storage/index.ts';
 import { decodeImage, emptyImage, encodeImage, encodeRecord } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
@@ -117,7 +117,7 @@ export class MetadataGroup implements SnapshotSender {
   static async open(options: MetadataGroupOptions): Promise<MetadataGroup | { readonly failed: LogFailure }> {
     const { store } = options;
     const log = await store.openLog(METADATA_GROUP, METADATA_DIRECTORY, options.settings);
-    const failed = lastingFailure(log);
+    const failed = lastingFailure(log) ?? store.metadataSnapshots.damaged?.failure ?? null;
     if (failed !== null) return { failed };
     const meta = store.metadataSnapshots.newest();
     const image = meta === null ? emptyImage() : await readImage(store, meta).then((read) => read, refusedRead);
@@ -126,7 +126,7 @@ export class MetadataGroup implements SnapshotSender {
     const whole = await readLog(log, meta, (batch) => unapplied.scan(batch)).then(
       (read) => read,
       // Damage below what a start looks at is found by reading.
-      (error: unknown) => lastingFailure(log) ?? Promise.reject(error as Error),
+      (error: unknown) => lastingFailure(log) ?? refusedRead(error).failed,
     );
     if ('path' in whole) return { failed: whole };
     const { recovered, entries } = whole;
@@ -331,6 +331,14 @@ export class MetadataGroup implements SnapshotSender {
     if (this.image.end >= log.logEnd) await this.#snapshot();
   }
 
+  /** Continues from a peer's image, if this log has committed its last offset and term. */
+  skipTo(image: MetadataImage, voters: readonly Voter[]): void {
+    const { core, highWatermark } = this.replica;
+    if (image.end <= this.image.end || image.end > highWatermark || termBefore(core, image.end) !== image.term) return;
+    this.#snapshotAt = Math.min(this.#snapshotAt, image.end);
+    this.#machine.replace(image, voters);
+  }
+
   async #snapshot(): Promise<void> {
     if (this.image.mustSkipIds === true || this.image.end === 0) return;
     this.#snapshotting ??= this.#takeSnapshot();
@@ -381,7 +389,9 @@ export async function readImage(
   store: Store,
   meta: SnapshotMeta,
 ): Promise<MetadataImage | { readonly failed: LogFailure }> {
-  const decoded = decodeImage(await store.metadataSnapshots.read(meta, 0, meta.bytes));
+  const state = await store.metadataSnapshots.read(meta, 0, meta.bytes);
+  if (crc32c(state) !== meta.crc) return damaged(`the snapshot at ${meta.last.end}: its CRC does not match`);
+  const decoded = decodeImage(state);
   return decoded.kind === 'image' ? decoded.image : damaged(`the snapshot at ${meta.last.end}: ${decoded.reason}`);
 }
 
@@ -392,7 +402,6 @@ function refusedRead(error: unknown): { readonly failed: LogFailure } {
   return { failed };
 }
 
-/** What is missing cannot be made here: an operator brings it back, or an empty directory is filled by the other voters. */
-function damaged(reason: string): { readonly failed: LogFailure } {
+export function damaged(reason: string): { readonly failed: LogFailure } {
   return { failed: { kind: 'damaged', path: `logs/${METADATA_DIRECTORY}`, position: null, reason } };
 }

@@ -92,7 +92,7 @@ export class MetadataMachine {
         atLeastOne: true,
       });
       if (!(run instanceof Promise)) {
-        if (!this.#apply(run)) return;
+        if (!this.apply(run)) return;
         continue;
       }
       this.#reading = true;
@@ -101,7 +101,7 @@ export class MetadataMachine {
         (batches) => {
           if (generation !== this.#generation) return;
           this.#reading = false;
-          if (this.#apply(batches)) this.#read();
+          if (this.apply(batches)) this.#read();
         },
         (error: unknown) => {
           if (generation === this.#generation) this.#options.fatal(`the metadata log cannot be read: ${String(error)}`);
@@ -111,8 +111,8 @@ export class MetadataMachine {
     }
   }
 
-  /** False when there was nothing to apply (the log is behind what is known to be committed). */
-  #apply(run: BatchRun): boolean {
+  /** `run` continues the image. False when there was nothing to apply (the log is behind what is known to be committed). */
+  apply(run: BatchRun): boolean {
     const bytes = run.buffers.length === 1 ? run.buffers[0] : Buffer.concat(run.buffers);
     if (bytes === undefined || run.positions.length === 0) return false;
     let at = 0;

@@ -10,10 +10,15 @@ import type { MetadataImage } from '../metadata/index.ts';
 
 export class UnappliedBrokers {
   readonly #logEnd: Offset;
-  readonly #brokers = new Map<NodeId, Registration>();
+  readonly #brokers: Map<NodeId, Registration>;
 
-  constructor(logEnd: Offset) {
+  constructor(logEnd: Offset, known?: ReadonlyMap<NodeId, Registration>) {
     this.#logEnd = logEnd;
+    this.#brokers = new Map(known);
+  }
+
+  get all(): ReadonlyMap<NodeId, Registration> {
+    return this.#brokers;
   }
 
   /** What cannot be read is skipped here. Applying it stops the node. */

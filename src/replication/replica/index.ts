@@ -5,7 +5,7 @@ export { Replica } from './replica.ts';
 export type { ProposedBatch, ProposeResult, ReplicaOptions, ReplicaTransport } from './replica.ts';
 export { Replicas } from './replicas.ts';
 export type { SnapshotSender } from './snapshot-transfer.ts';
-export { readSnapshotChunk, recoverLog, resetLog, scanLog } from './snapshot-log.ts';
+export { readSnapshotChunk, recoveredTermBefore, recoverLog, resetLog, scanLog } from './snapshot-log.ts';
 export { TurnQueue } from './turn-queue.ts';
 export { SendThrottle } from './send-throttle.ts';
 export type { RateLimit } from './send-throttle.ts';

@@ -29,7 +29,7 @@ export function resetLog(log: ReplicaLog, { last }: SnapshotMeta, durable: () =>
 }
 
 /** Term of the batch that ends at, or holds what precedes, `end`; null when the log does not reach there. */
-function termBefore({ logStart, logStartTerm, logEnd, terms }: RecoveredLog, end: Offset): Term | null {
+export function recoveredTermBefore({ logStart, logStartTerm, logEnd, terms }: RecoveredLog, end: Offset): Term | null {
   if (end < logStart || end > logEnd) return null;
   return terms.findLast(({ start }) => start < end)?.term ?? logStartTerm;
 }
@@ -43,7 +43,7 @@ export async function recoverLog(log: ReplicaLog, meta: SnapshotMeta | null): Pr
   if (meta === null) return recovered;
   const { end, term } = meta.last;
   if (end < recovered.logStart) return recovered;
-  if (termBefore(recovered, end) === term) {
+  if (recoveredTermBefore(recovered, end) === term) {
     return { ...recovered, highWatermark: end > recovered.highWatermark ? end : recovered.highWatermark };
   }
   await new Promise<void>((durable) => resetLog(log, meta, durable));

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { byteCount, METADATA_GROUP, offset, term } from '../../../raft/index.ts';
+import { crc32c } from '../../../storage/index.ts';
 import { applyRecords, emptyImage, encodeImage } from '../../../src/cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../src/cluster/metadata/index.ts';
 import { DiskError } from '../../../storage/index.ts';
@@ -206,7 +207,12 @@ describe('snapshots', () => {
     const state = encodeImage(image);
     const voters = [groupConfigOf(1, 'quorum').self];
     snapshots.put(
-      { last: { end: offset(last.end), term: term(last.term) }, voters, bytes: byteCount(state.length), crc: 0 },
+      {
+        last: { end: offset(last.end), term: term(last.term) },
+        voters,
+        bytes: byteCount(state.length),
+        crc: crc32c(state),
+      },
       state,
     );
     const opening = new MetadataRig().open(1, log, snapshots);
@@ -250,7 +256,7 @@ describe('snapshots', () => {
     const snapshots = new MemorySnapshots();
     const state = encodeImage(emptyImage());
     snapshots.put(
-      { last: { end: offset(0), term: term(0) }, voters: [], bytes: byteCount(state.length), crc: 0 },
+      { last: { end: offset(0), term: term(0) }, voters: [], bytes: byteCount(state.length), crc: crc32c(state) },
       state,
     );
     snapshots.unreadable = new DiskError('io', '/data/a.snapshot', 'a bad sector');
