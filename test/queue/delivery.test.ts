@@ -547,3 +547,33 @@ it('counts forwarded messages by their cause', () => {
   rig.failover();
   expect(rig.machine.stats()).toMatchObject({ finished: { forwarded: 3 }, forwarded: { rejected: 2, redrive: 1 } });
 });
+
+describe('more expired messages than one slice handles', () => {
+  const EXPIRED = 7000;
+
+  /** The later a message is, the earlier it has expired. */
+  function publishExpired(rig) {
+    for (let at = 0; at < EXPIRED; at += 1) rig.publish('.', { expiresAt: 9000 - at });
+    rig.time = 10_000;
+  }
+
+  it('do not make drop-head discard a live one', () => {
+    const rig = new Rig({ 'queue.max.length': '10', 'queue.overflow': 'drop-head', 'queue.dead.letter': 'drop' });
+    rig.publish('...');
+    publishExpired(rig);
+    do rig.turn();
+    while (rig.machine.interrupted);
+    expect(rig.inState('ready')).toEqual([0, 1, 2]);
+    expect(rig.machine.stats().finished).toMatchObject({ expired: EXPIRED, overflow: 0 });
+  });
+
+  it('are not forwarded', () => {
+    const rig = new Rig({ 'queue.forward.topic': 'target' });
+    rig.publish('...');
+    publishExpired(rig);
+    do rig.turn();
+    while (rig.machine.interrupted);
+    expect(rig.inState('buried').length).toBe(EXPIRED);
+    expect(rig.inState('forwarding')).toEqual([0, 1, 2]);
+  });
+});

@@ -551,7 +551,11 @@ export class SubscriptionMachine extends SubscriptionView {
     if (state.first('forwarding', ...this.#forwardingFrom) !== null) return;
     this.#sweeper.sweep(
       () => this.#selection.ready(),
-      (run) => this.#transitions.force(run, 'forwarding', 'due'),
+      (run) => {
+        const isExpired = (state.expiryOf(run) || Infinity) <= wallNow && !state.isOutdated(run.first);
+        if (isExpired) this.#transitions.deadLetter(run, 'expired');
+        else this.#transitions.force(run, 'forwarding', 'due');
+      },
     );
   }
 

@@ -91,29 +91,42 @@ export class Surplus {
     return policy.countsValueBytes === true ? state.waitingValueBytes : state.bytes(['ready', 'delayed']);
   }
 
-  #expire(wallTime: number): void {
+  #shorten(wallTime: number): void {
     const { transitions, sweeper } = this.#parts;
     const { state } = transitions;
     sweeper.sweep(
       () => (state.nextShortenedExpiry <= wallTime ? state.from(state.shortened?.from ?? 0) : null),
       (run) => state.shorten(run),
     );
+  }
+
+  #expire(wallTime: number): void {
+    const { transitions, sweeper } = this.#parts;
+    const { state } = transitions;
+    this.#shorten(wallTime);
     sweeper.sweep(
       () => (state.nextListedExpiry <= wallTime ? state.first('expiring') : null),
       (run) => transitions.deadLetter(run, 'expired'),
     );
   }
 
+  /** Expired messages that are still waiting for their slice go first, so that they displace no live one. */
   #dropHead(): void {
-    const { transitions, sweeper } = this.#parts;
+    const { transitions, sweeper, clock } = this.#parts;
+    const { state } = transitions;
     const { lengthMax, bytesMax, overflow, countsValueBytes } = transitions.policy;
     this.#overflowSince = Infinity;
     if (overflow !== 'drop-head') return;
+    const wallNow = clock.wallNow();
+    const hasExpired = (): boolean => state.nextListedExpiry <= wallNow;
+    this.#shorten(wallNow);
     // The size of an outdated run's values is not known.
-    const isKnown = ({ first }: Run): boolean => countsValueBytes !== true || !transitions.state.isOutdated(first);
+    const isKnown = ({ first }: Run): boolean => countsValueBytes !== true || !state.isOutdated(first);
     sweeper.sweep(
       () => {
-        const head = this.exceedsLimit(0, 0) ? transitions.state.first('ready') : null;
+        if (!this.exceedsLimit(0, 0)) return null;
+        if (hasExpired()) return state.first('expiring');
+        const head = state.nextShortenedExpiry > wallNow ? state.first('ready') : null;
         return head !== null && isKnown(head) ? head : null;
       },
       (run) => {
@@ -121,7 +134,7 @@ export class Surplus {
         const size = countsValueBytes === true ? run.valueSize : run.size;
         const byBytes = Math.ceil((this.#bytes() - (bytesMax ?? Infinity)) / Math.max(size, 1));
         run.last = Math.min(run.last, run.first + Math.max(byLength, byBytes) - 1);
-        transitions.deadLetter(run, 'overflow');
+        transitions.deadLetter(run, hasExpired() ? 'expired' : 'overflow');
       },
     );
   }
