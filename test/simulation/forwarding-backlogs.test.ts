@@ -200,3 +200,22 @@ it('at-least-once dead letters count against the length limit until they have le
     expect(sorted(bodies(await client.take('payments')))).toEqual(numbers(3));
     await ok(client.publish('', 'payments'));
   }));
+
+it('buries a batch whose target is deleted without a commit for each message', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, rig }) => {
+    await rig.queue('out');
+    await rig.queue('timers', { 'queue.forward.topic': 'out' });
+    const subscriptions = () => rig.node().queueEngine.subscriptions();
+    await cluster.wait(Promise.all(numbers(300).map((value) => rig.send('timers', value, { delay: 500 }))));
+    const source = subscriptions().find(({ partition }) => partition.id.topic === 'timers');
+    const commit = source.commit.bind(source);
+    let [commits, deletion] = [0, null];
+    source.commit = () => {
+      commits += 1;
+      deletion ??= rig.operations.run('delete', { topic: 'out' });
+      return deletion.then(commit);
+    };
+    await rig.drained('timers');
+    expect((await rig.stats('timers')).counts.buried).toBe(300);
+    expect(commits).toBeLessThan(10);
+  }));

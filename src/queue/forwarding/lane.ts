@@ -49,6 +49,8 @@ const CALL_TIMEOUT_MS = 10_000;
 /** A tenth of the time that the lane has waited, within these bounds. */
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 1000;
+/** It holds for every message, so the batch is not split. */
+const TARGET_DELETED: AppendResponse = { kind: 'refused', reason: 'the target topic was deleted' };
 
 /** A larger batch that exceeds the target's limit is split, so only a single message needs an exception. */
 function checkedBytes([message, ...others]: readonly Outgoing[]): number | undefined {
@@ -171,7 +173,8 @@ export class Lane {
         this.#batchMessagesMax = Math.min(2 * messages.length, BATCH_MESSAGES_MAX);
       this.#owner.finish(intent.offsets, null, this.target);
     } else if (response.room !== undefined) this.#shrink(messages, response.room);
-    else if (messages.length === 1) this.#owner.finish(intent.offsets, response.reason, this.target);
+    else if (messages.length === 1 || response === TARGET_DELETED)
+      this.#owner.finish(intent.offsets, response.reason, this.target);
     else this.#split(messages, response.bytesMax ?? Infinity);
     this.#owner.subscription.putNote(this.key, null);
     const recovered = this.#refusing && this.#waiting.length <= this.#batchMessagesMax;
@@ -236,8 +239,7 @@ export class Lane {
   ): Promise<AppendResponse | { readonly kind: 'no-space' } | null> {
     const { context, subscription } = this.#owner;
     const { term, sequence, metadataOffset, target } = intent;
-    if (wasDeleted(context.image(), target.topicId, metadataOffset))
-      return { kind: 'refused', reason: 'the target topic was deleted' };
+    if (wasDeleted(context.image(), target.topicId, metadataOffset)) return TARGET_DELETED;
     const isLeft = ({ offset }: Outgoing): boolean => subscription.info(offset) !== null;
     if (!subscription.closed && !waiting.some(isLeft)) return { kind: 'appended' };
     // A call would hold the batch and its lease until there is a leader.
