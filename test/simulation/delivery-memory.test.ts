@@ -67,6 +67,23 @@ it.each([
   }),
 );
 
+it.each([
+  [1, true],
+  [5, false],
+])('with large messages of %d alternating priorities, whole batches are read: %s', (priorities, readsBatches) =>
+  tell({ ...SMALL, sizes: { memoryBudget: 256 * MIB } }, async (stage) => {
+    const rig = await QueueRig.create(stage);
+    const messages = range(20).map((index) => ({ text: ''.padEnd(10_000), priority: index % priorities }));
+    for (let batch = 0; batch < BATCHES; batch += 1) await rig.publish(messages);
+    await stage.cluster.run(2000);
+    const { log } = rig.leader.partition.replica;
+    const [read, bases, end] = [log.read.bind(log), [], log.logEnd];
+    log.read = (from, limit) => (from < end && bases.push(from), read(from, limit));
+    for (let count = 0; count < 30; count += 1) expect(await rig.take(1)).toHaveLength(1);
+    expect(bases.length > 0).toBe(readsBatches);
+  }),
+);
+
 it('delivers from the log if the spill file cannot be written', () =>
   tell(SMALL, async (stage) => {
     const rig = await QueueRig.create(stage);

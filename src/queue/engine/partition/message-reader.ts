@@ -21,6 +21,8 @@ const READ_BYTES_MIN = 4096;
 const READ_BYTES_MAX = 1 << 20;
 /** A read this close behind the previous one counts as sequential. */
 const SEQUENTIAL_GAP = 64;
+/** Within a mapped batch, it may also skip no more bytes than so many blocks have. */
+const SEQUENTIAL_GAP_BLOCKS = 4;
 /** Estimated heap bytes of a cache entry, and of a decoded record. */
 const OBJECT_BYTES = 400;
 /** A batch of at most so many blocks is always read whole. */
@@ -391,7 +393,9 @@ export class MessageReader {
     if (known?.[0] === map) return known[1];
     const from = map.start(index);
     const length = map.start(index + 1) - from;
-    this.#readBytes = isNear(key - this.#readEnd) ? Math.min(this.#readBytes + length, READ_BYTES_MAX) : READ_BYTES_MIN;
+    const skipped = from - map.start(map.blockOf(this.#readEnd));
+    const sequential = isNear(key - this.#readEnd) && skipped <= SEQUENTIAL_GAP_BLOCKS * this.#caches.blockBytes;
+    this.#readBytes = sequential ? Math.min(this.#readBytes + length, READ_BYTES_MAX) : READ_BYTES_MIN;
     this.#readEnd = map.first(index + 1);
     const keep = (bytes: Buffer | null): Block | null => {
       const block = bytes === null || this.#closed ? null : map.check(index, bytes);
