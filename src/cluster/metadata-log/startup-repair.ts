@@ -223,7 +223,7 @@ function verdictOn(failure: LogFailure, answers: Answers): LogFailure {
   const older = nodesIn(answers, 'older');
   const cause =
     older.length > 0
-      ? `node ${older.join(', ')} must be upgraded before it can provide a copy`
+      ? `no node has provided a copy, and the older release on node ${older.join(', ')} cannot send a snapshot`
       : 'no other node has an intact copy';
   return { ...failure, reason: `${failure.reason}; ${cause}` };
 }
