@@ -76,7 +76,7 @@ export class Operator {
 
   async #elect(): Promise<void> {
     await this.#follow('cluster elect --unclean');
-    for (const [, command] of this.#outputs.at(-1).log.matchAll(/`flotilla (partition elect [^`]+)`/g))
+    for (const [, command] of this.#outputs.at(-1).log.matchAll(/`(?:npx )?flotilla (partition elect [^`]+)`/g))
       await this.#follow(command);
   }
 
@@ -164,7 +164,7 @@ export class Operator {
   }
 
   async #follow(command: string, ...more: string[]): Promise<boolean> {
-    const isDone = this.output.includes(`\`flotilla ${command}`) && (await this.#run(command, ...more)).code === 0;
+    const isDone = this.output.includes(`flotilla ${command}`) && (await this.#run(command, ...more)).code === 0;
     if (isDone) this.steps.add(command);
     return isDone;
   }
