@@ -33,7 +33,16 @@ export class Drill {
 
   /** The restarts give LevelDB its tables, and the metadata log a snapshot. */
   async populate(): Promise<void> {
-    const [cluster, operator] = [this.#cluster, new Operator(this.#cluster)];
+    const operator = new Operator(this.#cluster);
+    try {
+      await this.#populate(operator);
+    } finally {
+      await operator.stop('SIGKILL');
+    }
+  }
+
+  async #populate(operator: Operator): Promise<void> {
+    const cluster = this.#cluster;
     for (const isFirst of [true, false]) {
       await operator.start();
       await operator.heal();
@@ -43,12 +52,12 @@ export class Drill {
         await workload.joinGroup();
       });
       await until('the segments are written and compacted', 60_000, () => NODES.every((id) => this.#isWritten(id)));
-      await cluster.stopNodes(isFirst ? 'SIGTERM' : 'SIGKILL');
+      await operator.stop(isFirst ? 'SIGTERM' : 'SIGKILL');
     }
     this.#save('killed');
     await operator.start();
     await operator.heal();
-    assert.deepEqual([await cluster.stopNodes(), [...operator.steps]], [[0, 0, 0], []]);
+    assert.deepEqual([await operator.stop(), [...operator.steps]], [[0, 0, 0], []]);
     this.#save('stopped');
   }
 
@@ -72,7 +81,7 @@ export class Drill {
         () => null,
         (thrown: Error) => thrown,
       );
-    await cluster.stopNodes('SIGKILL');
+    await operator.stop('SIGKILL');
     if (error === null) return { steps: [...operator.steps], failure: null };
     const kept = mkdtempSync(join(tmpdir(), 'flotilla-every-file-'));
     cpSync(cluster.dataDir, kept, { recursive: true });
@@ -104,7 +113,7 @@ export class Drill {
     });
     if (run.state !== 'running') return;
     // Memory and open files may have hidden the damage, and a clean stop would get another chance to repair it.
-    await cluster.stopNodes('SIGKILL');
+    await operator.stop('SIGKILL');
     await operator.start();
     await Workload.use(cluster.bootstrap, ledger, async (workload) => {
       await workload.checkTopics(losses);

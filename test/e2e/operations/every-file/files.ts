@@ -18,6 +18,8 @@ export interface Row {
 
 const SECTOR_BYTES = 512;
 const SEGMENT = 'logs/*/N.log';
+/** LevelDB may abort a node that reads these, which then repairs nothing else from memory. */
+const MAY_ABORT = /^queue-.*\.ldb$/;
 /** LevelDB reads no data from these. */
 const INERT = /\/(LOCK|LOG|LOG\.old|guard\/.*)$/;
 
@@ -45,7 +47,10 @@ export function mayNeedCommand(kind: string, { state, scope }: Row): boolean {
 /** Kinds in different directories share a run, unless a command could hide what the damage to one of them does. */
 export function shareRuns(kinds: readonly string[], row: Row): string[][] {
   const clash = (a: string, b: string): boolean =>
-    mayNeedCommand(a, row) || mayNeedCommand(b, row) || (dirname(a) === dirname(b) && !INERT.test(a) && !INERT.test(b));
+    mayNeedCommand(a, row) ||
+    mayNeedCommand(b, row) ||
+    (row.state === 'running' && MAY_ABORT.test(a) !== MAY_ABORT.test(b)) ||
+    (dirname(a) === dirname(b) && !INERT.test(a) && !INERT.test(b));
   const runs: string[][] = [];
   for (const kind of kinds) {
     const run = runs.find((others) => !others.some((other) => clash(kind, other)));

@@ -31,6 +31,7 @@ export class Operator {
   readonly #program: string;
   readonly #outputs: { readonly log: string }[] = [];
   readonly #ready = new Set<RealNodeProcess>();
+  readonly #stopped = new Set<RealNodeProcess>();
   readonly #restarted = new Set<number>();
 
   constructor(cluster: ManualCluster) {
@@ -47,6 +48,11 @@ export class Operator {
   async start(): Promise<void> {
     for (const id of NODES) this.#start(id);
     await this.#bringUp();
+  }
+
+  stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<(number | null)[]> {
+    for (const id of NODES) this.#stopped.add(this.#cluster.node(id));
+    return this.#cluster.stopNodes(signal);
   }
 
   /** Resolves when `partition verify` and the status find nothing. */
@@ -94,6 +100,7 @@ export class Operator {
       settings: { ...SETTINGS, voters: this.#cluster.voters(NODES) },
     });
     this.#outputs.push({ log: `$ flotilla node ${id}` }, node);
+    void node.exited.then((code) => this.#onExit(id, node, code));
     // `#bringUp` deals with an exit.
     node.ready().then(
       () => this.#ready.add(node),
@@ -106,7 +113,7 @@ export class Operator {
     for (let since = performance.now(); ; await sleep(50)) {
       const down = NODES.filter((id) => !node(id).isRunning || !this.#ready.has(node(id)));
       if (down.length === 0) return;
-      for (const id of down) if (!node(id).isRunning) await this.#onExit(id);
+      for (const id of down) if (!node(id).isRunning) await this.#requireAdvice(id);
       const waitedMs = performance.now() - since;
       const damaged = down.filter((id) => node(id).log.includes(SALVAGE));
       const exited = damaged.filter((id) => !node(id).isRunning);
@@ -118,14 +125,18 @@ export class Operator {
   }
 
   /** LevelDB can end the process with a signal. A service manager would start it again, and once must be enough. */
-  async #onExit(id: number): Promise<void> {
-    const node = this.#cluster.node(id);
-    const code = await node.exited;
-    if (node.log.includes(SALVAGE)) return;
-    assert.ok(code === null && !this.#restarted.has(id), `node ${id} exited with ${code}: ${node.log.slice(-400)}`);
+  #onExit(id: number, node: RealNodeProcess, code: number | null): void {
+    if (code !== null || this.#stopped.has(node) || this.#restarted.has(id)) return;
     this.#restarted.add(id);
     this.steps.add('a restart');
     this.#start(id);
+  }
+
+  async #requireAdvice(id: number): Promise<void> {
+    const node = this.#cluster.node(id);
+    const code = await node.exited;
+    const isRestarted = this.#cluster.node(id) !== node;
+    assert.ok(isRestarted || node.log.includes(SALVAGE), `node ${id} exited with ${code}: ${node.log.slice(-400)}`);
   }
 
   /** The procedure of docs/operate/salvage.md. */
@@ -134,7 +145,7 @@ export class Operator {
     this.steps.add('cluster salvage');
     const cluster = this.#cluster;
     const survivors = NODES.filter((id) => !damaged.includes(id));
-    if (survivors.length < 2) await cluster.stopNodes();
+    if (survivors.length < 2) await this.stop();
     if (survivors.length === 1) {
       this.steps.add('cluster recover');
       await this.#offline('recover', survivors[0], '--survivors', String(survivors[0]), '--accept-loss');
