@@ -140,23 +140,20 @@ export class Operator {
   }
 
   /** The procedure of docs/operate/salvage.md. */
-  async #salvage(damaged: readonly number[]): Promise<void> {
-    assert.ok(!this.steps.has('cluster salvage'), `nodes ${damaged.join()} do not start after a salvage`);
+  async #salvage(refusing: readonly number[]): Promise<void> {
+    assert.ok(!this.steps.has('cluster salvage'), `nodes ${refusing.join()} do not start after a salvage`);
     this.steps.add('cluster salvage');
     const cluster = this.#cluster;
-    const survivors = NODES.filter((id) => !damaged.includes(id));
+    const survivors = NODES.filter((id) => !refusing.includes(id));
     if (survivors.length < 2) await this.stop();
-    if (survivors.length === 1) {
-      this.steps.add('cluster recover');
-      await this.#offline('recover', survivors[0], '--survivors', String(survivors[0]), '--accept-loss');
-    }
+    const damaged = survivors.length === 1 && !(await this.#recover(survivors[0])) ? NODES : refusing;
     for (const id of damaged)
-      if (id === 1 && survivors.length === 0) {
+      if (id === 1 && damaged.length === NODES.length) {
         this.steps.add('cluster salvage --new-quorum');
         const others = [2, 3].map((other) => cluster.dataDirOf(other));
-        const report = await this.#offline('salvage', id, '-o', 'json', '--new-quorum', '--metadata-from', ...others);
+        const report = await this.#salvageNode(id, '-o', 'json', '--new-quorum', '--metadata-from', ...others);
         this.recreated.push(...JSON.parse(report).metadata.recreatedTopics);
-      } else await this.#offline('salvage', id);
+      } else await this.#salvageNode(id);
     for (const directory of damaged.map((id) => cluster.dataDirOf(id))) {
       rmSync(directory, { recursive: true });
       renameSync(`${directory}.salvaged`, directory);
@@ -164,13 +161,22 @@ export class Operator {
     for (const id of NODES) if (!cluster.ids.includes(id)) this.#start(id);
   }
 
-  async #offline(command: string, id: number, ...flags: string[]): Promise<string> {
+  /** False: this node is damaged too, and was still waiting for a repair. */
+  async #recover(id: number): Promise<boolean> {
+    const command = `cluster recover --node ${id} --survivors ${id} --accept-loss --data-dir`;
+    const { code, stderr } = await this.#run(command, this.#cluster.dataDirOf(id));
+    if (code === 0) this.steps.add('cluster recover');
+    else assert.ok(stderr.includes(SALVAGE), `cluster recover exited with ${code}: ${stderr}`);
+    return code === 0;
+  }
+
+  async #salvageNode(id: number, ...flags: string[]): Promise<string> {
     const { code, stdout, stderr } = await this.#run(
-      `cluster ${command} --node ${id} --data-dir`,
+      `cluster salvage --node ${id} --data-dir`,
       this.#cluster.dataDirOf(id),
       ...flags,
     );
-    assert.equal(code, 0, `cluster ${command} exited with ${code}: ${stderr}`);
+    assert.equal(code, 0, `cluster salvage exited with ${code}: ${stderr}`);
     return stdout;
   }
 
