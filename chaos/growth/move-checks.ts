@@ -2,6 +2,7 @@
 import {
   addingReplicas,
   controllerTolerance,
+  isSound,
   majorityOf,
   minInsyncReplicas,
   partitionTolerance,
@@ -49,6 +50,8 @@ export class MoveChecks {
   readonly #fencedAt = new Map<number, number>();
   /** The nodes that have been fenced for so long that they may have counted as dead. */
   readonly #missed = new Set<number>();
+  /** By partition, until its first move: the nodes that did not serve when it was created. */
+  readonly #createdWithout = new Map<string, readonly number[]>();
   readonly #inflows = new Map<number, Inflow>();
 
   constructor(stage: GrowthStage) {
@@ -72,6 +75,7 @@ export class MoveChecks {
     if (this.#stage.calm !== null) checked('N5');
     for (const each of partitions) {
       const old = before.topicsById.get(each.topic.id)?.partitions[each.partition.index];
+      if (old === undefined) this.#noteCreated(before, image, each);
       if (old === undefined || old === each.partition) continue;
       const [was, is] = [old.reassignment, each.partition.reassignment];
       const target = is?.target ?? each.partition.replicas;
@@ -93,12 +97,19 @@ export class MoveChecks {
     }
   }
 
-  #checkAllowed(what: string, mayBalance = false): void {
+  #noteCreated(before: MetadataImage, image: MetadataImage, { name }: NamedPartition): void {
+    const away = [...before.brokers.values(), ...image.brokers.values()].flatMap((each) =>
+      isSound(each) ? [] : each.node,
+    );
+    this.#createdWithout.set(name, away);
+  }
+
+  #checkAllowed(what: string, hasOtherCause = false): void {
     const stage = this.#stage;
     stage.note(what);
     this.lastStepAt = stage.now();
     if (stage.mode === 'off') violated('N6', `${what}, although Autopilot is off`);
-    if (stage.calm !== null && !mayBalance) violated('N5', `${what} after ${stage.calm}`);
+    if (stage.calm !== null && !hasOtherCause) violated('N5', `${what} after ${stage.calm}`);
   }
 
   #checkVoters(before: MetadataImage, image: MetadataImage): void {
@@ -132,7 +143,12 @@ export class MoveChecks {
     const loads = goal === 'balance' ? stage.loads(before) : [];
     // The workload keeps writing, which may make a cluster uneven at any time.
     const [byBytes, byCount] = [loads.some((load) => hasUnevenBytes(load, 0.9)), loads.some(hasUnevenCount)];
-    this.#checkAllowed(what, goal === 'balance' && (byBytes || byCount || this.#isBalancing()));
+    const receivers = target.filter((node) => !old.replicas.some((each) => each === node));
+    // A new partition avoids a node that is away, even if that crowds a rack. N3 demands this move once the node is back.
+    const away = this.#createdWithout.get(name) ?? [];
+    this.#createdWithout.delete(name);
+    const spreadsNew = goal === 'racks' && receivers.some((node) => away.includes(node));
+    this.#checkAllowed(what, spreadsNew || (goal === 'balance' && (byBytes || byCount || this.#isBalancing())));
     if (goal === 'cancel') return void stage.reached.add('move-cancelled');
     stage.reached.add(`moved-for-${goal}` as GrowthMarker);
     checked('N2');
@@ -145,7 +161,6 @@ export class MoveChecks {
       if (grows || original.some((node, at) => target[at] !== node && !mayLeave(node)))
         violated('N7', `the pinned partition ${what}`);
     }
-    const receivers = target.filter((node) => !old.replicas.some((each) => each === node));
     if (goal !== 'copies' && goal !== 'drains') for (const node of receivers) this.#checkRoom(node, what);
     if (goal !== 'balance') return;
     if (byBytes && !byCount) stage.reached.add('balanced-by-bytes');

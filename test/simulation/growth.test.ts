@@ -44,6 +44,13 @@ it('reads the records back after a death while the writers never pause', async (
   expect(failure?.text).toBeUndefined();
 });
 
+it('spreads a topic that was created during the maintenance of the only node in a rack', async () => {
+  const shape = { ...USUAL, mode: 'repair', founders: 5, racks: 3, changes: ['maintenance'] } as const;
+  const { failure, markers } = await growthCampaign({ seed: '7161', shape });
+  expect(failure?.text).toBeUndefined();
+  expect(markers).toContain('moved-for-racks');
+});
+
 it('refuses a shape that it cannot run', () => {
   expect(invalidGrowthShape({ nodes: 9, founders: 5, replicas: 5, changes: ['join'] })).toBeNull();
   expect(invalidGrowthShape({ nodes: 2, founders: 3 })).toMatch(/^founders must be/);
