@@ -71,7 +71,7 @@ const simulation = [
   'test/mirror/{copying,compaction,rescue}.test.ts',
   'test/chaos/{checkers/declared-loss,machine/log-campaign,schedule/damage-decisions}.test.ts',
   // Sweeps over every crash point, fault or input.
-  'test/storage/{repair-hazards,salvage,restored,batch-checksums,foreign-checksums,quarantine,failed-write}.test.ts',
+  'test/storage/{repair-hazards,salvage,restored,batch-list,batch-checksums,foreign-checksums,quarantine,failed-write}.test.ts',
   'test/storage/{compaction,level-key-value-space,snapshot-files,references,tombstones}.test.ts',
   'test/{storage/repair,security/vhost-permissions,schema/formats/json}.property.test.ts',
   'test/{kafka-wire/golden,schema/formats/json}.test.ts',

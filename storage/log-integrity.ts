@@ -32,6 +32,8 @@ export interface Verified {
    * Null if the range has a hole, has lost records to compaction, or is not wholly in the log.
    */
   readonly digest: number | null;
+  /** The segments whose batch list this step found damaged, and rebuilt. */
+  readonly relisted?: readonly OffsetRange[];
 }
 
 /** All offsets of the range have `term` in the log that asks. */
@@ -39,7 +41,39 @@ export interface CopyRequest extends OffsetRange {
   readonly term: Term;
   /** If the donor's copy is damaged, it searches the damaged bytes for batches with these CRCs. */
   readonly crcs?: readonly number[];
+  /** From level 6: the donor sends no batches, and answers `missing` with a report. */
+  readonly wantsReport?: boolean;
 }
+
+export interface ReportedBatch {
+  readonly base: number;
+  readonly end: number;
+  readonly crc: number;
+  readonly bytes: number;
+  /** See `batch-header.ts` for both. */
+  readonly isOriginal: boolean;
+  readonly isDistinctive: boolean;
+}
+
+/** A header that a search of damaged bytes has found. Its batch would have the bytes `[from, to)`. */
+export interface Sighting extends ReportedBatch {
+  readonly from: number;
+  readonly to: number;
+  readonly isIntact: boolean;
+}
+
+/** What a replica knows of the batches in a range. */
+export interface BatchReport {
+  /** The range has no hole. */
+  readonly isServed: boolean;
+  /** The batches that it serves, or that its list names. */
+  readonly listed: readonly ReportedBatch[];
+  /** Where its list names none. */
+  readonly found: readonly Sighting[];
+}
+
+/** Called with the bytes that were read. False stops the work. */
+export type ListingPace = (bytes: number) => Promise<boolean>;
 
 /** What is left of a header whose CRC was searched for. Its base offset may be damaged. */
 export interface HeaderTrace {
@@ -51,7 +85,12 @@ export type CopyResponse =
   /** All that the log has from the request's base to `end`. Records up to `compacted` may have replaced some. */
   | { readonly kind: 'batches'; readonly end: Offset; readonly bytes: Uint8Array; readonly compacted: LogPosition }
   /** Up to `end`, its copy is damaged or deleted. */
-  | { readonly kind: 'missing'; readonly end: Offset; readonly traces?: readonly HeaderTrace[] }
+  | {
+      readonly kind: 'missing';
+      readonly end: Offset;
+      readonly traces?: readonly HeaderTrace[];
+      readonly report?: BatchReport;
+    }
   /** It ends before that offset, or has another term there. */
   | { readonly kind: 'absent' };
 
@@ -71,6 +110,8 @@ export interface LogIntegrity {
   copy(request: CopyRequest): Promise<CopyResponse>;
   /** Fills the holes as far as the donors allow. */
   repair(donors: readonly Donor[]): Promise<void>;
+  /** From format 6, gives a batch list to each older segment that is intact, if all donors answer and none contradicts it. */
+  listSegments(donors: readonly Donor[], pace: ListingPace): Promise<void>;
   /** Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss. */
   narrow(mayGuess?: boolean): Promise<void>;
   /**

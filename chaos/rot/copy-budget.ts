@@ -80,7 +80,7 @@ export class CopyBudget extends Budget {
   }
 
   /**
-   * Misdirected writes can bring back an earlier version of a compacted segment, which its checksums contradict.
+   * Misdirected writes can bring back an earlier version of a compacted segment, which its list contradicts.
    * Files that the cleaner has merged into another are about to be deleted.
    */
   #genuine(node: number, { id, isCompacted }: PartitionLedger, copies: readonly StoredCopy[]): readonly StoredCopy[] {
@@ -124,7 +124,7 @@ export class CopyBudget extends Budget {
     return this.#options.flush === 'always' || this.isCheckpointed(node, partition, range);
   }
 
-  /** Then the segment's checksums list these batches, and recovery does not list them again. False while the node is down. */
+  /** Then the segment's list has these batches, and recovery does not list them again. False while the node is down. */
   isCheckpointed(node: number, { id }: PartitionLedger, { path, to }: ByteRange): boolean {
     const log = this.#cluster.replica(node, id.topic, id.index)?.replica.log;
     if (!(log instanceof DiskLog)) return false;

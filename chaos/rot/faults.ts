@@ -103,14 +103,14 @@ const shortFile: DrawDamage = (context, node, { path, from, to }) => {
   return { path, from: size, to: sizeOf(context, node, path), deed: { kind: 'cut-file', node, path, size } };
 };
 
-const checksumsOf = (path: string): string => path.replace(/log$/, 'checksums');
+const listOf = (path: string): string => path.replace(/log$/, 'batches');
 
-/** The CRC of the last batch, if this is a closed and checkpointed segment without damage, and has checksums. */
+/** The CRC of the last batch, if this is a closed and checkpointed segment without damage, and has a list file. */
 function lastCrcOfIntact(context: RotContext, node: number, partition: PartitionLedger, path: string): number | null {
   const { disk } = context.cluster.machine(node);
   const range = { path, from: 0, to: sizeOf(context, node, path) };
   const isClosed = segmentsOf(disk, partition).at(-1)?.path !== path;
-  if (!isClosed || context.budget.isSpared(node, path) || sizeOf(context, node, checksumsOf(path)) === 0) return null;
+  if (!isClosed || context.budget.isSpared(node, path) || sizeOf(context, node, listOf(path)) === 0) return null;
   const copies = copiesInLog(disk, partition).filter((copy) => copy.path === path);
   const isWhole = copies.every(({ from }, at) => from === (copies[at - 1]?.to ?? 0));
   const [last, bytes] = [copies.at(-1), disk.cachedBytes(path)];
@@ -134,7 +134,7 @@ function foreignSegment(context: RotContext, node: number, partition: PartitionL
   return found?.source ?? null;
 }
 
-/** Another log's segment, together with its checksums. It may be damaged too. */
+/** Another log's segment, together with its list. It may be damaged too. */
 function copiedPair(context: RotContext, node: number, partition: PartitionLedger): void {
   const { cluster, random, budget, act } = context;
   const { disk } = cluster.machine(node);
@@ -142,31 +142,53 @@ function copiedPair(context: RotContext, node: number, partition: PartitionLedge
   const source = path === undefined ? null : foreignSegment(context, node, partition, path);
   if (path === undefined || source === null) return;
   if (!budget.mayDamage(node, partition, { path, from: 0, to: sizeOf(context, node, path) })) return;
-  const paths = [path, source, checksumsOf(path), checksumsOf(source)];
+  const paths = [path, source, listOf(path), listOf(source)];
   const before = paths.map((each) => disk.find(each));
   bounce(context, node);
   // A removal or a rename that was in flight may have completed.
   if (paths.some((each, at) => disk.find(each) !== before[at])) return;
-  act({ kind: 'copy-file', node, path: checksumsOf(source), to: checksumsOf(path) });
+  act({ kind: 'copy-file', node, path: listOf(source), to: listOf(path) });
   if (!act({ kind: 'copy-file', node, path: source, to: path })) return;
   if (random.below(3) === 0)
     act({ kind: 'flip-bit', node, path, bit: random.below(8 * sizeOf(context, node, path)), inUse: true });
-  // Further damage could destroy the checksums that show where the file came from.
-  budget.spare(node, path);
 }
 
-/** Another log's checksums, or a sector of them. No batch is damaged, so the segment may be the last good copy. */
-function foreignChecksums(context: RotContext, node: number, partition: PartitionLedger): void {
-  const { cluster, random, budget, act } = context;
-  const segment = pick(random, segmentsOf(cluster.machine(node).disk, partition))?.path;
-  const other = segment === undefined ? null : foreignSegment(context, node, partition, segment);
-  if (segment === undefined || other === null) return;
-  const [path, source] = [checksumsOf(segment), checksumsOf(other)];
+/** No batch is damaged, so the budget does not limit it: the segment may be damaged too, and hold a last good copy. */
+function damagedList(context: RotContext, node: number, partition: PartitionLedger): void {
+  const { random, act } = context;
+  const path = pick(random, listsOf(context, node, partition));
+  if (path === null) return;
+  const size = sizeOf(context, node, path);
+  const at = random.below(size);
+  const from = at - (at % SECTOR);
+  const deed = pick<Deed>(random, [
+    { kind: 'flip-bit', node, path, bit: 8 * at + random.below(8), inUse: true },
+    { kind: 'zero-bytes', node, path, from, length: Math.min(SECTOR, size - from), inUse: true },
+    { kind: 'zero-bytes', node, path, from: 0, length: size, inUse: true },
+    { kind: 'bad-sector', node, path, from, length: SECTOR },
+    { kind: 'delete-file', node, path, inUse: true },
+    { kind: 'cut-file', node, path, size: at, inUse: true },
+  ]);
+  if (deed !== null) act(deed);
+}
+
+/** Another segment's list, or a sector of it. */
+function foreignList(context: RotContext, node: number, partition: PartitionLedger): void {
+  const { random, budget, act } = context;
+  const path = pick(random, listsOf(context, node, partition));
+  const source = pick(
+    random,
+    budget.targets().flatMap((each) => listsOf(context, node, each)),
+  );
+  if (path === null || source === null || source === path) return;
   const most = random.below(2) === 0 ? SECTOR : Infinity;
   const length = Math.min(most, sizeOf(context, node, path), sizeOf(context, node, source));
-  // Without its checksums, some damage of the segment would be undetectable.
-  if (act({ kind: 'copy-bytes', node, path, from: 0, length, source, sourceFrom: 0, inUse: true }))
-    budget.spare(node, segment);
+  act({ kind: 'copy-bytes', node, path, from: 0, length, source, sourceFrom: 0, inUse: true });
+}
+
+function listsOf(context: RotContext, node: number, partition: PartitionLedger): readonly string[] {
+  const paths = segmentsOf(context.cluster.machine(node).disk, partition).map(({ path }) => listOf(path));
+  return paths.filter((path) => sizeOf(context, node, path) > 0);
 }
 
 function bounce({ act, restart, random }: RotContext, node: number): boolean {
@@ -299,7 +321,8 @@ export const BYTE_DAMAGE = {
   'zeroed-block': onAllReplicas(zeroedBlock),
   'misplaced-block': onAllReplicas(misplacedBlock),
   'unreadable-block': onAllReplicas(unreadableBlock),
-  'foreign-checksums': forAllReplicas(foreignChecksums, 1),
+  'foreign-checksums': forAllReplicas(foreignList, 1),
+  'damaged-list': forAllReplicas(damagedList, PARTITIONS_PER_FAULT),
 } as const;
 
 /** These interrupt the service, so a storm has few of them. */

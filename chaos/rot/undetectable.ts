@@ -1,6 +1,6 @@
 /**
  * Damage that Kafka's batch format cannot show to a reader: its CRC covers neither the base offset nor the partition. After a
- * checkpoint, the segment's checksums show it. See docs/internals/formats.md.
+ * checkpoint, the segment's batch list shows it. See docs/internals/formats.md.
  */
 import { BATCH_HEADER_SIZE, crc32c, intactHeader, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { UNCOVERED_BYTES } from '../../storage/segment/batch-header.ts';

@@ -3,7 +3,7 @@ import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import { TERM_CHECKPOINT_NAME } from '../segment/term-checkpoint.ts';
 
-const SEGMENT_FILE = /^\d{20}\.(?:log|index|timeindex|checksums)$/;
+const SEGMENT_FILE = /^\d{20}\.(?:log|index|timeindex|checksums|batches)$/;
 
 /** Rejects if the operating system denies access to the log's directory or one of its files. Other faults are left to recovery. */
 export async function checkAccess(disk: Disk, directory: string): Promise<void> {

@@ -180,7 +180,8 @@ async function settled(
   const capture = await captured;
   if (capture === null || log.health.halted) return capture === null ? null : log.capture();
   try {
-    await log.set.saveChecksums(formatVersion);
+    await log.set.saveLists(formatVersion);
+    await log.removeOldChecksums();
     await log.set.sync();
     await log.set.saveIndexes(false);
     const terms = writtenTerms(capture.record.facts);

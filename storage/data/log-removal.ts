@@ -5,7 +5,7 @@
  */
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
-import { removeIfThere } from '../segment/segment-index.ts';
+import { removeIfThere } from '../segment/remove-file.ts';
 import { isSystemEntry, listData } from '../system-entries.ts';
 
 /** Rejects with the disk's error; the caller syncs the parent. */

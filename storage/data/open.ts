@@ -33,8 +33,8 @@ import { readWhole } from '../read-whole.ts';
 import type { LogFailure } from '../replica-log.ts';
 import { BufferPool } from '../segment/buffer-pool.ts';
 import { DamageError } from '../segment/damage.ts';
-import { saltSequence } from '../segment/checksum-entries.ts';
 import { FileCache } from '../segment/file-cache.ts';
+import { saltSequence } from '../segment/mix.ts';
 import type { Standing, StoreRefusal } from '../store.ts';
 import { SpaceAccount } from '../space-account.ts';
 import { Checkpointer } from './checkpointer.ts';
@@ -355,7 +355,7 @@ async function construct(
     space,
     warn: options.warn,
     directory,
-    ports: { disk, clock, files: segments, buffers, newSalt, isRepairable: options.isRepairable },
+    ports: { disk, clock, files: segments, buffers, newSalt, formatVersion, isRepairable: options.isRepairable },
     clock,
     disk,
     journal,

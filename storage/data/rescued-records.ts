@@ -20,7 +20,7 @@ import { REBUILD_FORMAT } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord } from '../log/checkpoint/group-record.ts';
 import { DamageError } from '../segment/damage.ts';
 import { readWhole } from '../read-whole.ts';
-import { removeIfThere } from '../segment/segment-index.ts';
+import { removeIfThere } from '../segment/remove-file.ts';
 import { journalPath } from './data-directory.ts';
 
 const NAME = 'rescued.journal';

@@ -10,7 +10,7 @@ import type { Disk, DiskFile } from '../disk.ts';
 import { asBuffer, readInt64, writeInt64 } from '../int64.ts';
 import type { Warn } from '../open-store.ts';
 import { checksum } from '../segment/batch-header.ts';
-import { removeIfThere } from '../segment/segment-index.ts';
+import { removeIfThere } from '../segment/remove-file.ts';
 
 const MAGIC = 0x464c5351;
 const CRC_AT = 28;

@@ -15,7 +15,7 @@ import type { Disk, DiskFile } from '../disk.ts';
 import { isJsonObject, isVoters, isWhole, readJson } from '../json.ts';
 import { checksum } from '../segment/batch-header.ts';
 import { DamageError } from '../segment/damage.ts';
-import { removeIfThere } from '../segment/segment-index.ts';
+import { removeIfThere } from '../segment/remove-file.ts';
 import type { SnapshotPace, SnapshotStore } from '../store.ts';
 
 const TRAILER_BYTES = 12;

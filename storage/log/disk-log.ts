@@ -38,8 +38,8 @@ import {
   encodeGroupRecord,
   groupKey,
   reachedBy,
-  rewrittenFrom,
   REBUILD_FORMAT,
+  rewrittenFrom,
 } from './checkpoint/group-record.ts';
 import type { GroupRecord, Reached } from './checkpoint/group-record.ts';
 import { effectiveSettings, recoveredOf } from './log-beginning.ts';
@@ -110,6 +110,12 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.group = group;
     this.set = set;
     set.isRepairable = () => environment.ports.isRepairable?.(group) === true;
+    set.onListRebuilt = ({ path }) => {
+      environment.warn('a batch list was damaged, and has been rebuilt', { path });
+      if (this.unusable() !== null) return;
+      environment.changed(this);
+      environment.requestCheckpoint();
+    };
     this.#record = compactedAtMost(record, kept);
     this.#facts = withoutLost(facts);
     this.#settings = { ...settings, flush: record.flush };
@@ -455,6 +461,11 @@ export class DiskLog implements ReplicaLog, HostedLog {
   /** Makes what was written durable; a failure takes the log offline. */
   sync(): Promise<void> {
     return this.set.sync().catch((error: unknown) => this.onDiskError(error));
+  }
+
+  /** For checkpoints. */
+  async removeOldChecksums(): Promise<void> {
+    if (await this.set.removeOldChecksums(this.#record.segments)) this.#environment.changed(this);
   }
 
   /** Before closing: the next life need not walk over segments. */

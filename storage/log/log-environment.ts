@@ -89,6 +89,8 @@ export interface LogEnvironment {
   watchSpace(): void;
   /** Records have been erased. See `data/journal-wiper.ts`. */
   wipeJournal(): void;
+  /** Begins a checkpoint unless one is running. */
+  requestCheckpoint(): void;
   /** Forces a checkpoint that captures every changed log anew. */
   checkpoint(): Promise<void>;
 }

@@ -1,24 +1,37 @@
 /** The `LogIntegrity` of a log on disk: which kind of repair is tried when. */
 import { DiskError } from '../disk.ts';
-import type { CopyRequest, CopyResponse, Donor, Hole, LogIntegrity, OffsetRange, Verified } from '../log-integrity.ts';
+import type {
+  CopyRequest,
+  CopyResponse,
+  Donor,
+  Hole,
+  ListingPace,
+  LogIntegrity,
+  OffsetRange,
+  Verified,
+} from '../log-integrity.ts';
 import { failureOf, LogFailed } from '../log/log-failed.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { searchHole } from '../segment/next-boundary.ts';
+import { searchHole } from '../unlisted/next-boundary.ts';
 import { rebuildIndex } from '../segment/segment-index.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
-import { BuriedBatches } from './buried-batches.ts';
+import { BuriedBatches } from '../unlisted/buried-batches.ts';
+import { listSegments } from '../unlisted/first-list.ts';
+import { reportBatches } from './batch-reports.ts';
 import { donate, Donations } from './donations.ts';
 import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
 import { InTurn } from './in-turn.ts';
+import { repairList } from './list-from-peers.ts';
 import type { SurveyRequest } from './log-holes.ts';
 import { LogVerifier } from './log-verifier.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
+import { StrandedBatches } from './stranded-batches.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
@@ -49,7 +62,11 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   copy(request: CopyRequest): Promise<CopyResponse> {
-    return this.#guarded(() => donate(this.#target, request));
+    return this.#guarded(() => (request.wantsReport === true ? reportBatches : donate)(this.#target, request));
+  }
+
+  listSegments(donors: readonly Donor[], pace: ListingPace): Promise<void> {
+    return this.#guarded(() => listSegments(this.#target, donors, pace));
   }
 
   repair(donors: readonly Donor[]): Promise<void> {
@@ -65,7 +82,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   salvage(): Promise<void> {
     const work = async (): Promise<void> => {
-      for (const { base } of this.#damagedSegments()) await this.#useBuried(base, []);
+      for (const { base } of this.#damagedSegments()) await this.#useBuried(base, [], () => true);
     };
     return this.#changes.run(() => this.#guarded(work));
   }
@@ -112,7 +129,7 @@ export class DiskIntegrity implements LogIntegrity {
     // Hole marks may still be on their way to the files.
     await log.pipeline.barrier(() => undefined);
     const damaged = this.#damagedSegments();
-    for (const { checksums } of damaged) checksums.dropCache();
+    for (const segment of damaged) await this.#refreshList(segment, donors);
     await this.#fillInPlace(donors);
     await this.#recheck();
     for (const { base } of this.#damagedSegments())
@@ -123,14 +140,22 @@ export class DiskIntegrity implements LogIntegrity {
     if (reached.size > 0) {
       await this.#narrow();
       await this.#fillInPlace(donors);
-      await this.#fillPartly(donors, 'partial');
+      await this.#fillPartly(donors, 'partial', mayGuess);
       const answering = donors.filter((donor) => !missed.has(donor));
-      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort');
+      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort', mayGuess);
     }
     this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
         await rebuildIndex(log.set.ports, segment, log.set.shape.indexIntervalBytes);
+  }
+
+  async #refreshList(segment: Segment, donors: readonly Donor[]): Promise<void> {
+    const { list } = segment;
+    if (list === null) return segment.checksums.dropCache();
+    list.retry();
+    if (list.isDamaged && donors.length > 0 && (await repairList(this.#target, segment, list, donors)))
+      await this.#recheck();
   }
 
   /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */
@@ -154,12 +179,12 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#target.log.set.hasGaps && donors.length > 0 ? donors.map((donor) => [donor]) : [donors];
   }
 
-  async #fillPartly(donors: readonly Donor[], effort: Effort): Promise<void> {
+  async #fillPartly(donors: readonly Donor[], effort: Effort, mayGuess: () => boolean): Promise<void> {
     const target = this.#target;
     const asked = effort === 'last-resort' ? donors.map(mustAnswer) : donors;
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(asked)) {
-        const searched = await this.#useBuried(base, donors);
+        const searched = await this.#useBuried(base, donors, mayGuess);
         if (searched === null) break;
         const others = asked.filter((donor) => !some.includes(donor));
         await this.#rewrite(base, new Donations(target, some), effort, new Donations(target, others), searched);
@@ -167,14 +192,21 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   /** Resolves to the holes whose batches it has looked for, or to null if batches remain buried in the segment. */
-  async #useBuried(base: number, donors: readonly Donor[]): Promise<readonly OffsetRange[] | null> {
+  async #useBuried(
+    base: number,
+    donors: readonly Donor[],
+    mayGuess: () => boolean,
+  ): Promise<readonly OffsetRange[] | null> {
     const segment = this.#damagedSegments().find((each) => each.base === base);
     if (segment === undefined) return [];
     const searched = segment.holes;
-    const buried = await BuriedBatches.find(this.#target, segment, donors);
-    const isDone = await unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run(searched));
-    // A rewrite moves the doubtful ones away from the edges of their hole.
+    const buried = await (segment.list === null
+      ? BuriedBatches.find(this.#target, segment, donors)
+      : StrandedBatches.find(this.#target, segment, segment.list, donors, mayGuess));
+    // A rewrite moves the doubtful ones away from their neighbours and from the edges of their hole.
     const isWaiting = buried.hasDoubtful && !this.#isLossNear && this.#failures.count < ATTEMPTS_FOR_PROOF;
+    if (isWaiting && segment.list !== null && !mayGuess()) return null;
+    const isDone = await unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run(searched));
     return isDone && !isWaiting ? searched : null;
   }
 
@@ -202,7 +234,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   async #narrow(): Promise<void> {
     const { set } = this.#target.log;
-    for (const segment of this.#damagedSegments()) {
+    for (const segment of this.#damagedSegments().filter(({ list }) => list === null)) {
       const [first] = segment.holes;
       if (first?.kind === 'short') {
         segment.isProven = true;

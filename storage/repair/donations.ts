@@ -8,14 +8,14 @@ import type { Offset } from '../../raft/index.ts';
 import { clipEmptyBatch, isEmptyBatch, isHoleMark } from '../batch/index.ts';
 import { batchesOf } from '../batches-of.ts';
 import { asBuffer } from '../int64.ts';
-import type { CopyRequest, CopyResponse, Donor, OffsetRange } from '../log-integrity.ts';
+import type { CopyRequest, CopyResponse, Donor, HeaderTrace, OffsetRange } from '../log-integrity.ts';
 import { RangeDamaged } from '../log/log-failed.ts';
 import type { LogFacts } from '../log/log-state.ts';
 import type { BatchRun } from '../replica-log.ts';
 import { readBatchHeader } from '../segment/batch-header.ts';
 import { termBefore } from '../segment/batch-place.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
-import { findTraces } from './header-traces.ts';
+import { findTraces } from '../unlisted/header-traces.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -24,6 +24,8 @@ const COPY_BYTES = byteCount(1 << 20);
 /** A batch, or without `bytes` a range that no donor could provide. */
 export interface Piece extends OffsetRange {
   readonly bytes: Buffer | null;
+  /** Of a missing range: the part of the hole's bytes where its batches were, if that is known. */
+  readonly within?: { readonly from: number; readonly to: number };
 }
 
 export interface PieceSource {
@@ -54,7 +56,7 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
     run = await log.read(range.base, { end: facts.logEnd, bytesMax: COPY_BYTES, atLeastOne: true, failsAtHole: true });
   } catch (error) {
     if (!(error instanceof RangeDamaged)) throw error;
-    const traces = request.crcs && (await findTraces(log, error.hole.path, request.crcs));
+    const traces = request.crcs && (await tracesOf(log, error.hole.path, request));
     return { kind: 'missing', end: offset(Math.min(range.end, error.hole.end)), ...(traces && { traces }) };
   }
   const found = batchesOf(run).flatMap((batch) => {
@@ -70,6 +72,18 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
   if (seen === undefined) return { kind: 'missing', end: range.end };
   const compacted = { end: log.compactedEnd, term: termBefore(log.facts, log.compactedEnd) };
   return { kind: 'batches', end: offset(Math.min(seen.end, range.end)), bytes, compacted };
+}
+
+/** For a replica whose own segment has no list. */
+async function tracesOf(
+  log: RepairedLog['log'],
+  path: string,
+  { base, crcs = [] }: CopyRequest,
+): Promise<readonly HeaderTrace[]> {
+  const entries = await log.set.segments.find((each) => each.path === path)?.list?.find('end', base);
+  if (entries === undefined) return findTraces(log, path, crcs);
+  const wanted = new Set(crcs);
+  return entries.filter(({ crc }) => wanted.has(crc)).map((entry) => ({ base: entry.base, crc: entry.crc }));
 }
 
 /** Reads ranges from donors, and checks what they send. */

@@ -21,6 +21,7 @@ import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Steps } from '../steps.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
+import { hideRuledOut } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -149,11 +150,12 @@ export class RewritingFill {
     const isCompared =
       segment === this.#segment && this.#holes.some(({ from, to }) => from === hole.from && to === hole.to);
     let missingEnd: Offset | null = null;
-    for await (const piece of isCompared ? this.#donations.read(hole) : [{ ...hole, bytes: null }]) {
+    const missing: Piece = { ...hole, bytes: null };
+    for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       yield piece.bytes !== null || piece.base === missingEnd
         ? piece
-        : { ...piece, remains: await this.#remainsOf(segment, hole) };
+        : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }) };
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
     }
@@ -162,13 +164,15 @@ export class RewritingFill {
   async #remainsOf(segment: Segment, { kind, from, to }: SegmentHole): Promise<Buffer> {
     if (this.#effort === 'whole') throw new RepairAbandoned('no donor has all batches');
     const window = await FileWindow.open(this.#target.environment.ports, segment.path);
-    return window.use(() => {
+    const remains = await window.use(() => {
       const end = kind === 'foreign' ? from : Math.min(to, window.size);
       this.#remainsBytes += Math.max(0, end - from);
       if (this.#remainsBytes > REMAINS_BYTES_MAX)
         throw new RepairAbandoned('too many damaged bytes would have to be kept');
       return window.salvage(from, end);
     });
+    if (segment.list !== null) await hideRuledOut(this.#target.log, segment, segment.list, remains, from);
+    return remains;
   }
 
   async *#adjusted(segment: Segment, stretch: Stretch): AsyncGenerator<Piece> {
@@ -185,7 +189,7 @@ export class RewritingFill {
       const range = { base: previousEnd, end: own.end };
       const lacksRecords = weightOf(own.bytes) < own.end - previousEnd;
       if (own.end <= logStart || !(drops || (adds && lacksRecords))) yield own;
-      else yield* this.#merged(own, theirs.read(range), drops, adds && lacksRecords);
+      else yield* this.#merged(own, theirs.read(range), drops, adds && lacksRecords, segment.list !== null);
       previousEnd = own.end;
     }
   }
@@ -201,7 +205,13 @@ export class RewritingFill {
   }
 
   /** `theirs` covers `own` and the gap before it. */
-  async *#merged(own: OwnBatch, theirs: AsyncIterable<Piece>, drops: boolean, adds: boolean): AsyncGenerator<Piece> {
+  async *#merged(
+    own: OwnBatch,
+    theirs: AsyncIterable<Piece>,
+    drops: boolean,
+    adds: boolean,
+    isListed: boolean,
+  ): AsyncGenerator<Piece> {
     let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
     // Without checksums, only the donor's copy shows that a batch was not compacted there, but has a rotted offset here.
     let twin: Piece | null = null;
@@ -230,8 +240,8 @@ export class RewritingFill {
       const budget = WorkBudget.of(this.#target.environment.clock);
       if (await budget.run(hasTombstoneOrMarker(own.bytes))) kept = own;
     }
-    kept ??= twin;
-    this.#dropped = kept === null ? own : null;
+    if (!isListed) kept ??= twin;
+    this.#dropped = kept === null && !isListed ? own : null;
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
   }

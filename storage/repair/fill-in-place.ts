@@ -5,12 +5,14 @@
  * pages that `sendfile` has queued keep their contents.
  */
 import { offset } from '../../raft/index.ts';
+import { ListCursor } from '../batch-list/list-cursor.ts';
 import type { Boundary } from '../segment/batch-boundaries.ts';
 import { BATCH_HEADER_BYTES, isOriginal, readBatchHeader } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { isDamage } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { headerLookalikes } from '../segment/next-boundary.ts';
+import { headerLookalikes } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Donations } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -53,6 +55,7 @@ async function writeStep(
 ): Promise<Boundary> {
   const { cuts } = target.holes;
   let at: Boundary = { position: hole.from, offset: hole.base };
+  const listed = segment.list && new ListCursor(segment.list);
   let written = hole.from;
   let unwritten: Buffer[] = [];
   const flush = async (): Promise<void> => {
@@ -61,8 +64,11 @@ async function writeStep(
     [written, unwritten] = [at.position, []];
   };
   for await (const { bytes } of donations.read(hole)) {
-    if (bytes === null || !fits(segment, hole, at, bytes)) break;
-    const { end, maxTimestamp } = readBatchHeader(bytes, 0);
+    if (bytes === null) break;
+    const header = readBatchHeader(bytes, 0);
+    if (listed === null ? !fits(segment, hole, at, header) : (await listed.faultOf(header, at.position)) !== null)
+      break;
+    const { end, maxTimestamp } = header;
     if (maxTimestamp > (segment.largest?.timestamp ?? -1))
       segment.largest = { timestamp: maxTimestamp, offset: offset(end - 1) };
     unwritten.push(bytes);
@@ -95,9 +101,8 @@ async function requireNoStray(
   });
 }
 
-function fits(segment: Segment, hole: SegmentHole, at: Boundary, batch: Buffer): boolean {
-  const header = readBatchHeader(batch, 0);
-  const to = at.position + batch.length;
+function fits(segment: Segment, hole: SegmentHole, at: Boundary, header: BatchHeader): boolean {
+  const to = at.position + header.bytes;
   if (header.base !== at.offset || !isOriginal(header)) return false;
   if (to === segment.bytes && header.crc !== segment.lastCrc) return false;
   return header.end === hole.end ? to === hole.to : to < hole.to;

@@ -10,9 +10,9 @@ import type { StoredBatch } from '../replica-log.ts';
 import { isDamage } from '../segment/damage.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import { surveySegment } from '../segment/segment-survey.ts';
-import type { Survey, SurveyOptions } from '../segment/segment-survey.ts';
 import { HOLE_MARK_REASON } from '../segment/segment.ts';
 import type { Segment } from '../segment/segment.ts';
+import type { Survey, SurveyOptions } from '../segment/survey.ts';
 import { InTurn } from './in-turn.ts';
 import type { UnlinkedSegments } from './unlinked-segments.ts';
 

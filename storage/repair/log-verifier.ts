@@ -5,7 +5,7 @@ import type { OffsetRange, Verified } from '../log-integrity.ts';
 import type { Boundary } from '../segment/batch-boundaries.ts';
 import { isOriginal } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
-import { mix } from '../segment/checksum-entries.ts';
+import { mix } from '../segment/mix.ts';
 import { segmentFor } from '../segment/segment-read.ts';
 import type { Segment } from '../segment/segment.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -33,14 +33,18 @@ export class LogVerifier {
     // On a full disk, the rest may not be written for a long time.
     if (range.end > log.set.end && log.failure === null) await log.pipeline.barrier(() => undefined);
     let done: Verified = { end: range.base, bytes: 0, digest: 0 };
+    const relisted: OffsetRange[] = [];
     while (done.end < range.end && (done.bytes < bytesMax || done.end === range.base)) {
       await holes.untilSteady();
       if (done.end < log.facts.logStart) done = { ...done, end: log.facts.logStart, digest: null };
       const segment = segmentFor(log.set.segments, done.end);
       if (segment === undefined || done.end >= range.end) return { ...done, end: range.end, digest: null };
       if (segment.removed) throw new RepairAbandoned(`${segment.path} is being replaced`);
+      const rebuilds = segment.list?.rebuilds ?? 0;
       const step = await this.#verifySegment(segment, done, range.end, bytesMax);
       done = step?.done ?? done;
+      if ((segment.list?.rebuilds ?? 0) > rebuilds) relisted.push({ base: segment.base, end: segment.end });
+      if (relisted.length > 0) done = { ...done, relisted };
       if (step?.isPaused === true) break;
     }
     return done;

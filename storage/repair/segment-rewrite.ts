@@ -7,10 +7,12 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { ListCursor } from '../batch-list/list-cursor.ts';
+import { MARK_TERM } from '../batch-list/list-entries.ts';
 import { emptyBatch, holeMark } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
-import { removeRest, saveCleanedChecksums, swap } from '../log/compaction/compaction.ts';
+import { removeRest, saveCleanedList, swap } from '../log/compaction/compaction.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced, termBefore } from '../segment/batch-place.ts';
@@ -66,6 +68,7 @@ export function stretchesOf(segment: Segment): readonly Stretch[] {
 export async function* ownBatches({ log }: RepairedLog, segment: Segment, stretch: Stretch): AsyncGenerator<OwnBatch> {
   const window = await FileWindow.open(log.set.ports, segment.path, true);
   const checksums = segment.checksumCursor(log.set.ports);
+  const listed = segment.list && new ListCursor(segment.list);
   try {
     for (let position = stretch.from, end = stretch.base; position < stretch.to;) {
       const header = await window.batchAt(position, stretch.to);
@@ -73,7 +76,7 @@ export async function* ownBatches({ log }: RepairedLog, segment: Segment, stretc
       const fault =
         misplaced(segment, header, end, !log.set.hasGaps) ??
         misnamed(header, log.facts) ??
-        (await checksums.faultOf(header, end, log.facts));
+        (await (listed?.faultOf(header, position) ?? checksums?.faultOf(header, end, log.facts) ?? null));
       if (fault !== null) throw new DamageError(segment.path, position, fault);
       end = offset(header.end);
       yield { base: offset(header.base), end, bytes: Buffer.from(window.view(position, header.bytes)) };
@@ -137,16 +140,17 @@ async function replaceFile(
     if (files.record().moving.length > 0) await files.store({ ...files.record(), moving: [] });
   });
   holes.requireUsable();
-  const next = set.newSegment(segment.base);
+  const next = set.newSegment(segment.base, segment);
   try {
     await readBack(target, next, await writeFile(target, files, next, batchesFor(target, segment, contents), take));
-    if (next.holes.length > 0) await keepChecksumsOfHoles(files, segment, next);
+    if (next.holes.length > 0 && next.list === null) await keepChecksumsOfHoles(files, segment, next);
     await environment.ports.disk.syncDirectory(set.directory);
     // The record must name the segment as it is, and the log start below which batches were left out.
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
-    if (next.holes.length > 0 || givenUp.length > 0) await quarantineStretches(target, segment, givenUp);
+    if (next.holes.length > 0 || givenUp.length > 0 || segment.list?.isDamaged === true)
+      await quarantineStretches(target, segment, givenUp);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);
     throw error;
@@ -228,7 +232,7 @@ async function writeFile(
     await take(bytes.length);
     await file.write([bytes], written);
     await file.datasync();
-    await saveCleanedChecksums(files, next);
+    await saveCleanedList(files, next);
     [sum, written, unwritten] = [checksum(bytes, sum), next.bytes, []];
   };
   try {
@@ -238,6 +242,7 @@ async function writeFile(
       if (isMark === true) {
         // A checksum of the mark would contradict the batch that it stands for.
         next.note(readBatchHeader(bytes, 0), set.shape.indexIntervalBytes);
+        next.list?.add({ ...readBatchHeader(bytes, 0), term: MARK_TERM });
         next.noteHoleMark(previousEnd);
       } else set.note(next, readBatchHeader(bytes, 0));
       unwritten.push(bytes);
@@ -256,7 +261,7 @@ async function keepChecksumsOfHoles(files: Compactable, old: Segment, next: Segm
     for (const entry of entries)
       if (next.holes.some(({ base, end }) => base < entry.end && entry.end <= end))
         next.checksums.keep(entry, old.checksums);
-    await saveCleanedChecksums(files, next);
+    await saveCleanedList(files, next);
   }
 }
 

@@ -11,7 +11,7 @@ import { orDiskError } from '../history-file.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
 import type { LogPipeline } from '../log/write/log-pipeline.ts';
 import { FileWindow, salvageInto } from '../segment/file-window.ts';
-import { removeIfThere } from '../segment/segment-index.ts';
+import { removeIfThere } from '../segment/remove-file.ts';
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import type { Segment } from '../segment/segment.ts';

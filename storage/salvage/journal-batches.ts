@@ -6,8 +6,8 @@ import type { JournalRecord } from '../journal/journal-record.ts';
 import { allRecords } from '../journal/journal-replay.ts';
 import { SALT as RESCUED_SALT } from '../data/rescued-records.ts';
 import { decode as decodeSequences, sequencePath } from '../data/sequence-file.ts';
-import type { ReadPorts } from '../segment/checksum-entries.ts';
 import { FileWindow } from '../segment/file-window.ts';
+import type { ReadPorts } from '../segment/file-window.ts';
 
 type JournalStep = Pick<JournalRecord, 'log' | 'sequence' | 'operation' | 'bytes'> & { readonly life: number };
 

@@ -2,7 +2,7 @@
 import { BATCH_HEADER_BYTES, checksum, readBatchHeader, UNCOVERED_BYTES } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import type { FileWindow } from '../segment/file-window.ts';
-import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
+import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 
 /** How far a proven boundary is looked for. */
 const PROOF_BYTES_MAX = 16 << 20;

@@ -1,16 +1,19 @@
 /**
  * The intact batches in a log's directory, without its group record.
  *
- * A batch's CRC covers neither its offset nor its term. So it must also agree with `.checksums`, where that lists it, and with its
+ * A batch's CRC covers neither its offset nor its term. So it must also agree with `.batches` or `.checksums`, where
+ * that lists it, and with its
  * neighbours.
  */
 import { present } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { checksumsPath } from '../segment/batch-checksums.ts';
+import { LIST_ENTRY_BYTES } from '../batch-list/list-entries.ts';
+import { listPath } from '../batch-list/list-file.ts';
+import type { ReadPorts } from '../segment/file-window.ts';
+import { checksumsPath } from '../unlisted/batch-checksums.ts';
 import { isDistinctive } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
-import { ENTRY_BYTES, FIELD_BYTES } from '../segment/checksum-entries.ts';
-import type { ReadPorts } from '../segment/checksum-entries.ts';
+import { ENTRY_BYTES } from '../unlisted/checksum-entries.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
 import { RELATIVE_MAX } from '../segment/segment.ts';
@@ -28,7 +31,7 @@ export interface IntactBatch {
 }
 
 interface Candidate extends IntactBatch {
-  /** Null: `.checksums` says nothing about it. */
+  /** Null: the list says nothing about it. */
   readonly isListed: boolean | null;
 }
 
@@ -73,10 +76,12 @@ export async function* segmentBatches(
 
 /** The end offsets of the listed batches, by CRC. The entries' own checks need the salt in the lost group record. */
 async function listedEnds(ports: ReadPorts, directory: string, base: Offset): Promise<ReadonlyMap<number, number>> {
-  const bytes = await readRemains(ports, checksumsPath(directory, base));
+  const list = await readRemains(ports, listPath(directory, base));
+  const bytes = list.length > 0 ? list : await readRemains(ports, checksumsPath(directory, base));
+  const [size, endAt, crcAt] = list.length > 0 ? [LIST_ENTRY_BYTES, 8, 16] : [ENTRY_BYTES, 4, 8];
   const ends = new Map<number, number>();
-  for (let at = 0; at + ENTRY_BYTES <= bytes.length; at += ENTRY_BYTES) {
-    const [end, crc] = [base + bytes.readUInt32BE(at + FIELD_BYTES), bytes.readUInt32BE(at + 2 * FIELD_BYTES)];
+  for (let at = 0; at + size <= bytes.length; at += size) {
+    const [end, crc] = [base + bytes.readUInt32BE(at + endAt), bytes.readUInt32BE(at + crcAt)];
     ends.set(crc, (ends.get(crc) ?? end) === end ? end : AMBIGUOUS);
   }
   return ends;

@@ -13,7 +13,7 @@ import { isDamage, orDamage } from './damage.ts';
 const SECTOR_BYTES = 512;
 const COPY_BYTES = 4 * 1024 * 1024;
 
-interface WindowPorts {
+export interface ReadPorts {
   readonly disk: Disk;
   readonly buffers: BufferPool;
 }
@@ -39,7 +39,7 @@ export class FileWindow {
     this.#isUncached = isUncached;
   }
 
-  static async open({ disk, buffers }: WindowPorts, path: string, isUncached = false): Promise<FileWindow> {
+  static async open({ disk, buffers }: ReadPorts, path: string, isUncached = false): Promise<FileWindow> {
     const window = new FileWindow(buffers, isUncached);
     try {
       window.#file = await disk.open(path, 'read');
@@ -53,7 +53,7 @@ export class FileWindow {
   }
 
   /** Reads through a handle that stays the caller's. */
-  static over({ buffers }: WindowPorts, file: DiskFile, size: number): FileWindow {
+  static over({ buffers }: ReadPorts, file: DiskFile, size: number): FileWindow {
     const window = new FileWindow(buffers, false);
     window.#file = file;
     window.#isBorrowed = true;
@@ -137,7 +137,7 @@ export class FileWindow {
 
 /** Copies what can be read of a range into the new file `target`. It syncs in steps, because a large sync would delay the journal's. */
 export async function salvageInto(
-  ports: WindowPorts,
+  ports: ReadPorts,
   path: string,
   { from, to }: { readonly from: number; readonly to: number },
   target: string,

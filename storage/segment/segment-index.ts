@@ -6,6 +6,7 @@
  */
 import { assert } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
+import { visitingListed } from '../batch-list/list-cursor.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
@@ -13,6 +14,7 @@ import type { Clock } from '../clock.ts';
 import { BATCH_HEADER_BYTES, readBatchHeader } from './batch-header.ts';
 import { DamageError, orDamage } from './damage.ts';
 import { decodeOffsetIndex, OffsetIndex } from './offset-index.ts';
+import { removeIfThere } from './remove-file.ts';
 import { segmentFileName } from './segment-name.ts';
 import type { SegmentFileKind } from './segment-name.ts';
 import { emptySummary, Segment } from './segment.ts';
@@ -28,6 +30,8 @@ export interface IndexPorts extends WalkPorts {
   readonly clock: Pick<Clock, 'wallNow' | 'isProvisional'>;
   /** See `SegmentSummary.salt`. */
   readonly newSalt: () => number;
+  /** Of the data directory. */
+  readonly formatVersion: () => number;
   /** See `StoreOptions`. */
   readonly isRepairable?: ((group: GroupId) => boolean) | undefined;
 }
@@ -116,13 +120,13 @@ export async function rebuildIndex(
   const upTo = segment.indexedFrom === 0 ? segment.bytes : segment.indexedFrom;
   const twin = new Segment(segment.directory, emptySummary(segment.base));
   let gapless = { bytes: 0, end: segment.base };
-  const walk = walkBatches(ports, segment.path, 0, upTo, ({ header }) => {
+  const visit = visitingListed(segment, ({ header }) => {
     if (header.base < twin.end || header.end > segment.end) return false;
     twin.note(header, indexIntervalBytes);
     if (header.base === gapless.end) gapless = { bytes: twin.bytes, end: twin.end };
     return true;
   });
-  await orDamage(walk);
+  await orDamage(walkBatches(ports, segment.path, 0, upTo, visit));
   if (segment.cuts !== cuts) return rebuildIndex(ports, segment, indexIntervalBytes);
   segment.isIndexPartial = twin.bytes < upTo;
   if (segment.isIndexPartial) {
@@ -165,15 +169,6 @@ export async function removeIndex(disk: Disk, segment: Segment): Promise<void> {
   segment.indexSaved = false;
   await removeIfThere(disk, indexPath(segment, 'index'));
   await removeIfThere(disk, indexPath(segment, 'timeindex'));
-}
-
-/** Removes a file; a missing one is no error. */
-export async function removeIfThere(disk: Disk, path: string): Promise<void> {
-  try {
-    await disk.removeFile(path);
-  } catch (error) {
-    if (!(error instanceof DiskError && error.kind === 'missing')) throw error;
-  }
 }
 
 async function replaceFile(disk: Disk, path: string, bytes: Buffer): Promise<void> {

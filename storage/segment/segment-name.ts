@@ -4,7 +4,7 @@
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 
-export type SegmentFileKind = 'log' | 'index' | 'timeindex' | 'checksums';
+export type SegmentFileKind = 'log' | 'index' | 'timeindex' | 'checksums' | 'batches';
 
 /** Written beside a segment by compaction, and put in its place once the checkpoint says so. */
 export const CLEANED_SUFFIX = '.cleaned';

@@ -11,7 +11,7 @@ import type { FilePages, FileRegion, RegionLoss, SocketSink } from '../zero-copy
 import type { Boundary } from './batch-boundaries.ts';
 import type { FileCache, OpenFile } from './file-cache.ts';
 import { segmentFor } from './segment-read.ts';
-import type { ReadHint } from './segment-read.ts';
+import type { ReadHint } from './segment-run.ts';
 import type { SegmentSet } from './segment-set.ts';
 
 /** A checked read of exactly `limit.bytesMax` bytes. */

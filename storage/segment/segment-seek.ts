@@ -5,6 +5,7 @@
  * from the segment, and only what is wrong with the segment itself counts as damage.
  */
 import { offset } from '../../raft/index.ts';
+import { ListCursor, visitingListed } from '../batch-list/list-cursor.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { Boundary } from './batch-boundaries.ts';
 import { BATCH_HEADER_BYTES, invalidBatchHeader, readBatchHeader } from './batch-header.ts';
@@ -19,13 +20,17 @@ import { HOLE_MARK_REASON } from './segment.ts';
 import type { Segment } from './segment.ts';
 import type { TimeIndex } from './time-index.ts';
 
-/** Where a batch begins, as close before `target` as the index knows, and after all known holes below it. */
+/** Where a batch begins, as close before `target` as the list or the index knows, and after all known holes below it. */
 export async function seekBoundary(
   ports: IndexPorts,
   segment: Segment,
   target: number,
   indexIntervalBytes: number,
 ): Promise<Boundary> {
+  if (segment.list !== null) {
+    const { to, end } = (await new ListCursor(segment.list).seek(target))?.previous ?? segment.list.last;
+    return { position: to, offset: offset(end) };
+  }
   await loadIndex(ports, segment, indexIntervalBytes);
   const hole = segment.holes.findLast(({ end }) => end <= target);
   const floor = { position: hole?.to ?? 0, offset: hole?.end ?? segment.base };
@@ -74,12 +79,13 @@ export async function walkFromOffset(
   const from = Math.min(start.position, to);
   let previousEnd: number = start.offset;
   const intact = Math.min(to, segment.intactUntil(from));
+  const visitChecked = visitingListed(segment, visit);
   const end = await walkBatches(ports, segment.path, from, intact, (batch, source, at) => {
     if (isHoleMark(source, at)) throw new DamageError(segment.path, batch.position, HOLE_MARK_REASON);
     const reason = log === undefined ? null : misplaced(segment, batch.header, previousEnd, !log.hasGaps);
     if (reason !== null) throw new DamageError(segment.path, batch.position, reason);
     previousEnd = batch.header.end;
-    return visit(batch, source, at);
+    return visitChecked(batch, source, at);
   });
   if (end.kind === 'bad') throw new DamageError(segment.path, end.position, end.reason);
   if (end.kind === 'end' && intact < to) throw new DamageError(segment.path, intact, 'the batch is damaged');

@@ -12,21 +12,27 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { BatchList, EMPTY_LIST, LISTS_FORMAT } from '../batch-list/batch-list.ts';
+import { MARK_TERM } from '../batch-list/list-entries.ts';
+import { listPath } from '../batch-list/list-file.ts';
+import { findListedCut } from '../batch-list/listed-cut.ts';
+import type { ListedCut } from '../batch-list/listed-cut.ts';
 import { isErasureMark, isHoleMark } from '../batch/index.ts';
 import { datasyncFailed, DiskError, syncFault } from '../disk.ts';
 import type { Pending } from '../disk.ts';
 import { asBuffer, readInt64 } from '../int64.ts';
 import type { StoredBatch } from '../replica-log.ts';
-import { ANY_TERM } from './checksum-entries.ts';
+import { checksumsPath } from '../unlisted/batch-checksums.ts';
+import { ANY_TERM } from '../unlisted/checksum-entries.ts';
 import { DamageError, orDamage } from './damage.ts';
-import { findDamagedCut } from './damaged-cut.ts';
-import type { SegmentCut } from './damaged-cut.ts';
+import { findDamagedCut } from '../unlisted/damaged-cut.ts';
 import type { OpenFile } from './file-cache.ts';
-import { loadIndex, removeIfThere, removeIndex, saveIndex } from './segment-index.ts';
+import { removeIfThere } from './remove-file.ts';
+import { loadIndex, removeIndex, saveIndex } from './segment-index.ts';
 import type { IndexPorts } from './segment-index.ts';
 import { seekTime, walkFromOffset } from './segment-seek.ts';
 import { emptySummary, RELATIVE_MAX, Segment } from './segment.ts';
-import type { NotedBatch, SegmentSummary } from './segment.ts';
+import type { LargestTimestamp, NotedBatch, SegmentCut, SegmentSummary } from './segment.ts';
 
 /** The settings that shape segments; read anew at each use. */
 export interface SegmentShape {
@@ -52,6 +58,7 @@ export class SegmentSet {
   hasGaps: boolean;
   /** Whether damage becomes holes instead of failing the log. */
   isRepairable: () => boolean = never;
+  onListRebuilt: (list: BatchList) => void = never;
   #shape: SegmentShape;
   readonly #segments: Segment[];
   /** The last sync. */
@@ -73,14 +80,24 @@ export class SegmentSet {
     this.#shape = shape;
     this.hasGaps = shape.compact;
     this.#emptyEnd = end;
-    this.#segments = summaries.map(
-      (summary) => new Segment(directory, { ...summary, salt: summary.salt ?? ports.newSalt() }),
-    );
+    this.#segments = summaries.map((summary) => this.#segmentOf(summary));
   }
 
-  /** An empty segment that may become one of these. */
-  newSegment(base: Offset): Segment {
-    return new Segment(this.directory, { ...emptySummary(base), salt: this.ports.newSalt() });
+  /** An empty segment that may become one of these. If it is to take the batches of `source`, it has a list only if that has one. */
+  newSegment(base: Offset, source?: Segment): Segment {
+    const isListed = source === undefined ? this.hasLists : source.list !== null;
+    return this.#segmentOf({ ...emptySummary(base), list: isListed ? EMPTY_LIST : undefined });
+  }
+
+  #segmentOf(summary: SegmentSummary): Segment {
+    const segment = new Segment(this.directory, { ...summary, salt: summary.salt ?? this.ports.newSalt() });
+    if (summary.list !== undefined) segment.useList(new BatchList(this, segment, summary.list));
+    return segment;
+  }
+
+  /** Whether the directory's format has batch lists. */
+  get hasLists(): boolean {
+    return this.ports.formatVersion() >= LISTS_FORMAT;
   }
 
   get shape(): SegmentShape {
@@ -127,9 +144,11 @@ export class SegmentSet {
   }
 
   /** `Segment.note` for a segment that is, or will be, one of these. */
-  note(segment: Segment, batch: NotedBatch & { readonly term: number }): void {
-    const { base, end, lastBatch, lastCrc, isFound, checksums } = segment;
+  note(segment: Segment, batch: NotedBatch & { readonly term: number }, isMark = false): void {
+    const { base, end, lastBatch, lastCrc, isFound, list } = segment;
     segment.note(batch, this.shape.indexIntervalBytes);
+    if (list !== null) return list.add(isMark ? { ...batch, term: MARK_TERM } : batch);
+    const { checksums } = segment;
     // An only batch may not have been saved before the restart.
     if (isFound && lastBatch === 0 && lastCrc !== null) checksums.add(base, end, lastCrc, ANY_TERM);
     checksums.add(end, batch.end, batch.crc, batch.term);
@@ -159,17 +178,17 @@ export class SegmentSet {
     const segment = this.#segments.at(-1);
     if (segment === undefined) this.#emptyEnd = to;
     if (segment === undefined || segment.end <= to) return;
-    // Of a file that recovery cuts the end may have been written anew when the node died: there is nothing to compare it with.
-    segment.isProven = !segment.isDoubted;
-    let cut = await orDamage(this.#findCut(segment, to));
-    if (cut instanceof Error) {
-      if (!this.isRepairable()) throw cut;
-      cut = await findDamagedCut(this, segment, to, physical ? 'keep' : 'drop');
-      if (physical) (await this.ports.files.use(segment.path, 'create')).release();
-    }
+    const { list } = segment;
+    const listed = list && (await findListedCut(this, segment, list, to, physical ? 'keep' : 'drop'));
+    const cut =
+      listed === null ? await this.#unlistedCut(segment, to, physical) : await this.#withLargest(segment, to, listed);
+    if (physical && listed !== null && this.isRepairable())
+      (await this.ports.files.use(segment.path, 'create')).release();
     // May leave an empty file: a segment is named by an end that its first batch need not begin at.
     if (physical && !segment.isDoubted) await this.#cutFile(segment, cut.bytes);
     segment.cuts += 1;
+    if (listed !== null) list?.truncate(listed.kept);
+    if (listed?.hole != null) list?.add(listed.hole);
     segment.bytes = cut.bytes;
     segment.lastBatch = cut.lastBatch;
     segment.lastCrc = cut.lastCrc;
@@ -178,7 +197,7 @@ export class SegmentSet {
     segment.end = cut.end;
     segment.holes = segment.holes
       .filter(({ from }) => from < segment.bytes)
-      .map((hole) => ({ ...hole, end: offset(Math.min(hole.end, segment.end)) }));
+      .map((hole) => ({ ...hole, to: Math.min(hole.to, segment.bytes), end: offset(Math.min(hole.end, segment.end)) }));
     segment.offsets.truncate(cut.bytes);
     segment.times.truncate(to - segment.base);
     await this.#removeIndex(segment);
@@ -231,24 +250,42 @@ export class SegmentSet {
     }
   }
 
-  /** The next sync makes new files durable. On a full disk, the entries wait for the next call. */
-  async saveChecksums(formatVersion: number): Promise<void> {
-    // The group record has the CRC of a segment's only batch. That saves a file for each of many nearly idle logs.
-    const listed = this.#segments.filter(({ lastBatch }) => this.hasGaps || lastBatch > 0);
-    for (const segment of listed.filter(({ checksums }) => checksums.hasUnsaved)) {
+  /**
+   * Saves the batch lists, and the checksums of segments without one. The next sync makes new files durable. On a full disk, the
+   * entries wait for the next call.
+   */
+  async saveLists(formatVersion: number): Promise<void> {
+    for (const segment of [...this.#segments]) {
+      const { list } = segment;
+      // The group record has the CRC of a segment's only batch. That saves a file for each of many nearly idle logs.
+      if (!(list?.hasUnsaved ?? ((this.hasGaps || segment.lastBatch > 0) && segment.checksums.hasUnsaved))) continue;
       try {
         await unlessRemoved(segment, async () => {
-          if (await segment.checksums.save(this.ports.disk, formatVersion)) this.directoryDirty = true;
+          if (await (list?.save() ?? segment.checksums.save(this.ports.disk, formatVersion)))
+            this.directoryDirty = true;
         });
       } catch (error) {
         if (!(error instanceof DiskError && error.kind === 'full')) throw error;
       }
-      if (segment.removed) await this.removeChecksums(segment);
+      if (segment.removed && list === null) await removeIfThere(this.ports.disk, segment.checksums.path);
     }
   }
 
-  removeChecksums(segment: Segment, suffix = ''): Promise<void> {
-    return removeIfThere(this.ports.disk, `${segment.checksums.path}${suffix}`);
+  /** Removes the checksums of the segments whose first list is in the durable record. Resolves to whether others wait for that. */
+  async removeOldChecksums(recorded: readonly SegmentSummary[]): Promise<boolean> {
+    for (const segment of this.#segments.filter(({ isNewlyListed }) => isNewlyListed)) {
+      segment.isNewlyListed = !recorded.some(({ base, list }) => base === segment.base && list !== undefined);
+      if (!segment.isNewlyListed && !segment.removed) await removeIfThere(this.ports.disk, segment.checksums.path);
+    }
+    return this.#segments.some(({ isNewlyListed }) => isNewlyListed);
+  }
+
+  /** Removes the batch list and the checksums. */
+  async removeLists({ base, list }: Segment, suffix = ''): Promise<void> {
+    await removeIfThere(this.ports.disk, `${checksumsPath(this.directory, base)}${suffix}`);
+    if (!this.hasLists) return;
+    await list?.settled();
+    await removeIfThere(this.ports.disk, `${listPath(this.directory, base)}${suffix}`);
   }
 
   /** Takes a segment that recovery found behind the others. Its name may never have been synced by who made it. */
@@ -341,15 +378,10 @@ export class SegmentSet {
         const source = asBuffer(batch.bytes);
         const previousEnd = segment.end;
         this.hasGaps ||= base > segment.end;
-        this.note(segment, {
-          base,
-          end,
-          term,
-          bytes,
-          crc: source.readUInt32BE(17),
-          maxTimestamp: readInt64(source, 35),
-        });
-        if (isHoleMark(source)) segment.noteHoleMark(previousEnd);
+        const isMark = isHoleMark(source);
+        const noted = { base, end, term, bytes, crc: source.readUInt32BE(17), maxTimestamp: readInt64(source, 35) };
+        this.note(segment, noted, isMark);
+        if (isMark) segment.noteHoleMark(previousEnd);
         open.boundaries?.add(end, segment.bytes);
       }
       const { clock } = this.ports;
@@ -383,6 +415,25 @@ export class SegmentSet {
     }
   }
 
+  async #withLargest(segment: Segment, to: Offset, cut: ListedCut): Promise<SegmentCut> {
+    const exact = await orDamage(this.#largestBelow(segment, to, cut.bytes));
+    if (exact instanceof Error && !this.isRepairable()) throw exact;
+    // An upper bound is enough for retention and searches.
+    const bound = segment.largest && { ...segment.largest, offset: offset(Math.min(segment.largest.offset, to - 1)) };
+    return { ...cut, largest: exact instanceof Error || cut.isInHole ? bound : exact };
+  }
+
+  async #unlistedCut(segment: Segment, to: Offset, physical: boolean): Promise<SegmentCut> {
+    // Of a file that recovery cuts the end may have been written anew when the node died: there is nothing to compare it with.
+    segment.isProven = !segment.isDoubted;
+    const found = await orDamage(this.#findCut(segment, to));
+    if (!(found instanceof Error)) return found;
+    if (!this.isRepairable()) throw found;
+    const cut = await findDamagedCut(this, segment, to, physical ? 'keep' : 'drop');
+    if (physical) (await this.ports.files.use(segment.path, 'create')).release();
+    return cut;
+  }
+
   async #findCut(segment: Segment, to: Offset): Promise<SegmentCut> {
     const { end, lastCrc, largest } = emptySummary(segment.base);
     const found = { end, bytes: 0, lastBatch: 0, lastCrc, largest };
@@ -408,18 +459,23 @@ export class SegmentSet {
         found.bytes,
         `offsets [${found.end}, ${to}) are missing from a log that was never compacted`,
       );
+    return { ...found, largest: await this.#largestBelow(segment, to, found.bytes) };
+  }
+
+  async #largestBelow(segment: Segment, to: Offset, bytes: number): Promise<LargestTimestamp | null> {
+    const { indexIntervalBytes } = this.shape;
     const known = await seekTime(this.ports, segment, indexIntervalBytes, (times) =>
       times.lastBelow(to - segment.base),
     );
-    if (known !== null) found.largest = { timestamp: known.timestamp, offset: offset(segment.base + known.relative) };
+    let largest = known && { timestamp: known.timestamp, offset: offset(segment.base + known.relative) };
     const from = known === null ? segment.base : segment.base + known.relative;
-    await walkFromOffset(this.ports, segment, from, found.bytes, indexIntervalBytes, ({ header }) => {
-      if (found.largest === null || header.maxTimestamp > found.largest.timestamp) {
-        found.largest = { timestamp: header.maxTimestamp, offset: offset(header.end - 1) };
+    await walkFromOffset(this.ports, segment, from, bytes, indexIntervalBytes, ({ header }) => {
+      if (largest === null || header.maxTimestamp > largest.timestamp) {
+        largest = { timestamp: header.maxTimestamp, offset: offset(header.end - 1) };
       }
       return true;
     });
-    return found;
+    return largest;
   }
 
   async #syncAll(): Promise<void> {
@@ -472,7 +528,7 @@ export class SegmentSet {
   async #remove(segment: Segment): Promise<void> {
     segment.removed = true;
     this.ports.files.forget(segment.path);
-    await this.removeChecksums(segment);
+    await this.removeLists(segment);
     await removeIfThere(this.ports.disk, segment.path);
     await this.#removeIndex(segment);
     const at = this.#segments.indexOf(segment);

@@ -9,10 +9,12 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { BatchChecksums } from './batch-checksums.ts';
+import type { BatchList, ListSummary } from '../batch-list/batch-list.ts';
+import { MARK_TERM, UNKNOWN_TERM } from '../batch-list/list-entries.ts';
+import { BatchChecksums } from '../unlisted/batch-checksums.ts';
 import type { BatchHeader } from './batch-header.ts';
-import type { ChecksumCursor } from './checksum-cursor.ts';
-import type { ReadPorts } from './checksum-entries.ts';
+import type { ChecksumCursor } from '../unlisted/checksum-cursor.ts';
+import type { ReadPorts } from './file-window.ts';
 import { OffsetIndex } from './offset-index.ts';
 import { segmentFileName } from './segment-name.ts';
 import { TimeIndex } from './time-index.ts';
@@ -37,9 +39,14 @@ export interface SegmentSummary {
   readonly writtenAt: number | null;
   /** Largest timestamp of the first batch; null or absent if unknown. */
   readonly firstTimestamp?: number | null;
-  /** Ties the entries of `.checksums` to this file: every new or rewritten segment gets another. Absent before format 5. */
+  /** Ties the entries of `.batches` or `.checksums` to this file: every new or rewritten segment gets another. Absent before format 5. */
   readonly salt?: number | undefined;
+  /** Absent if the segment has no batch list. */
+  readonly list?: ListSummary | undefined;
 }
+
+/** What a truncation leaves of a segment. */
+export type SegmentCut = Omit<SegmentSummary, 'base' | 'writtenAt'>;
 
 /** The bytes `[from, to)` should hold the offsets `[base, end)`. */
 export interface SegmentHole {
@@ -105,7 +112,11 @@ export class Segment {
   holes = NO_HOLES;
   /** Failed reads for which no hole was found. */
   unconfirmedErrors = 0;
-  readonly #salt: number;
+  readonly salt: number;
+  /** Null: the segment is older than format 6, and `storage/unlisted` identifies its batches. */
+  list: BatchList | null = null;
+  /** It has got its list since the last checkpoint, which still needs its `.checksums`. */
+  isNewlyListed = false;
   #sinceEntry = 0;
   #checksums: BatchChecksums | null = null;
 
@@ -120,7 +131,7 @@ export class Segment {
     this.largest = summary.largest;
     this.writtenAt = summary.writtenAt;
     this.firstTimestamp = summary.firstTimestamp ?? null;
-    this.#salt = summary.salt ?? 0;
+    this.salt = summary.salt ?? 0;
     this.indexedFrom = summary.bytes;
     this.isFound = summary.bytes > 0;
     this.foundEnd = summary.end;
@@ -128,11 +139,17 @@ export class Segment {
   }
 
   get checksums(): BatchChecksums {
-    return (this.#checksums ??= new BatchChecksums(this.directory, this.base, this.#salt, !this.isFound));
+    return (this.#checksums ??= new BatchChecksums(this.directory, this.base, this.salt, !this.isFound));
   }
 
-  checksumCursor(ports: ReadPorts): ChecksumCursor {
-    return this.checksums.cursor(ports, this.summary());
+  /** Null if the segment has a list. */
+  checksumCursor(ports: ReadPorts): ChecksumCursor | null {
+    return this.list === null ? this.checksums.cursor(ports, this.summary()) : null;
+  }
+
+  useList(list: BatchList): void {
+    this.list = list;
+    this.isProven = true;
   }
 
   /** Takes note of a batch that was written (or found) at the segment's end. */
@@ -202,6 +219,8 @@ export class Segment {
   /** Takes note of damage that recovery found at the segment's end. */
   noteHole(hole: SegmentHole): void {
     this.setHoles({ ...hole, holes: [hole] });
+    const term = hole.kind === 'mark' ? MARK_TERM : UNKNOWN_TERM;
+    this.list?.add({ base: hole.base, end: hole.end, bytes: hole.to - this.bytes, term, crc: 0 });
     this.lastBatch = hole.from;
     this.lastCrc = null;
     this.largest ??= { timestamp: -1, offset: hole.base };
@@ -218,7 +237,18 @@ export class Segment {
 
   summary(): SegmentSummary {
     const { base, end, bytes, lastBatch, lastCrc, largest, writtenAt, firstTimestamp } = this;
-    return { base, end, bytes, lastBatch, lastCrc, largest, writtenAt, firstTimestamp, salt: this.#salt };
+    return {
+      base,
+      end,
+      bytes,
+      lastBatch,
+      lastCrc,
+      largest,
+      writtenAt,
+      firstTimestamp,
+      salt: this.salt,
+      list: this.list?.summary(),
+    };
   }
 }
 

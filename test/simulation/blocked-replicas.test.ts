@@ -37,7 +37,7 @@ describe.each([{ flush: 'always' }, { flush: 'os' }, { replication: 'quorum' }])
       await cluster.run(2000);
       expect(counting(stage)).not.toContain(leader);
       expect(new NodeView(cluster.node(leader).node, () => true).hosted('t')).toMatchObject([{ stage: 'blocked' }]);
-      expect(errors(stage, leader, 'replica is offline')[0]).toContain(files[0]);
+      expect(errors(stage, leader, 'replica is offline')[0]).toContain(files[0].replace(/log$/, ''));
       expect([segments(stage, leader, 't'), cluster.node(leader).node.failed.total]).toEqual([files, 1]);
       mend();
       await expectNoLoss(stage);

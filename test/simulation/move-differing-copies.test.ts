@@ -6,21 +6,20 @@ import { verifyPartitions } from '../../src/cli/commands/partition-verify.ts';
 import { ReassignmentAdmin } from '../../src/client/index.ts';
 import { crc32c } from '../../storage/index.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
-import { segments, SMALL, untilActive } from './damage.ts';
-import { commandLine, flip, isIntact, makeOlder, write } from './scrub-rig.ts';
+import { SMALL, untilActive } from './damage.ts';
+import { commandLine, flip, listAsWritten, isIntact, makeOlder, write } from './scrub-rig.ts';
 import { tell } from './story.ts';
 
 /** Node 1 is the controller and holds no replica. */
 const OPTIONS = { nodes: 5, voters: 1, settings: [...SMALL.settings, 'log.scrub.interval.ms=0'] };
 
-/** Changes record 1 on a stopped node, and removes the file that would show it. */
+/** Changes record 1 and its entry in the batch list, and restarts the node. */
 async function diverge(stage, node) {
   const { cluster } = stage;
   const { disk } = cluster.machine(node);
-  await cluster.wait(cluster.stop(node));
   flip(stage, node, 1, true);
-  const { directory, name } = disk.parent(segments(stage, node, 't')[0].replace(/log$/, 'checksums'));
-  directory.unlink(name);
+  listAsWritten(stage, node);
+  await cluster.wait(cluster.stop(node));
   disk.writeBack();
   await cluster.startAll();
   await untilActive(stage);
@@ -183,7 +182,7 @@ it('a verification compares the uncompacted end of a compacted log', () =>
     other[other.length - 2] ^= 1;
     other.writeUInt32BE(crc32c(other.subarray(21)) >>> 0, 17);
     overwriteAtRest(disk, path, 0, other);
-    set.segments.at(-1).checksums.add(header.base, header.end, other.readUInt32BE(17), header.term);
+    listAsWritten(stage, 3, -1);
     const { mismatches } = await commandLine(stage).run(verifyPartitions, 't', 0, {});
     expect(mismatches).toMatchObject([{ firstOffset: header.base }]);
   }));

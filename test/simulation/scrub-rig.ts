@@ -43,11 +43,15 @@ export function flip(stage, node, record, staysValid = false) {
   return { firstOffset, endOffset: firstOffset + 1 };
 }
 
-/** Adds a batch of the first segment to its checksums, as if the node had received it as it is now. */
-export function listAsWritten(stage, node, { firstOffset }) {
-  const { batches } = scanSegmentBytes(logBytes(stage, node));
-  const { base, end, crc, term } = batches.find(({ header }) => header.base === firstOffset).header;
-  stage.cluster.replica(node, 't', 0).replica.log.set.segments[0].checksums.add(base, end, crc, term);
+/** Lists a segment's batches again, as if the node had received them as they are now. */
+export function listAsWritten({ cluster }, node, index = 0) {
+  const { log } = cluster.replica(node, 't', 0).replica;
+  const { list, path, base } = log.set.segments.at(index);
+  list.truncate({ count: 0, to: 0, end: base, hash: 0 });
+  for (const { header } of scanSegmentBytes(Buffer.from(cluster.machine(node).disk.cachedBytes(path))).batches)
+    list.add(header);
+  // The next checkpoint must record the new hash.
+  log.set.onListRebuilt(list);
 }
 
 /** The node answers the calls of a verification as an older release does. */

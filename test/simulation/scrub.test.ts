@@ -42,6 +42,23 @@ function alone(settings, records, plot) {
 }
 
 describe('the scrub', () => {
+  it('repairs older segments and then lists them, from level 6', () =>
+    tell({ settings: [...OFTEN.settings, 'feature.level.initial=5'] }, async (stage) => {
+      const { cluster } = stage;
+      const nodesWith = (pattern) => [1, 2, 3].filter((node) => pathOf(stage, pattern, node) !== undefined);
+      await stage.topic('t', ON_ALL);
+      await write(stage, 6);
+      await cluster.run(3000);
+      expect([nodesWith(/t-0.*checksums$/), nodesWith(/batches$/)]).toEqual([[1, 2, 3], []]);
+      flip(stage, 2, 2);
+      await cluster.wait(stage.admin.raiseFeatureLevel(6));
+      await cluster.until(() => nodesWith(/checksums$/).length === 0, 20_000, 'the lists');
+      expect([nodesWith(/t-0.*batches$/), isIntact(stage, 2, 2)]).toEqual([[1, 2, 3], true]);
+      cluster.machine(3).disk.flipBit(pathOf(stage, /t-0.*batches$/, 3), 0);
+      const { damaged } = await commandLine(stage).run(verifyPartitions, 't', 0, {});
+      expect(damaged).toMatchObject([{ node: 3, repaired: true }]);
+    }));
+
   it.each(['isr', 'quorum'])('repairs a different batch on each %s replica', (replication) =>
     tell(OFTEN, async (stage) => {
       await stage.topic('t', { ...ON_ALL, configs: { replication } });
@@ -106,7 +123,8 @@ describe('the scrub', () => {
       const { run, text } = commandLine(stage);
       await stage.topic('t', ON_ALL);
       await write(stage, 4);
-      listAsWritten(stage, 2, flip(stage, 2, 1, true));
+      flip(stage, 2, 1, true);
+      listAsWritten(stage, 2);
       await stage.cluster.run(2000);
       expect(await text(clusterStatus, {})).toMatch(/copies differ +nodes 1 and 2: t-0, offsets 0 to 3[^]*degraded/);
       expect(await run(verifyPartitions, 't', 0, { repair: true })).toMatchObject({

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { byteCount, offset, present, term } from '../../raft/index.ts';
 import { dumpFiles } from '../../src/cli/log-dump/index.ts';
-import { ENTRY_BYTES } from '../../storage/segment/checksum-entries.ts';
+import { ENTRY_BYTES } from '../../storage/unlisted/checksum-entries.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { Copy, healAll, hex } from './repair-rig.ts';
 import { makeBatch } from './store-rig.ts';

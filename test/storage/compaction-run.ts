@@ -32,6 +32,7 @@ export class CompactionRun {
   readonly #random: Random;
   /** Much stays in memory, and is compared there before each crash too. */
   readonly #hasLongTail: boolean;
+  readonly #hasLists: boolean;
   /** Told to be done … asked for. */
   #states: State[] = [{ logStart: 0, logEnd: 0, entries: [] }];
   /** Nothing at or above it was ever compacted. */
@@ -40,7 +41,8 @@ export class CompactionRun {
   #isCompacting = false;
   #value = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, hasLists: boolean) {
+    this.#hasLists = hasLists;
     this.rig = new StoreRig(`compaction ${seed}`);
     this.#random = this.rig.world.random.fork('compaction run');
     this.#hasLongTail = seed % 4 === 2;
@@ -83,6 +85,7 @@ export class CompactionRun {
       openFilesMax: 3,
       checkpointBytes: 6000,
     });
+    if (this.#hasLists) await this.rig.run(store.setFeatureLevel(6));
     this.#isCompacting = false;
     const settings = { compact: true, deleteRetentionMs: 1e12, segmentBytesMax: 400 };
     return { store, log: await this.rig.openLog(store, settings) };

@@ -6,7 +6,7 @@ import { byteCount, offset } from '../../raft/index.ts';
 import type { StoredBatch } from '../../storage/index.ts';
 import { CompactionStopped } from '../../storage/replica-log.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
-import { positionOf } from '../../storage/segment/segment-read.ts';
+import { positionOf } from '../../storage/segment/segment-run.ts';
 import { contentOf, keyed, records } from './keyed-batches.ts';
 import { change, makeBatch, StoreRig } from './store-rig.ts';
 

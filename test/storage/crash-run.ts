@@ -34,6 +34,7 @@ const fresh = () => ({ model: new LogModel(NEW_LOG), log: null, isGoing: false, 
 class Died extends Error {}
 
 export interface CrashPlan {
+  readonly hasLists?: boolean;
   readonly seed: number;
   readonly lives: number;
   /** Disk events in a life before the crash, at most. */
@@ -154,6 +155,7 @@ export class CrashRun {
       this.rig.kill();
       return this.#openAll();
     }
+    if (this.#plan.hasLists === true) await this.#alive(opened.setFeatureLevel(6));
     if (referenceBytesMin > 0) await this.#alive(opened.setFeatureLevel(this.#plan.defers ? 4 : 2));
     for (const subject of this.#subjects) {
       const log = await this.#openLog(opened, subject);

@@ -42,6 +42,17 @@ describe.each(['kill', 'power', 'either'] as const)('%s', (crash) => {
       }),
     ));
 
+  it('with batch lists: the same', () =>
+    check(
+      fc.record({
+        seed,
+        hasLists: fc.constant(true),
+        trouble: fc.boolean(),
+        segmentLagMs: fc.nat(6),
+        referenceBytesMin: fc.constantFrom(0, 200, 1500),
+      }),
+    ));
+
   it('with short lives that leave logs idle and unchecked: the same', () => {
     const short = { lives: 8, eventsMax: 90, referenceBytesMin: 1500, defers: true };
     // In the examples, a forced checkpoint meets changes that wait for the check.

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { byteCount, offset, present } from '../../raft/index.ts';
-import { ChecksumBlocks, ENTRY_BYTES } from '../../storage/segment/checksum-entries.ts';
+import { ChecksumBlocks, ENTRY_BYTES } from '../../storage/unlisted/checksum-entries.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { Copy, healAll, hex } from './repair-rig.ts';
 

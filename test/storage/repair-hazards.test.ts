@@ -22,7 +22,7 @@ const read = async (log: ReplicaLog, from: number) =>
 /** As if an earlier format had written the log. */
 async function dropChecksums(copy: Copy): Promise<void> {
   await copy.verify();
-  await copy.run((copy.log as DiskLog).set.saveChecksums(4));
+  await copy.run((copy.log as DiskLog).set.saveLists(4));
 }
 
 async function retry(copy: Copy, donors: () => readonly Donor[]): Promise<void> {

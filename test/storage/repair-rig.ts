@@ -6,6 +6,7 @@ import { ATTEMPTS_BEFORE_GUESS } from '../../storage/repair/disk-integrity.ts';
 import { StoreRig } from './store-rig.ts';
 
 export class Copy extends StoreRig {
+  static level = 5;
   store!: Store;
   log!: ReplicaLog;
   settings: Partial<LogSettings> = {};
@@ -18,7 +19,7 @@ export class Copy extends StoreRig {
       const world = copies[0]?.world ?? copy.world;
       Object.assign(copy, { world, machine: world.machine(`copy-${index}`), settings });
       await copy.start();
-      await copy.run(copy.store.setFeatureLevel(5));
+      await copy.run(copy.store.setFeatureLevel(this.level));
       await copy.persist(copy.log, { append: batches });
       copies.push(copy);
     }
@@ -105,6 +106,11 @@ export class Copy extends StoreRig {
   async contents(from?: number): Promise<string[]> {
     return hex(await this.readAll(this.log, from));
   }
+}
+
+/** Its segments have batch lists. */
+export class ListedCopy extends Copy {
+  static override level = 6;
 }
 
 export function hex(batches: readonly Pick<StoredBatch, 'bytes'>[]): string[] {

@@ -25,6 +25,7 @@ async function twoSegments(): Promise<{
     files: new FileCache(disk, 10),
     buffers: new BufferPool(10_000, 2),
     newSalt: () => 1,
+    formatVersion: () => 1,
   };
   const set = new SegmentSet(
     ports,

@@ -14,6 +14,7 @@ import { baseOffsetOf, decoderOf, fileKindOf, KNOWN_NAMES } from './file-kind.ts
 import type { FileKind, RecordDecoder } from './file-kind.ts';
 import {
   damageOf,
+  dumpBatchList,
   dumpCheckpoint,
   dumpChecksums,
   dumpOffsetIndex,
@@ -52,6 +53,8 @@ async function dumpFile(path: string, kind: FileKind, options: DumpOptions, tell
         return await dumpOffsetIndex(disk, path, await source.all(), tell);
       case 'time-index':
         return dumpTimeIndex(path, await source.all(), tell);
+      case 'batch-list':
+        return dumpBatchList(path, await source.all(), tell);
       case 'checksums':
         return dumpChecksums(path, await source.all(), tell);
       case 'transaction-index':

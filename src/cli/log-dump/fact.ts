@@ -18,6 +18,7 @@ export type FactKind =
   | 'offset-entry'
   | 'time-entry'
   | 'checksum-entry'
+  | 'list-entry'
   | 'aborted-transaction'
   | 'term-start'
   | 'checkpoint'

@@ -10,6 +10,7 @@ export type FileKind =
   | 'offset-index'
   | 'time-index'
   | 'checksums'
+  | 'batch-list'
   | 'transaction-index'
   | 'term-checkpoint'
   | 'offset-checkpoint'
@@ -26,6 +27,7 @@ const BY_NAME: readonly (readonly [pattern: RegExp, kind: FileKind])[] = [
   [/^\d{20}\.index$/, 'offset-index'],
   [/^\d{20}\.timeindex$/, 'time-index'],
   [/^\d{20}\.checksums(\.cleaned)?$/, 'checksums'],
+  [/^\d{20}\.batches(\.new)?(\.cleaned)?$/, 'batch-list'],
   [/^\d{20}\.txnindex$/, 'transaction-index'],
   [/^\d{20}\.snapshot$/, 'producer-snapshot'],
   [/^\d{20}-\d{10}\.snapshot$/, 'metadata-snapshot'],
@@ -48,7 +50,7 @@ export function fileKindOf(path: string): FileKind | null {
 
 /** The names that are understood, for a complaint. */
 export const KNOWN_NAMES =
-  '<20 digits>.log, .index, .timeindex, .checksums, .txnindex or .snapshot, <end>-<term>.snapshot, ' +
+  '<20 digits>.log, .index, .timeindex, .batches, .checksums, .txnindex or .snapshot, <end>-<term>.snapshot, ' +
   'leader-epoch-checkpoint, *-offset-checkpoint, *.journal';
 
 /** The decoder that the file's directory asks for. */

@@ -3,6 +3,7 @@
  *
  *   .index      relative offset i32 │ position i32            .timeindex   timestamp i64 │ relative offset i32
  *   .txnindex   version i16 │ producer id i64 │ first offset i64 │ last offset i64 │ last stable offset i64
+ *   .batches    byte after the batch u32 │ relative base u32 │ relative end u32 │ term i32 │ batch CRC u32 │ hash u32
  *   .checksums  relative end of the previous batch u32 │ relative end u32 │ batch CRC u32 │ check u32
  *
  * The files of a running Kafka broker are made larger ahead of need: an entry of zeros behind the first is their end.
@@ -16,6 +17,7 @@ import { baseOffsetOf, fileKindOf } from './file-kind.ts';
 
 const OFFSET_ENTRY_BYTES = 8;
 const TIME_ENTRY_BYTES = 12;
+const LIST_ENTRY_BYTES = 24;
 const CHECKSUM_ENTRY_BYTES = 16;
 const TRANSACTION_ENTRY_BYTES = 34;
 
@@ -85,6 +87,19 @@ export function dumpChecksums(path: string, bytes: Buffer, tell: Tell): void {
   eachEntry(bytes, CHECKSUM_ENTRY_BYTES, tell, (at) => {
     const field = (index: number): number => bytes.readUInt32BE(at + 4 * index);
     tell({ kind: 'checksum-entry', firstOffset: base + field(0), lastOffset: base + field(1) - 1, crc: field(2) });
+    return true;
+  });
+}
+
+export function dumpBatchList(path: string, bytes: Buffer, tell: Tell): void {
+  const base = baseOffsetOf(path);
+  let position = 0;
+  eachEntry(bytes, LIST_ENTRY_BYTES, tell, (at) => {
+    const field = (index: number): number => bytes.readUInt32BE(at + 4 * index);
+    const offsets = { firstOffset: base + field(1), lastOffset: base + field(2) - 1 };
+    tell({ kind: 'list-entry', position, bytes: field(0) - position, ...offsets, term: field(3) | 0, crc: field(4) });
+    if (field(0) <= position) tell({ kind: 'damage', position: at, reason: 'list entry out of order' });
+    position = field(0);
     return true;
   });
 }

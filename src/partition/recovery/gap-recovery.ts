@@ -217,6 +217,12 @@ export class GapRecovery {
     if (log.integrity.holes.length === 0) return { holes: [], unasked: [] };
     for (const node of replicas)
       if (!unasked.has(node) && (await rpc.call(node, NARROW, request)).value !== true) unasked.add(node);
+    // A follower serves the last copies inside its own holes only after a repair that may guess.
+    const followers = verification.replicas.filter(
+      ({ node, remaining }) => node !== self.node && !unasked.has(node) && remaining?.holes.length !== 0,
+    );
+    if (request.isDryRun !== true) await verification.finish(true, followers);
+    for (const { node, failure } of followers) if (failure !== null) unasked.add(node);
     const isAlone = replicas.every((node) => node === self.node || unasked.has(node));
     if (isAlone && request.isDryRun !== true) await log.integrity.salvage();
     const tried = log.integrity.holes;

@@ -184,6 +184,20 @@ export class LogRepairs {
     return { holes, unasked: [...unasked], lacking: [...lacking], error };
   }
 
+  /** See `LogIntegrity.listSegments`. The next scrub tries the others again. */
+  async listSegments(group: GroupId, pace: (bytes: number) => Promise<boolean>): Promise<void> {
+    const { peersOf, sink } = this.#options;
+    const donors = peersOf(group).map(
+      (node): Donor =>
+        (request) =>
+          this.#ask(node, group, request),
+    );
+    const listing = this.#usableLog(group)?.integrity.listSegments(donors, pace);
+    const result = listing && (await orLogFailed(listing));
+    if (result instanceof LogFailed)
+      sink.log('info', 'older segments were not listed', { group, reason: result.message });
+  }
+
   async #ask(node: NodeId, group: GroupId, request: CopyRequest): Promise<CopyResponse | null> {
     if (this.#stopped || !this.#options.mayAsk(node, group)) return null;
     const result = await this.#options.streams.transfer(node, COPY, { group, ...request }, COPY_TIMEOUT_MS);

@@ -174,6 +174,8 @@ export class Scrubber {
       ((await this.#scrubLog(entry, silent)) &&
         !('offline' in (await this.#service.checkSnapshot(group, (bytes) => this.#pace(bytes)))) &&
         (await this.#service.checkStore(group)) === null);
+    if (isDone && this.#stage === 'running')
+      await this.#ports.repairs.listSegments(group, (bytes) => this.#pace(bytes));
     if (this.#stage !== 'running') return false;
     if (isDone) this.#state.unfinished = this.#state.unfinished.filter((each) => each !== entry);
     return this.#pace(GROUP_BYTES);

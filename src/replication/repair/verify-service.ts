@@ -19,7 +19,7 @@ export interface GroupSnapshots {
 export interface VerifyServicePorts {
   readonly sink: LogSink;
   readonly rpc: Pick<Rpc, 'call' | 'serve'>;
-  readonly repairs: Pick<LogRepairs, 'repairNow'>;
+  readonly repairs: Pick<LogRepairs, 'repairNow' | 'listSegments'>;
   /** The group's replica on this node, or why it cannot be read. */
   readonly replica: (group: GroupId) => Replica | string;
   readonly snapshots: (group: GroupId) => GroupSnapshots | null;
@@ -157,8 +157,14 @@ export class VerifyService {
     };
     if (range.base >= range.end) return { end: request.end, digest: null, ...this.#since(request, 0) };
     const lastTerm = termBefore(core, range.end);
-    const { end, bytes, digest } = await log.integrity.verify(range, Math.min(request.bytesMax, STEP_BYTES_MAX));
+    const {
+      end,
+      bytes,
+      digest,
+      relisted = [],
+    } = await log.integrity.verify(range, Math.min(request.bytesMax, STEP_BYTES_MAX));
     this.checkedBytes += bytes;
+    this.#noteFound(request.group, relisted);
     const term = termBefore(core, end);
     // The log may have been trimmed, compacted or, after an unclean election, truncated during the read.
     const isComparable =

@@ -6,6 +6,8 @@
  */
 import { groupId, offset, term } from '../../../raft/index.ts';
 import type { GroupId, HardState, LogPosition, Offset, TermStart, Voter } from '../../../raft/index.ts';
+import { LISTS_FORMAT } from '../../batch-list/batch-list.ts';
+import type { ListSummary } from '../../batch-list/batch-list.ts';
 import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } from '../../json.ts';
 import type { FlushPolicy, LogFailure } from '../../replica-log.ts';
 import { termBefore } from '../../segment/batch-place.ts';
@@ -124,6 +126,7 @@ interface GroupJson {
   /** One per segment. A separate key, because the first release ignores unknown keys but refuses longer tuples. */
   readonly writtenAt?: readonly (number | null)[];
   readonly firstTimestamps?: readonly (number | null)[];
+  readonly lists?: readonly (ListSummary | null)[];
   readonly salts?: readonly (number | null)[];
   readonly leftovers?: Leftovers | undefined;
   readonly moving: readonly number[];
@@ -174,6 +177,7 @@ export function encodeGroupRecord(record: GroupRecord, formatVersion: number): B
       salts: record.segments.map(({ salt }) => salt ?? null),
       leftovers: record.leftovers,
     }),
+    ...(formatVersion >= LISTS_FORMAT && { lists: record.segments.map(({ list }) => list ?? null) }),
     moving: record.moving,
     cleaned: record.cleaned,
     compactedEnd: record.compactedEnd,
@@ -217,6 +221,7 @@ export function decodeGroupRecord(bytes: Uint8Array): GroupRecord | string {
       writtenAt: json.writtenAt?.[index] ?? null,
       firstTimestamp: json.firstTimestamps?.[index] ?? null,
       salt: json.salts?.[index] ?? undefined,
+      list: json.lists?.[index] ?? undefined,
       largest: timestamp === null ? null : { timestamp, offset: offset(at) },
     })),
     leftovers: json.leftovers,
@@ -262,6 +267,8 @@ const isWholeList: Check = (value) => isListOf(value, isWhole);
 const isNullOrNumber: Check = (value) => value === null || typeof value === 'number';
 const isOptionalTimes: Check = (value) => value === undefined || (Array.isArray(value) && value.every(isNullOrNumber));
 const SEGMENT: readonly Check[] = [isWhole, isWhole, isWhole, isWhole, isNullOrNumber, isWhole];
+const isListSummary: Check = (value) =>
+  value === null || isTuple(isWhole, isWhole)(value) || isTuple(isWhole, isWhole, Number.isInteger)(value);
 
 const isVote: Check = (value) => value === null || isVoter(value);
 const isPosition: Check = (value) => isJsonObject(value) && isWhole(value['end']) && isWhole(value['term']);
@@ -286,6 +293,7 @@ const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = 
   writtenAt: isOptionalTimes,
   firstTimestamps: isOptionalTimes,
   salts: isOptionalTimes,
+  lists: (value) => value === undefined || (Array.isArray(value) && value.every(isListSummary)),
   leftovers: (value) =>
     value === undefined || (isJsonObject(value) && [value['horizon'], value['producerEnd']].every(isNullOrNumber)),
   moving: isWholeList,

@@ -7,9 +7,10 @@
  * At start a `.cleaned` file that the record says is to be moved takes its place; any other is a rest and goes. So do the files
  * of neighbours that went into it, as all files do that no record names (`recover-files.ts`).
  */
+import { listPath } from '../../batch-list/list-file.ts';
 import type { DirectoryEntry, Disk } from '../../disk.ts';
-import { checksumsPath } from '../../segment/batch-checksums.ts';
-import { removeIfThere } from '../../segment/segment-index.ts';
+import { removeIfThere } from '../../segment/remove-file.ts';
+import { checksumsPath } from '../../unlisted/batch-checksums.ts';
 import { CLEANED_SUFFIX, segmentBaseOf, segmentFileName } from '../../segment/segment-name.ts';
 import type { SegmentSummary } from '../../segment/segment.ts';
 import { isSystemEntry } from '../../system-entries.ts';
@@ -30,8 +31,7 @@ export async function finishCleaning(
     .filter((name) => name.endsWith(CLEANED_SUFFIX) && !isSystemEntry(name));
   // Where there is nothing to move, a process may have died between the rename and its sync.
   if (names.length === 0 && moving.length === 0) return;
-  for (const { base } of kept)
-    if (moving.includes(base)) await moveCleanedChecksums(disk, checksumsPath(directory, base));
+  for (const segment of kept) if (moving.includes(segment.base)) await moveCleanedList(disk, directory, segment);
   for (const name of names) {
     const base = segmentBaseOf(name.slice(0, -CLEANED_SUFFIX.length));
     const segment = kept.find((other) => other.base === base);
@@ -47,6 +47,8 @@ export async function finishCleaning(
   await disk.syncDirectory(directory);
 }
 
-export async function moveCleanedChecksums(disk: Disk, path: string): Promise<void> {
+/** Renames the new segment's batch list, or its checksums, unless that has been done. */
+export async function moveCleanedList(disk: Disk, directory: string, { base, list }: SegmentSummary): Promise<void> {
+  const path = list === undefined ? checksumsPath(directory, base) : listPath(directory, base);
   if (await disk.exists(`${path}${CLEANED_SUFFIX}`)) await disk.rename(`${path}${CLEANED_SUFFIX}`, path);
 }

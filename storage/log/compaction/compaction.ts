@@ -14,12 +14,14 @@
  */
 import { offset } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
+import { ListCursor } from '../../batch-list/list-cursor.ts';
 import { isHoleMark, readBatchHeader } from '../../batch/index.ts';
 import { DiskError } from '../../disk.ts';
 import type { DiskFile } from '../../disk.ts';
 import { CompactionNeedsSpace } from '../../replica-log.ts';
 import type { AbortedRange, CompactionLimits, CompactionNeed, LogLife } from '../../replica-log.ts';
-import { proveEnd, proveEndAgain, removeIfThere, removeIndex } from '../../segment/segment-index.ts';
+import { removeIfThere } from '../../segment/remove-file.ts';
+import { proveEnd, proveEndAgain, removeIndex } from '../../segment/segment-index.ts';
 import { CLEANED_SUFFIX } from '../../segment/segment-name.ts';
 import { unlessRemoved } from '../../segment/segment-set.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
@@ -35,7 +37,7 @@ import { SpaceRefused } from '../../space-account.ts';
 import type { SpaceAccount, TakeSpace } from '../../space-account.ts';
 import type { Steps } from '../../steps.ts';
 import type { WorkBudget } from '../../work-budget.ts';
-import { moveCleanedChecksums } from './cleaned-files.ts';
+import { moveCleanedList } from './cleaned-files.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { cleanBatch, seeKeys } from './cleaning.ts';
 import { moved } from './file-moves.ts';
@@ -274,11 +276,11 @@ async function changes(pass: Pass, segment: Segment, clean: (batch: Buffer) => S
 /** Removes the files of a replacement that is not used. */
 export async function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
   await removeIfThere(set.ports.disk, `${cleaned.path}${CLEANED_SUFFIX}`);
-  await set.removeChecksums(cleaned, CLEANED_SUFFIX);
+  await set.removeLists(cleaned, CLEANED_SUFFIX);
 }
 
-export async function saveCleanedChecksums({ set, formatVersion }: Compactable, cleaned: Segment): Promise<void> {
-  await cleaned.checksums.save(set.ports.disk, formatVersion, CLEANED_SUFFIX);
+export async function saveCleanedList({ set, formatVersion }: Compactable, cleaned: Segment): Promise<void> {
+  await (cleaned.list?.save(CLEANED_SUFFIX) ?? cleaned.checksums.save(set.ports.disk, formatVersion, CLEANED_SUFFIX));
 }
 
 /**
@@ -298,10 +300,11 @@ export async function swap({ log, end }: Pick<Pass, 'log' | 'end'>, group: Group
     files.forget(segment.path);
     await removeIndex(disk, segment);
   }
-  await moveCleanedChecksums(disk, cleaned.checksums.path);
+  await group[0].list?.settled();
+  await moveCleanedList(disk, set.directory, move.after);
   await disk.rename(`${cleaned.path}${CLEANED_SUFFIX}`, cleaned.path);
   for (const segment of group.slice(1)) {
-    await set.removeChecksums(segment);
+    await set.removeLists(segment);
     await removeIfThere(disk, segment.path);
   }
   await disk.syncDirectory(set.directory);
@@ -320,7 +323,7 @@ async function writeCleaned(
   take: TakeSpace,
 ): Promise<Segment | null> {
   const { set } = pass.log;
-  const cleaned = set.newSegment(group[0].base);
+  const cleaned = set.newSegment(group[0].base, group.find(({ list }) => list === null) ?? group[0]);
   try {
     await fillCleaned(pass, group, cleaned, clean, take);
   } catch (error) {
@@ -355,7 +358,7 @@ async function fillCleaned(
     const writing: Writing = { file, cleaned, synced: 0, clean, take };
     for (const segment of group) await appendCleaned(pass, segment, writing);
     await file.datasync();
-    await saveCleanedChecksums(pass.log, cleaned);
+    await saveCleanedList(pass.log, cleaned);
   } finally {
     await file.close();
   }
@@ -402,7 +405,7 @@ async function appendCleaned(pass: Pass, segment: Segment, writing: Writing): Pr
     }
     if (cleaned.bytes - writing.synced < UNSYNCED_BYTES) continue;
     await file.datasync();
-    await saveCleanedChecksums(pass.log, cleaned);
+    await saveCleanedList(pass.log, cleaned);
     writing.synced = cleaned.bytes;
   }
 }
@@ -426,13 +429,14 @@ async function walk(
     await proveEnd(ports, segment);
     let previousEnd: number = from.offset;
     const checksums = segment.checksumCursor(ports);
+    const listed = segment.list && new ListCursor(segment.list);
     const onBatch: BatchVisitor = ({ header, position }, source, at) => {
       // Offsets and terms lie outside of a batch's CRC. After a truncation, the file may still have batches of removed terms.
       const reason =
         misplaced(segment, header, previousEnd, false) ?? (log.isCut() ? null : misnamed(header, log.terms()));
       if (reason !== null) throw new DamageError(segment.path, position, reason);
       if (isHoleMark(source, at)) throw new DamageError(segment.path, position, HOLE_MARK_REASON);
-      const fault = checksums.faultOf(header, previousEnd, log.terms());
+      const fault = listed?.faultOf(header, position) ?? checksums?.faultOf(header, previousEnd, log.terms()) ?? null;
       previousEnd = header.end;
       const batch = source.subarray(at, at + header.bytes);
       if (!(fault instanceof Promise)) return onChecked(fault, position, batch);
@@ -450,7 +454,7 @@ async function walk(
     };
     const end = await walkBatches(ports, segment.path, from.position, segment.bytes, onBatch, options.pace);
     if (end.kind === 'bad') throw new DamageError(segment.path, end.position, end.reason);
-    if (checksums.hasMetForeignEntry && !log.isCut()) await proveEndAgain(ports, segment);
+    if (checksums?.hasMetForeignEntry === true && !log.isCut()) await proveEndAgain(ports, segment);
   });
   return !segment.removed;
 }

@@ -11,16 +11,17 @@ import { RELATIVE_MAX } from '../../segment/segment.ts';
 import type { SegmentSummary } from '../../segment/segment.ts';
 
 /** Runs of `segments` (ascending, neighbours), in order; each has at least one, and one alone may be larger than `bytesMax`. */
-export function segmentGroups<Each extends Pick<SegmentSummary, 'base' | 'end' | 'bytes'>>(
-  segments: readonly Each[],
-  bytesMax: number,
-): readonly (readonly [Each, ...Each[]])[] {
+export function segmentGroups<
+  Each extends Pick<SegmentSummary, 'base' | 'end' | 'bytes'> & { readonly list?: unknown },
+>(segments: readonly Each[], bytesMax: number): readonly (readonly [Each, ...Each[]])[] {
   const groups: [Each, ...Each[]][] = [];
   let bytes = 0;
   for (const segment of segments) {
     const group = groups.at(-1);
     bytes += segment.bytes;
-    if (group !== undefined && bytes <= bytesMax && segment.end - 1 - group[0].base <= RELATIVE_MAX)
+    // A merged segment has a batch list only if all its parts had one.
+    const isAlike = (group?.[0].list === null) === (segment.list === null);
+    if (group !== undefined && isAlike && bytes <= bytesMax && segment.end - 1 - group[0].base <= RELATIVE_MAX)
       group.push(segment);
     else {
       groups.push([segment]);

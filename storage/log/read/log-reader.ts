@@ -8,12 +8,13 @@
 import { byteCount, offset } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
 import type { BatchPlace, BatchRun, ReadLimit, TimestampedOffset } from '../../replica-log.ts';
-import { EMPTY_RUN, readSegments, segmentFor } from '../../segment/segment-read.ts';
+import { readSegments, segmentFor } from '../../segment/segment-read.ts';
 import type { LogHoles } from '../../repair/log-holes.ts';
 import type { KnownTerms } from '../../segment/batch-place.ts';
-import type { ReadHint, SegmentRun } from '../../segment/segment-read.ts';
 import { readCachedPart, readPart } from '../../segment/segment-part.ts';
 import { findRegion } from '../../segment/segment-region.ts';
+import { EMPTY_RUN } from '../../segment/segment-run.ts';
+import type { ReadHint, SegmentRun } from '../../segment/segment-run.ts';
 import type { FileRegion, RegionLoss } from '../../zero-copy.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import { LogFailed, RangeDamaged } from '../log-failed.ts';

@@ -1,6 +1,6 @@
 /** Reads that were started before a sequential reader asked for them. One per store, so that their memory is bounded. */
 import type { BatchRun, ReadLimit } from '../../replica-log.ts';
-import type { ReadHint, SegmentRun } from '../../segment/segment-read.ts';
+import type { ReadHint, SegmentRun } from '../../segment/segment-run.ts';
 
 const READS_MAX = 8;
 

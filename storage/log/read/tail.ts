@@ -10,7 +10,7 @@ import { assert, byteCount, offset } from '../../../raft/index.ts';
 import type { BatchPosition, Offset } from '../../../raft/index.ts';
 import { hold, holdAll, release } from '../../receive-buffers.ts';
 import type { BatchRun, ReadLimit, StoredBatch } from '../../replica-log.ts';
-import { EMPTY_RUN } from '../../segment/segment-read.ts';
+import { EMPTY_RUN } from '../../segment/segment-run.ts';
 
 /** Entries forgotten at the front before the array is made anew. */
 const HOLES_MAX = 256;

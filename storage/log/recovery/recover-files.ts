@@ -9,14 +9,16 @@
  */
 import { offset } from '../../../raft/index.ts';
 import type { BatchPosition, Offset, TermStart } from '../../../raft/index.ts';
+import { isHoleMark } from '../../batch/index.ts';
 import { DiskError } from '../../disk.ts';
 import type { DirectoryEntry } from '../../disk.ts';
 import { misnamed } from '../../segment/batch-place.ts';
 import { DamageError, orDamage } from '../../segment/damage.ts';
-import { removeIfThere, removeIndex, unknownEnd } from '../../segment/segment-index.ts';
+import { removeIfThere } from '../../segment/remove-file.ts';
+import { removeIndex, unknownEnd } from '../../segment/segment-index.ts';
 import type { IndexPorts } from '../../segment/segment-index.ts';
 import { segmentBaseOf, segmentFileName } from '../../segment/segment-name.ts';
-import { positionOf } from '../../segment/segment-read.ts';
+import { positionOf } from '../../segment/segment-run.ts';
 import { SegmentSet } from '../../segment/segment-set.ts';
 import type { SegmentShape } from '../../segment/segment-set.ts';
 import { hasWrongLength, walkBatches } from '../../segment/segment-walk.ts';
@@ -259,7 +261,7 @@ async function scan(
 /** Its indexes too: the next segment of that name would be searched by them. */
 async function removeFiles(set: SegmentSet, segment: Segment): Promise<void> {
   set.directoryDirty = true;
-  await set.removeChecksums(segment);
+  await set.removeLists(segment);
   await removeIfThere(set.ports.disk, segment.path);
   await removeIndex(set.ports.disk, segment);
 }
@@ -294,11 +296,11 @@ async function scanFile(
   isWritten: boolean,
 ): Promise<boolean> {
   let end: number = segment.end;
-  const walked = await walkBatches(set.ports, segment.path, segment.bytes, to, ({ header }) => {
+  const walked = await walkBatches(set.ports, segment.path, segment.bytes, to, ({ header }, source, at) => {
     const follows = set.hasGaps ? header.base >= end : header.base === end;
     if (!follows || header.end - 1 - segment.base > RELATIVE_MAX || !believe(positionOf(header))) return false;
     end = header.end;
-    set.note(segment, header);
+    set.note(segment, header, isHoleMark(source, at));
     return true;
   });
   segment.dirty = true;

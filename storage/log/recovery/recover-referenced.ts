@@ -2,6 +2,7 @@
  * Recovers the batches that the journal only refers to. They were synced, so anything missing or wrong is damage, never a torn tail.
  */
 import type { Offset } from '../../../raft/index.ts';
+import { isHoleMark } from '../../batch/index.ts';
 import { BATCH_HEADER_BYTES } from '../../segment/batch-header.ts';
 import { misnamed } from '../../segment/batch-place.ts';
 import { DamageError } from '../../segment/damage.ts';
@@ -75,14 +76,14 @@ async function extendTo(
 async function extend(set: SegmentSet, segment: Segment, { end, crcs }: Referenced, facts: LogFacts): Promise<void> {
   const size = await set.ports.files.sizeOf(segment.path);
   const from = segment.bytes;
-  const walked = await walkBatches(set.ports, segment.path, from, size, ({ header, position }) => {
+  const walked = await walkBatches(set.ports, segment.path, from, size, ({ header, position }, source, at) => {
     if (header.base !== segment.end || header.end > end || header.end - 1 - segment.base > RELATIVE_MAX)
       throw new DamageError(segment.path, position, `batch ${header.base} does not follow offset ${segment.end}`);
     if ((crcs.get(header.end) ?? header.crc) !== header.crc)
       throw new DamageError(segment.path, from, `batch ${header.base} is not the one that the journal refers to`);
     const wrongTerm = misnamed(header, facts);
     if (wrongTerm !== null) throw new DamageError(segment.path, position, wrongTerm);
-    set.note(segment, header);
+    set.note(segment, header, isHoleMark(source, at));
     return header.end < end;
   });
   if (walked.kind === 'bad') throw new DamageError(segment.path, walked.position, walked.reason);

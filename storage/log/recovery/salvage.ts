@@ -13,11 +13,12 @@ import type { BatchHeader } from '../../segment/batch-header.ts';
 import { misnamed } from '../../segment/batch-place.ts';
 import { orDamage } from '../../segment/damage.ts';
 import { FileWindow, salvageInto } from '../../segment/file-window.ts';
-import { headerAt, headerLookalikes } from '../../segment/next-boundary.ts';
-import { loadIndex, removeIfThere, saveIndex } from '../../segment/segment-index.ts';
+import { headerAt, headerLookalikes } from '../../segment/header-search.ts';
+import { removeIfThere } from '../../segment/remove-file.ts';
+import { loadIndex, saveIndex } from '../../segment/segment-index.ts';
 import type { IndexPorts } from '../../segment/segment-index.ts';
 import { segmentBaseOf } from '../../segment/segment-name.ts';
-import { positionOf } from '../../segment/segment-read.ts';
+import { positionOf } from '../../segment/segment-run.ts';
 import { SegmentSet } from '../../segment/segment-set.ts';
 import { hasWrongLength, walkBatches } from '../../segment/segment-walk.ts';
 import { emptySummary, RELATIVE_MAX } from '../../segment/segment.ts';
@@ -114,7 +115,7 @@ export async function salvageFiles(
   }
   if (rules.acceptsLoss && record.reached !== undefined) placement.extendTo(record.reached.position);
   set.directoryDirty = true;
-  await set.saveChecksums(rules.formatVersion);
+  await set.saveLists(rules.formatVersion);
   await set.sync();
   return { facts: placement.facts, segments: withMissing(set.summaries(), placement.facts), unplaced };
 }
@@ -183,6 +184,7 @@ async function skipDamage(set: SegmentSet, segment: Segment, placement: Placemen
       segment.noteHole({ kind: 'bytes', from: segment.bytes, to: position, ...offsets, reason: 'no intact batch' });
       // A negative interval forces an index entry.
       segment.note(header, -1);
+      segment.list?.add(header);
       placement.extendTo(positionOf(header));
       return true;
     }

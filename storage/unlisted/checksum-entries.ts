@@ -7,8 +7,10 @@
  * The check covers the other fields, the batch's term and the segment's salt. So it fails for a damaged entry, for that of a truncated
  * batch, and for one that was written for any other file. Such an entry neither confirms nor contradicts a batch.
  */
-import type { BufferPool } from './buffer-pool.ts';
-import { FileWindow } from './file-window.ts';
+import type { BufferPool } from '../segment/buffer-pool.ts';
+import { FileWindow } from '../segment/file-window.ts';
+import type { ReadPorts } from '../segment/file-window.ts';
+import { mix } from '../segment/mix.ts';
 
 export const FIELD_BYTES = 4;
 export const FIELDS = 4;
@@ -19,8 +21,6 @@ export const ANY_TERM = 0;
 const BLOCK_BYTES = 1024 * ENTRY_BYTES;
 /** For all logs of a store. */
 const CACHED_BLOCKS_MAX = 64;
-
-export type ReadPorts = Parameters<typeof FileWindow.open>[0];
 
 /** The fields of whole entries, one after the other. */
 export type Fields = ArrayLike<number>;
@@ -59,19 +59,6 @@ export function isValidIn(salt: number, term: number, { previousEnd, end, crc, c
   return (
     check === checkOf(salt, previousEnd, end, crc, term) || check === checkOf(salt, previousEnd, end, crc, ANY_TERM)
   );
-}
-
-/** Salts for new segments. They never repeat within one start of a store, and otherwise only by chance. */
-export function saltSequence(directorySalt: number, start: number): () => number {
-  const seed = mix(mix(0, directorySalt), start);
-  let count = 0;
-  return () => mix(seed, (count += 1)) >>> 0;
-}
-
-/** Invertible, so one differing value always changes the result. Checks on disk and digests on the wire depend on it. */
-export function mix(sum: number, value: number): number {
-  const product = Math.imul(sum ^ value, 0x9e37_79b1);
-  return product ^ (product >>> 15);
 }
 
 /** The cached blocks of each store, oldest first. */

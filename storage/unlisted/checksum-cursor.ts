@@ -6,12 +6,13 @@
  * compared with all entries. One that no valid entry covers passes.
  */
 import { offset } from '../../raft/index.ts';
-import type { BatchHeader } from './batch-header.ts';
-import { termBefore } from './batch-place.ts';
-import type { KnownTerms } from './batch-place.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
+import { termBefore } from '../segment/batch-place.ts';
+import type { KnownTerms } from '../segment/batch-place.ts';
+import type { ReadPorts } from '../segment/file-window.ts';
 import { entryAt, FIELDS, isValidIn } from './checksum-entries.ts';
-import type { ChecksumBlocks, ChecksumEntry, Fields, ReadPorts } from './checksum-entries.ts';
-import { segmentFileName } from './segment-name.ts';
+import type { ChecksumBlocks, ChecksumEntry, Fields } from './checksum-entries.ts';
+import { segmentFileName } from '../segment/segment-name.ts';
 
 const DIFFERS = 'the batch differs from the one that was written';
 

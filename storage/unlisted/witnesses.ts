@@ -9,9 +9,9 @@ import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
 import type { FileWindow } from '../segment/file-window.ts';
 import type { SegmentHole } from '../segment/segment.ts';
-import { firstTermOf } from './donations.ts';
+import { firstTermOf } from '../repair/donations.ts';
 import { TRACES_MAX } from './header-traces.ts';
-import type { RepairedLog } from './repaired-log.ts';
+import type { RepairedLog } from '../repair/repaired-log.ts';
 
 /** About how many batches on each side of a chain can vouch for its place. */
 export const NEIGHBOURS = 32;

@@ -5,9 +5,9 @@ import type { LogFacts } from '../log/log-state.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
+import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 import type { SegmentHole } from '../segment/segment.ts';
-import type { RepairedLog } from './repaired-log.ts';
+import type { RepairedLog } from '../repair/repaired-log.ts';
 
 /** Of the CRCs in a request, and of the traces in a response. */
 export const TRACES_MAX = 128;

@@ -1,9 +1,8 @@
 /** Whether a file that does not end in the recorded batch is a damaged copy of its segment, or another file. */
-import { isDistinctive } from './batch-header.ts';
-import type { ReadPorts } from './checksum-entries.ts';
-import type { FileWindow } from './file-window.ts';
-import { headerAt, headerLookalikes } from './next-boundary.ts';
-import type { Segment, SegmentSummary } from './segment.ts';
+import { isDistinctive } from '../segment/batch-header.ts';
+import type { FileWindow, ReadPorts } from '../segment/file-window.ts';
+import { headerAt, headerLookalikes } from '../segment/header-search.ts';
+import type { Segment, SegmentSummary } from '../segment/segment.ts';
 
 /**
  * An undamaged one is, or may be, another log's, unless its checksums list one of its batches. A short or damaged file is another one

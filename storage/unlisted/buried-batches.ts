@@ -12,11 +12,11 @@ import { misnamed } from '../segment/batch-place.ts';
 import type { FoundBatch } from '../segment/batch-scan.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { headerAt, headerLookalikes } from '../segment/next-boundary.ts';
+import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
-import { donate } from './donations.ts';
-import type { Piece, PieceSource } from './donations.ts';
-import type { RepairedLog } from './repaired-log.ts';
+import { donate } from '../repair/donations.ts';
+import type { Piece, PieceSource } from '../repair/donations.ts';
+import type { RepairedLog } from '../repair/repaired-log.ts';
 import { chainsOf, compareChain, endsOf, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
 
 /** The usable batches, as the segment was when `find` searched it. */

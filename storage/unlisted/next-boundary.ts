@@ -5,22 +5,15 @@
  * matches its batch, or a recorded position), from the damaged batch's CRC, or from its length where offsets confirm it.
  */
 import { offset } from '../../raft/index.ts';
-import type { Boundary } from './batch-boundaries.ts';
-import { BATCH_HEADER_BYTES, checksum, invalidBatchHeader, readBatchHeader, UNCOVERED_BYTES } from './batch-header.ts';
-import type { BatchHeader } from './batch-header.ts';
-import type { FileWindow } from './file-window.ts';
-import type { Segment, SegmentHole, SegmentSummary } from './segment.ts';
+import type { Boundary } from '../segment/batch-boundaries.ts';
+import { BATCH_HEADER_BYTES, checksum, readBatchHeader, UNCOVERED_BYTES } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
+import type { FileWindow } from '../segment/file-window.ts';
+import { headerAt, headerLookalikes, MAGIC_AT } from '../segment/header-search.ts';
+import type { Segment, SegmentHole, SegmentSummary } from '../segment/segment.ts';
 
 /** How far the true end of a batch with a damaged length is looked for. */
 const PROOF_BYTES_MAX = 16 * 1024 * 1024;
-const STEP_BYTES = 256 * 1024;
-const MAGIC_AT = 16;
-
-/** The header at `position`, without a check of its CRC. */
-export async function headerAt(window: FileWindow, position: number): Promise<BatchHeader | null> {
-  const bytes = await window.read(position, BATCH_HEADER_BYTES);
-  return typeof bytes === 'string' || invalidBatchHeader(bytes, 0) !== null ? null : readBatchHeader(bytes, 0);
-}
 
 /** The first anchor after byte `position`. The segment's index must be loaded. */
 export async function nextAnchor(
@@ -86,15 +79,6 @@ async function endByCrc(window: FileWindow, from: number, header: BatchHeader, l
   }
   if (await matchesStated(last)) return stated;
   return last === limit && last > summed && (await matchesAt(last)) ? last : null;
-}
-
-/** The positions in the range whose bytes could be a header. Unreadable sectors have none. */
-export async function* headerLookalikes(window: FileWindow, from: number, to: number): AsyncGenerator<number> {
-  for (let start = from; start < Math.min(to, window.size); start += STEP_BYTES) {
-    const bytes = await window.salvage(start, Math.min(to, start + STEP_BYTES + BATCH_HEADER_BYTES - 1));
-    for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; at += 1)
-      if (bytes[at + MAGIC_AT] === 2 && invalidBatchHeader(bytes, at) === null) yield start + at;
-  }
 }
 
 /**

@@ -1,12 +1,10 @@
 /** Where a segment ends after a truncation that meets damage. */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { DamageError } from './damage.ts';
-import { surveySegment } from './segment-survey.ts';
-import type { SurveyedLog } from './segment-survey.ts';
-import type { Segment, SegmentSummary } from './segment.ts';
-
-export type SegmentCut = Omit<SegmentSummary, 'base' | 'writtenAt'>;
+import { DamageError } from '../segment/damage.ts';
+import type { Segment, SegmentCut } from '../segment/segment.ts';
+import type { SurveyedLog } from '../segment/survey.ts';
+import { surveyUnlisted } from './unlisted-survey.ts';
 
 /**
  * An offset inside a hole has no known byte. The segment then ends with that hole, shortened to `to`, or before it.
@@ -22,7 +20,7 @@ export async function findDamagedCut(
   const largest = segment.largest && { ...segment.largest, offset: offset(Math.min(segment.largest.offset, to - 1)) };
   let cut: SegmentCut = { end: segment.base, bytes: 0, lastBatch: 0, lastCrc: null, largest: null };
   if (segment.isDoubted) return inHole === 'keep' ? { ...segment.summary(), end: to, largest } : cut;
-  const survey = await surveySegment(log, segment, {
+  const survey = await surveyUnlisted(log, segment, {
     from: to - 1,
     terms: null,
     visit: ({ base, end, bytes, crc }, position) => {

@@ -7,13 +7,14 @@
 import type { Offset } from '../../raft/index.ts';
 import { datasyncFailed } from '../disk.ts';
 import type { Disk } from '../disk.ts';
-import type { BatchHeader } from './batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
+import type { ReadPorts } from '../segment/file-window.ts';
 import { ChecksumCursor } from './checksum-cursor.ts';
 import type { CheckedSegment } from './checksum-cursor.ts';
 import { ANY_TERM, checkOf, ChecksumBlocks, ENTRY_BYTES, entryAt, FIELD_BYTES, FIELDS } from './checksum-entries.ts';
-import type { ChecksumEntry, Fields, ReadPorts } from './checksum-entries.ts';
-import { orDamage } from './damage.ts';
-import { segmentFileName } from './segment-name.ts';
+import type { ChecksumEntry, Fields } from './checksum-entries.ts';
+import { orDamage } from '../segment/damage.ts';
+import { segmentFileName } from '../segment/segment-name.ts';
 
 /** The first directory format with these files. */
 export const CHECKSUMS_FORMAT = 5;

@@ -1,0 +1,89 @@
+/** Both ends of a request for what another replica knows of the batches in a range. It sends no records. */
+import { offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import { ListCursor } from '../batch-list/list-cursor.ts';
+import type { ListedBatch } from '../batch-list/list-entries.ts';
+import { asBuffer } from '../int64.ts';
+import type {
+  BatchReport,
+  CopyRequest,
+  CopyResponse,
+  Donor,
+  OffsetRange,
+  ReportedBatch,
+  Sighting,
+} from '../log-integrity.ts';
+import { scanSegmentBytes } from '../segment/batch-scan.ts';
+import { segmentFor } from '../segment/segment-read.ts';
+import { reportOf } from './batch-table.ts';
+import { donate, firstTermOf } from './donations.ts';
+import { searchBytes } from './hole-search.ts';
+import { RepairAbandoned } from './repaired-log.ts';
+import type { RepairedLog } from './repaired-log.ts';
+
+/** Of each kind, in one response. */
+const REPORTED_MAX = 8192;
+/** Searched for one response. */
+const SEARCH_BYTES_MAX = 64 * 1024 * 1024;
+
+/** `LogIntegrity.copy` with `wantsReport`. */
+export async function reportBatches(target: RepairedLog, request: CopyRequest): Promise<CopyResponse> {
+  const response = await donate(target, request);
+  if (response.kind === 'batches') {
+    const listed = scanSegmentBytes(asBuffer(response.bytes)).batches.map(({ header }) => reportOf(header));
+    return limited({ end: response.end, isServed: true, listed, found: [] });
+  }
+  const { log, holes } = target;
+  const segment = segmentFor(log.set.segments, request.base);
+  if (response.kind !== 'missing' || segment?.list == null || request.base < log.facts.logStart) return response;
+  const { cuts } = holes;
+  const cursor = new ListCursor(segment.list);
+  const listed: ReportedBatch[] = [];
+  const found: Sighting[] = [];
+  const isWanted = ({ base, end }: ListedBatch | Sighting): boolean => request.base < end && base < response.end;
+  let bytesLeft = segment.isDoubted ? 0 : SEARCH_BYTES_MAX;
+  for (
+    let entry = await cursor.seek(request.base);
+    entry && isWanted(entry) && listed.length <= REPORTED_MAX;
+    entry = await cursor.at(entry.to)
+  ) {
+    const { base, end, crc, bytes, previous } = entry;
+    if (entry.term >= 0) listed.push({ base, end, crc, bytes, isOriginal: !log.set.hasGaps, isDistinctive: true });
+    else if (bytesLeft > 0) {
+      for (const each of await searchBytes(log, segment, previous.to, previous.to + Math.min(bytes, bytesLeft)))
+        if (isWanted(each)) found.push(each);
+      bytesLeft -= bytes;
+    }
+  }
+  // An empty report would let the other replica guess.
+  if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
+  return limited({ end: response.end, isServed: false, listed, found });
+}
+
+function limited({ end, isServed, listed, found }: BatchReport & { readonly end: Offset }): CopyResponse {
+  const [someListed, someFound] = [listed.slice(0, REPORTED_MAX), found.slice(0, REPORTED_MAX)];
+  const reached = offset(Math.min(end, listed[REPORTED_MAX]?.base ?? end));
+  return { kind: 'missing', end: reached, report: { isServed, listed: someListed, found: someFound } };
+}
+
+export type RangeReport = BatchReport & OffsetRange;
+
+/** The donor's reports on a range, ascending. Null: it did not answer. */
+export async function askForReports(
+  { log }: RepairedLog,
+  donor: Donor,
+  range: OffsetRange,
+): Promise<readonly RangeReport[] | null> {
+  const reports: RangeReport[] = [];
+  for (let at = range.base; ;) {
+    const base = offset(Math.max(at, log.facts.logStart));
+    const request = firstTermOf(log.facts, { base, end: range.end });
+    if (request.end <= base) return reports;
+    const response = await donor({ ...request, wantsReport: true });
+    if (response === null) return null;
+    if (response.kind === 'absent' || response.end <= base) return reports;
+    if (response.kind === 'missing' && response.report !== undefined)
+      reports.push({ ...response.report, base, end: response.end });
+    at = response.end;
+  }
+}

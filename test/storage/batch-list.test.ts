@@ -1,0 +1,293 @@
+/** From format 6, a segment's list decides what is a batch. */
+import { describe, expect, it } from 'vitest';
+import { overwriteAtRest, removeAtRest, spoilSectors } from '../../chaos/sim/disk-damage.ts';
+import { byteCount, offset } from '../../raft/index.ts';
+import { dumpBatchList } from '../../src/cli/log-dump/index-dump.ts';
+import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
+import { keyed, records } from './keyed-batches.ts';
+import { Copy, healAll, hex, ListedCopy } from './repair-rig.ts';
+import { change, makeBatch } from './store-rig.ts';
+
+const PAIRS = ['first=1', 'b=1', 'c=1', 'only=1', 'd=1', 'e=1', 'a=2', 'b=2', 'c=2', 'd=2', 'e=2', 'f=1', 'g=1'];
+const BATCHES = PAIRS.map((pair, index) => keyed(index, pair));
+const PLAIN = { indexIntervalBytes: 1e6, segmentBytesMax: 800 };
+const COMPACTED = { ...PLAIN, compact: true };
+
+const compact = (copy: Copy) => copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
+const filesOf = (copy: Copy, pattern = /\.(batches|checksums)$/) =>
+  copy.disk.paths().filter((path) => pattern.test(path));
+const bytesOf = (copy: Copy, path = filesOf(copy)[0]) => Buffer.from(copy.disk.cachedBytes(path));
+const zeroList = (copy: Copy) => overwriteAtRest(copy.disk, filesOf(copy)[0], 0, bytesOf(copy).fill(0));
+const readAt = (copy: Copy, at: number) =>
+  copy.run(
+    Promise.resolve(
+      copy.log.read(offset(at), { end: copy.log.logEnd, bytesMax: byteCount(1), atLeastOne: true, failsAtHole: true }),
+    ),
+  );
+
+function overwrite(copy: Copy, index: number, bytes: Uint8Array = Buffer.alloc(BATCHES[index].bytes.length)): void {
+  const { path, at } = copy.find(BATCHES[index]);
+  overwriteAtRest(copy.disk, path, at, bytes);
+}
+
+describe("with a zeroed list and a flipped bit, offset 3's record is not served at offset 1", () => {
+  it.each([false, true])('beside two peers (scrubbed in between: %s)', async (isScrubbed) => {
+    const copies = await ListedCopy.many(3, BATCHES, COMPACTED);
+    const [copy, peer] = copies;
+    for (const each of copies) await compact(each);
+    await copy.restart(() => zeroList(copy));
+    if (isScrubbed) await copy.verify();
+    await copy.restart(() => copy.flip(BATCHES[3], 7, 1));
+    await expect(readAt(copy, 1)).rejects.toMatchObject({ hole: { path: copy.segments[0] } });
+    await healAll(copies);
+    await copy.restart();
+    expect(await records(copy, copy.log)).toEqual(await records(peer, peer.log));
+    expect(filesOf(copy, /quarantine.*log$/)).toEqual([]);
+  });
+
+  it('by the only replica, also when its loss is accepted', async () => {
+    const [copy] = await ListedCopy.many(1, BATCHES, COMPACTED);
+    await compact(copy);
+    await copy.restart(() => (zeroList(copy), copy.flip(BATCHES[3], 7, 1)));
+    await copy.verify();
+    await copy.run(copy.log.integrity.salvage());
+    await expect(readAt(copy, 1)).rejects.toMatchObject({ hole: { path: copy.segments[0] } });
+  });
+});
+
+describe.each<[string, (copy: Copy, path: string) => unknown]>([
+  ['flipped', ({ disk }, path) => disk.flipBit(path, 8 * 100)],
+  ['zeroed', zeroList],
+  ['cut', ({ disk }, path) => disk.truncateAtRest(path, 50)],
+  ['deleted', ({ disk }, path) => removeAtRest(disk, path)],
+  ['unreadable', ({ disk }, path) => spoilSectors(disk, path, 0, 1)],
+  ["another segment's", (copy, path) => overwriteAtRest(copy.disk, path, 0, bytesOf(copy, filesOf(copy)[1]))],
+])('a list that is %s', (_how, damage) => {
+  it.each(['read', 'scrub'])('is rebuilt by a %s, without a peer', async (finder) => {
+    const [copy] = await ListedCopy.many(1, BATCHES, PLAIN);
+    await copy.restart();
+    const [[path], written] = [filesOf(copy), bytesOf(copy)];
+    // The scrub must not trust the cache.
+    if (finder === 'scrub') await copy.contents();
+    damage(copy, path);
+    if (finder === 'scrub') expect((await copy.verify()).relisted).toMatchObject([{ base: 0 }]);
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+    await copy.run(copy.store.checkpoint());
+    copy.powerLoss();
+    await copy.start();
+    expect(bytesOf(copy, path)).toEqual(written);
+    expect((await copy.verify()).relisted).toBeUndefined();
+  });
+
+  it('does not widen the hole of a damaged record', async () => {
+    const [copy] = await ListedCopy.many(1, BATCHES, PLAIN);
+    await copy.restart(() => (damage(copy, filesOf(copy)[0]), copy.flip(BATCHES[4])));
+    await copy.verify();
+    expect(copy.holes).toEqual([[4, 5]]);
+  });
+
+  it('still takes appends and a truncation', async () => {
+    const [copy] = await ListedCopy.many(1, BATCHES, PLAIN);
+    await copy.restart(() => damage(copy, filesOf(copy)[0]));
+    const added = makeBatch(6, 2);
+    await copy.persist(copy.log, { truncateTo: offset(6), append: [added] });
+    await copy.restart();
+    expect(await copy.contents()).toEqual(hex([...BATCHES.slice(0, 6), added]));
+  });
+});
+
+it('a list from before a truncation condemns nothing', async () => {
+  const [copy] = await ListedCopy.many(1, BATCHES.slice(0, 6), PLAIN);
+  await copy.restart();
+  const old = bytesOf(copy);
+  const added = [2, 3, 4, 5, 6].map((base) => makeBatch(base, 2, { records: 1, bytes: 80 }));
+  await copy.persist(copy.log, { truncateTo: offset(2), append: added });
+  await copy.restart(() => overwriteAtRest(copy.disk, filesOf(copy)[0], 0, old));
+  await copy.verify();
+  expect(copy.holes).toEqual([]);
+  expect(await copy.contents()).toEqual(hex([...BATCHES.slice(0, 2), ...added]));
+});
+
+it('holes are exactly the destroyed batches, and a truncation inside one is exact', async () => {
+  const [copy, peer] = await ListedCopy.many(2, BATCHES, PLAIN);
+  await copy.restart(() => [1, 3, 4, 5].forEach((index) => overwrite(copy, index)));
+  await copy.verify();
+  expect(copy.holes.join(' ')).toBe('1,2 3,6');
+  await copy.persist(copy.log, { truncateTo: offset(4) });
+  copy.powerLoss();
+  await copy.start();
+  await copy.heal([peer]);
+  expect(bytesOf(copy, copy.segments[0])).toEqual(Buffer.concat(BATCHES.slice(0, 4).map(({ bytes }) => bytes)));
+});
+
+it("another log's batch is not served, also once a rewrite has made a hole mark of its bytes", async () => {
+  const [copy, peer] = await ListedCopy.many(2, BATCHES, COMPACTED);
+  await copy.restart(() => (overwrite(copy, 4, keyed(4, 'x=1').bytes), overwrite(copy, 7)));
+  await peer.restart(() => (overwrite(peer, 4), overwrite(peer, 1)));
+  await healAll([copy, peer]);
+  await copy.run(copy.log.integrity.salvage());
+  expect(copy.holes).toEqual([[4, 5]]);
+});
+
+describe.each([PLAIN, COMPACTED])('a list that is lost together with a header (compact: $compact)', (settings) => {
+  it('costs no batch, although every replica has that damage', async () => {
+    const copies = await ListedCopy.many(3, BATCHES, settings);
+    for (const [at, copy] of copies.entries())
+      await copy.restart(() => {
+        zeroList(copy);
+        for (let index = 0; index < 9; index += 1) if (index % 3 !== at) overwrite(copy, index);
+      });
+    await healAll(copies);
+    for (const copy of copies) expect([copy.holes, await copy.contents()]).toEqual([[], hex(BATCHES)]);
+  });
+
+  it('is repaired by its hash, although two replicas have the same block of another log', async () => {
+    const copies = await ListedCopy.many(3, BATCHES, settings);
+    const foreign = Buffer.concat([keyed(4, 'x=1').bytes, keyed(5, 'y=1').bytes]);
+    for (const [at, copy] of copies.entries())
+      await copy.restart(() => {
+        zeroList(copy);
+        if (at < 2) overwrite(copy, 4, foreign);
+        else for (const index of [3, 6]) overwrite(copy, index);
+      });
+    await healAll(copies);
+    for (const copy of copies) expect([copy.holes, await copy.contents()]).toEqual([[], hex(BATCHES)]);
+  });
+
+  it("does not let in a batch that a peer's list contradicts", async () => {
+    const [copy, peer] = await ListedCopy.many(2, BATCHES, PLAIN);
+    await copy.run(copy.log.configure({ ...copy.log.settings, ...settings }));
+    await copy.restart(() => (zeroList(copy), overwrite(copy, 4, keyed(4, 'x=1').bytes)));
+    await peer.restart(() => overwrite(peer, 4));
+    await healAll([copy, peer]);
+    expect(copy.holes).toEqual([[4, 5]]);
+  });
+
+  it('leaves the only replica as it is, until the loss of that one batch is accepted', async () => {
+    const [copy] = await ListedCopy.many(1, BATCHES, settings);
+    await copy.restart(() => (zeroList(copy), overwrite(copy, 4)));
+    const damaged = bytesOf(copy, copy.segments[0]);
+    await healAll([copy]);
+    expect(bytesOf(copy, copy.segments[0])).toEqual(damaged);
+    await copy.run(copy.log.integrity.salvage());
+    expect(copy.holes).toEqual([[4, 5]]);
+    expect(bytesOf(copy, filesOf(copy, /quarantine.*log$/)[0])).toEqual(damaged);
+  });
+});
+
+it('a lost entry that no peer has is replaced by a copy, and the old segment is quarantined', async () => {
+  const [copy, peer] = await ListedCopy.many(2, BATCHES, COMPACTED);
+  await compact(peer);
+  await copy.restart(() => (zeroList(copy), overwrite(copy, 1)));
+  await copy.heal([peer]);
+  expect(await copy.contents()).toEqual(await peer.contents());
+  expect(filesOf(copy, /quarantine.*log$/)).toHaveLength(1);
+});
+
+it.each([
+  ['io', 1],
+  ['full', Infinity],
+] as const)('survives a write that fails (%s), and a power loss', async (error, times) => {
+  const [copy] = await ListedCopy.many(1, BATCHES.slice(0, 2), PLAIN);
+  await copy.restart();
+  const mend = copy.disk.inject({ operation: 'write', error, times, path: '.batches' });
+  await copy.persist(copy.log, { append: BATCHES.slice(2) });
+  await copy.run(copy.store.checkpoint());
+  expect(copy.log.failure).toBeNull();
+  copy.powerLoss();
+  mend();
+  await copy.start();
+  expect(await copy.contents()).toEqual(hex(BATCHES));
+});
+
+describe('a long list', () => {
+  const many = Array.from({ length: 5000 }, (_, index) => makeBatch(index, 1, { records: 1, bytes: 80 }));
+
+  it('is searched, not read whole', async () => {
+    const [copy] = await ListedCopy.many(1, many, { segmentBytesMax: 1e6 });
+    await copy.restart();
+    const reads = copy.countReads('.batches');
+    expect((await readAt(copy, 3000)).positions).toMatchObject([{ base: 3000 }]);
+    expect(reads.bytes).toBeLessThan(bytesOf(copy).length / 2);
+  });
+
+  it('loses only its damaged entries', async () => {
+    const [copy, peer] = await ListedCopy.many(2, many, { segmentBytesMax: 1e6 });
+    await copy.restart(() => {
+      overwriteAtRest(copy.disk, filesOf(copy)[0], 1500 * LIST_ENTRY_BYTES, Buffer.alloc(1200 * LIST_ENTRY_BYTES));
+      copy.flip(many[2000], 7);
+    });
+    await copy.verify();
+    expect(copy.holes).toEqual([[1500, 2701]]);
+    expect(await copy.contents(2701)).toEqual(hex(many.slice(2701)));
+    await copy.heal([peer]);
+    expect(await copy.contents()).toEqual(hex(many));
+  });
+});
+
+it('only a checkpoint writes the file, and only from the second batch on', async () => {
+  const [copy] = await ListedCopy.many(1, BATCHES.slice(0, 1), PLAIN);
+  await copy.restart();
+  await copy.persist(copy.log, { append: BATCHES.slice(1, 2) });
+  expect(await copy.contents()).toEqual(hex(BATCHES.slice(0, 2)));
+  expect(filesOf(copy)).toEqual([]);
+  await copy.restart();
+  const facts: unknown[] = [];
+  dumpBatchList(filesOf(copy)[0], bytesOf(copy), (fact) => facts.push(fact));
+  expect(facts).toMatchObject([{ position: 0 }, { position: BATCHES[0].bytes.length, firstOffset: 1, term: 1 }]);
+  await copy.persist(copy.log, { logStart: offset(2) });
+  await copy.restart();
+  expect(filesOf(copy)).toEqual([]);
+});
+
+describe('a segment of format 5', () => {
+  const kindsOf = (copy: Copy) =>
+    filesOf(copy)
+      .toSorted()
+      .map((path) => path.split('.').at(-1));
+
+  async function list(copy: Copy, donors: ReturnType<Copy['donors']>, level = 6, pace = async () => true) {
+    await copy.run(copy.store.setFeatureLevel(level));
+    await copy.run(copy.log.integrity.listSegments(donors, pace));
+    await copy.run(copy.store.checkpoint());
+    await copy.restart();
+    return kindsOf(copy);
+  }
+
+  it('gets its list at level 6, once every peer has answered', async () => {
+    const [copy, peer] = await Copy.many(2, BATCHES, COMPACTED);
+    await compact(peer);
+    expect(await list(copy, copy.donors([peer]), 5)).toEqual(['checksums', 'checksums']);
+    expect(await list(copy, [async () => null])).toEqual(['checksums', 'checksums']);
+    expect(await list(copy, copy.donors([peer]))).toEqual(['batches', 'batches']);
+    expect((await copy.verify()).relisted).toBeUndefined();
+    expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
+  it('also lists what is appended meanwhile', async () => {
+    const [copy] = await Copy.many(1, BATCHES.slice(0, 3), PLAIN);
+    await copy.restart();
+    const append = () =>
+      new Promise<boolean>((done) => copy.log.persist(change({ append: [BATCHES[3]] }), () => done(true)));
+    expect(await list(copy, [], 6, append)).toEqual(['batches']);
+    expect(await copy.contents()).toEqual(hex(BATCHES.slice(0, 4)));
+  });
+
+  it('is repaired first', async () => {
+    const [copy, peer] = await Copy.many(2, BATCHES, COMPACTED);
+    await copy.restart(() => overwrite(copy, 3));
+    expect(await list(copy, copy.donors([peer]))).toEqual(['checksums', 'batches']);
+    await copy.heal([peer]);
+    expect(await list(copy, copy.donors([peer]))).toEqual(['batches', 'batches']);
+  });
+
+  it.each<[string, (copy: Copy) => void]>([
+    ['at another offset', (copy) => copy.flip(BATCHES[3], 7, 1)],
+    ['with other records', (copy) => overwrite(copy, 3, keyed(3, 'only=2').bytes)],
+  ])('gets none if a peer has one of its batches %s', async (_how, damage) => {
+    const [copy, peer] = await Copy.many(2, BATCHES, COMPACTED);
+    for (const each of [copy, peer]) await compact(each);
+    await copy.restart(() => (zeroList(copy), damage(copy)));
+    expect(await list(copy, copy.donors([peer]))).toEqual(['checksums', 'batches']);
+  });
+});
