@@ -22,6 +22,8 @@ export interface Outcome {
 }
 
 export class Drill {
+  /** Kinds that no node had in the last run. A running node may just have deleted the only file of one. */
+  readonly absent = new Set<string>();
   readonly #cluster: ManualCluster;
   readonly #random: Random;
   readonly #ledger: Ledger = { step: 0, records: [], commits: new Map() };
@@ -69,6 +71,7 @@ export class Drill {
 
   async play(run: Run): Promise<Outcome> {
     const [cluster, operator] = [this.#cluster, new Operator(this.#cluster)];
+    this.absent.clear();
     const damaged = new Map<number, DamagedFile[]>(NODES.map((id) => [id, []]));
     for (const id of NODES) {
       for (const suffix of ['', '.salvaged', '.salvaged.unfinished'])
@@ -129,7 +132,7 @@ export class Drill {
       const holders = [...NODES.slice(first), ...NODES.slice(0, first)]
         .map((id) => ({ id, files: chooseFiles(this.#cluster.dataDirOf(id), kind, random) }))
         .filter(({ files }) => files.length > 0);
-      assert.ok(holders.length > 0, `no node has ${kind}`);
+      if (holders.length === 0) this.absent.add(kind);
       for (const { id, files } of scope === 'one' ? holders.slice(0, 1) : holders) {
         const places = random.fork(`${kind} ${id}`);
         damaged.get(id).push(...files.map((file) => damageFile(this.#cluster.dataDirOf(id), file, damage, places)));

@@ -46,9 +46,10 @@ async function play(drill: Drill, run: Run): Promise<void> {
   const steps = outcome.steps.join(', ');
   const { failure } = outcome;
   const verdict = failure === null ? (steps === '' ? 'healed' : 'recovered') : 'FAILED';
-  counts.set(verdict, (counts.get(verdict) ?? 0) + run.kinds.length);
+  counts.set(verdict, (counts.get(verdict) ?? 0) + run.kinds.length - drill.absent.size);
   const seconds = Math.round((performance.now() - since) / 1000);
   console.log(`${verdict.padEnd(10)}${nameOf(run, run.kinds.join())} (${seconds} s)${steps && ` after ${steps}`}`);
+  for (const kind of drill.absent) console.log(`          not tested: no node had ${kind}`);
   if (failure !== null) console.log(`          ${failure}`);
 }
 
