@@ -2,7 +2,7 @@
 import { BATCH_HEADER_SIZE, readBatchHeader } from '../../storage/batch/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { CLEANED_SUFFIX } from '../../storage/segment/segment-name.ts';
-import { copiesInFile, copiesInLog, LOGS, segmentsOf } from '../checkers/index.ts';
+import { copiesInFile, copiesInLog, copiesOnDisk, LOGS, segmentsOf } from '../checkers/index.ts';
 import type { PartitionLedger, StoredCopy } from '../checkers/index.ts';
 import { duration, pick, running, shuffled } from '../nemesis/harm.ts';
 import { FAULTS } from '../nemesis/index.ts';
@@ -251,6 +251,10 @@ function everyCopy(context: RotContext): void {
     const damage = (random.below(2) === 0 ? headerBit : bodyBit)(context, node, copy, partition);
     if (damage !== null) act(damage.deed);
   }
+  // A segment whose list was lost has left a copy in the quarantine.
+  for (const node of cluster.numbers())
+    for (const copy of copiesOnDisk(cluster.machine(node).disk, partition))
+      if (copy.batch === batch && copy.path.includes('@quarantine')) act(flip(node, copy, 8 * UNCOVERED_BYTES).deed);
 }
 
 /** One node, or all. Errors of the environment destroy nothing, so the budget does not limit them. */

@@ -34,7 +34,12 @@ export function findLostEntries(
   sources: readonly (readonly ListedBatch[])[],
   hasGaps: boolean,
 ): readonly ListedBatch[] | null {
-  const start = placesOf(lost, candidatesOf(sources, hasGaps));
+  // What looks like a gap in one source is often its damage, and each one multiplies the sequences.
+  const found = search(key, lost, placesOf(lost, candidatesOf(sources, hasGaps ? 'shared' : 'none')));
+  return found ?? (hasGaps ? search(key, lost, placesOf(lost, candidatesOf(sources, 'any'))) : null);
+}
+
+function search(key: ListKey, lost: ListEntry, start: Place | null): readonly ListedBatch[] | null {
   // Damage comes in blocks, so the sequences that change sources least often are tried first.
   let sequences: Sequence[] = start === null ? [] : [{ place: start, prefix: lost.previous, sources: -1, last: null }];
   let changed: Sequence[] = [];
@@ -64,10 +69,10 @@ function batchesIn(sequence: Sequence): readonly ListedBatch[] {
   return batches.reverse();
 }
 
-/** For an offset, the batches that come next in any source. */
+/** For an offset, the batches that can come next: after no gap, after one that all sources have, or after that of any source. */
 function candidatesOf(
   sources: readonly (readonly ListedBatch[])[],
-  hasGaps: boolean,
+  gaps: 'none' | 'shared' | 'any',
 ): (from: number) => readonly Candidate[] {
   const byBase = new Map<number, Map<string, Candidate>>();
   for (const [index, batches] of sources.entries())
@@ -78,9 +83,8 @@ function candidatesOf(
     }
   const bases = sources.map((batches) => batches.map(({ base }) => base).sort((left, right) => left - right));
   return (from) => {
-    const next = hasGaps
-      ? bases.flatMap((all) => all[firstAbove(all.length, (at) => all[at] ?? 0, from - 1)] ?? [])
-      : [from];
+    const firsts = bases.flatMap((all) => all[firstAbove(all.length, (at) => all[at] ?? 0, from - 1)] ?? []);
+    const next = { none: [from], shared: [Math.min(...firsts)], any: firsts }[gaps];
     return [...new Set(next)].flatMap((base) => [...(byBase.get(base)?.values() ?? [])]);
   };
 }
@@ -94,6 +98,7 @@ function placesOf(lost: ListEntry, candidatesAt: (from: number) => readonly Cand
     from.steps = candidatesAt(from.end).flatMap((candidate) => {
       const [count, to, end] = [from.count + 1, from.to + candidate.batch.bytes, candidate.batch.end];
       if (count === lost.count ? to !== lost.to || end !== lost.end : to >= lost.to || end >= lost.end) return [];
+      if (lost.end - end < lost.count - count) return [];
       const name = `${count} ${to} ${end}`;
       const place = places.get(name) ?? { count, to, end, steps: [] };
       places.set(name, place);

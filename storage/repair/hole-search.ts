@@ -48,8 +48,11 @@ export async function hideRuledOut(
   remains: Buffer,
   from: number,
 ): Promise<void> {
+  // The others keep their entries, and go on discrediting the batches beside them.
+  const isInHole = ({ base }: Sighting): boolean => segment.holes.some((hole) => hole.base <= base && base < hole.end);
   for (const batch of await searchBytes(log, segment, from, from + remains.length))
-    if (batch.isIntact && (await isInOwnList(list, batch)) === false) remains[batch.from - from + MAGIC_AT] = 0;
+    if (batch.isIntact && isInHole(batch) && (await isInOwnList(list, batch)) === false)
+      remains[batch.from - from + MAGIC_AT] = 0;
 }
 
 /** Null: the list does not know the batches at this offset. */

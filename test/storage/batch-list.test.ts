@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest, spoilSectors } from '../../chaos/sim/disk-damage.ts';
 import { byteCount, offset } from '../../raft/index.ts';
 import { dumpBatchList } from '../../src/cli/log-dump/index-dump.ts';
-import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
+import { emptyPrefix, extended, LIST_ENTRY_BYTES, unknownEntry } from '../../storage/batch-list/list-entries.ts';
+import { findLostEntries } from '../../storage/batch-list/list-search.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { Copy, healAll, hex, ListedCopy } from './repair-rig.ts';
 import { change, makeBatch } from './store-rig.ts';
@@ -198,6 +199,24 @@ it.each([
   mend();
   await copy.start();
   expect(await copy.contents()).toEqual(hex(BATCHES));
+});
+
+it('the search for lost entries is not exhausted by damage that looks like gaps', () => {
+  const key = { base: 0, salt: 1 };
+  const batches = Array.from({ length: 300 }, (_, at) => ({
+    base: 2 * at,
+    end: 2 * at + 1,
+    bytes: 100 + ((at * at) % 97),
+    term: 1,
+    crc: at,
+  }));
+  const lost = unknownEntry(
+    emptyPrefix(key),
+    batches.reduce((prefix, batch) => extended(key, prefix, batch), emptyPrefix(key)),
+  );
+  const sources = [0, 1, 2].map((source) => batches.filter((_, at) => at % 5 !== source));
+  expect(findLostEntries(key, lost, sources, true)).toEqual(batches);
+  expect(findLostEntries({ ...key, salt: 2 }, lost, sources, true)).toBeNull();
 });
 
 describe('a long list', () => {
