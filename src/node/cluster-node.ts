@@ -355,7 +355,7 @@ export class ClusterNode implements NodeServices {
       commands: this.commands(),
       batchBytesDefault: config.topics.batchBytesMax,
       bufferBytes: memoryBudget(config, ports.host).publishes,
-      isOverrun: () => this.clients.responses.isOverrun,
+      responses: () => this.clients.responses,
       engine: () => this.queueEngine,
       image: () => this.image(),
       transactions: () => pool,

@@ -153,6 +153,7 @@ export class Output {
     const { responses, unsentBytesMax, clock } = this.#options;
     const share = Math.min(unsentBytesMax, Math.floor(responses.max / 4));
     responses.excess += Math.max(0, unsent - share) - Math.max(0, this.unsent - share);
+    responses.exceeding += Number(unsent > share) - Number(this.unsent > share);
     const lent = Math.min(unsent, this.#lent + (this.#isLight && responses.full ? Math.max(0, change) : 0));
     responses.noteLent(lent - this.#lent);
     this.#lent = lent;

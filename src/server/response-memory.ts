@@ -22,6 +22,8 @@ export class ResponseMemory {
   queued = 0;
   /** The part of `queued` by which single connections exceed their share, as with one very large message. */
   excess = 0;
+  /** The connections that have an excess. */
+  exceeding = 0;
   /** The part of `queued` that consumers of small messages were given while it was {@link full}. */
   #lent = 0;
   /** Bytes of messages that the queue engine is reading or relaying (delivery-memory.ts). */
@@ -44,16 +46,25 @@ export class ResponseMemory {
     this.#onChange = onChange;
   }
 
+  /** The excess of a connection that is alone with one. It does not count against the others. */
+  get loneExcess(): number {
+    return this.exceeding === 1 ? this.excess : 0;
+  }
+
   /** Bytes that the next answer should keep to. */
   get left(): number {
     const free = this.max - this.queued - this.reserved;
     // Beside a stalled large message, it stays as large as a subscription's share (delivery-memory.ts).
-    return Math.max(ANSWER_BYTES_MIN, free, Math.floor((free + Math.min(this.excess, this.max / 2)) / 8));
+    return Math.max(
+      ANSWER_BYTES_MIN,
+      free,
+      Math.floor((free + (this.loneExcess || Math.min(this.excess, this.max / 2))) / 8),
+    );
   }
 
   /** Even the deliveries that were on their way when it became {@link full} are too many. */
   get isOverrun(): boolean {
-    return this.queued > 3 * this.max;
+    return this.queued - this.loneExcess > 3 * this.max;
   }
 
   /** True: {@link full} does not hold for the consumers of small messages. */
@@ -72,7 +83,7 @@ export class ResponseMemory {
     this.queued += change;
     if (change > 0) this.answers += 1;
     const over = this.queued > this.max * (this.over ? 0.75 : 1);
-    const full = this.queued > this.max * (this.full ? 1.75 : 2);
+    const full = this.queued - this.loneExcess > this.max * (this.full ? 1.75 : 2);
     const hasChanged = over !== this.over || full !== this.full;
     if (over && !this.over) this.shortages += 1;
     this.over = over;

@@ -239,10 +239,18 @@ it('leaves session memory for other users, and a little for every connection', (
   expect([clients.sessions.bytes, second.retain(KIB)]).toEqual([0, true]);
 });
 
+/** It takes two clients beyond their share to fill the response memory. */
+function stallAnother(connect): void {
+  const { socket, connection } = connect();
+  socket.stalled = true;
+  connection.write([Buffer.alloc(26)]);
+}
+
 it('tells all sessions when the response memory is full, and when it has room', async () => {
   const { clock, connect } = node({ memory: { responses: 100 } });
   const [slow, other] = [connect(), connect()];
   slow.socket.stalled = true;
+  stallAnother(connect);
   slow.connection.write([Buffer.alloc(201)]);
   await clock.advance(1);
   slow.socket.take();
@@ -254,6 +262,7 @@ it('lets a client with a small backlog of its own go on while others keep the re
   const { clock, connect } = node({ memory: { responses: 100 } });
   const [slow, other] = [connect(), connect()];
   slow.socket.stalled = other.socket.stalled = true;
+  stallAnother(connect);
   slow.connection.write([Buffer.alloc(300)]);
   other.connection.write([Buffer.alloc(1)]);
   other.mayStart = false;

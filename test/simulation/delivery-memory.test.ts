@@ -329,3 +329,29 @@ it('goes on serving consumers of small messages, within a limit, while large one
     for (const client of quiet) await stall(5 * MIB, client);
     expect(responses.queued).toBeLessThan(16 * MIB);
   }));
+
+it('serves a new consumer at once beside one that stalls on more than the whole response memory', () =>
+  amqpStory([REMOTE_GUEST, `queued.responses.max.bytes=${MIB}`], async ({ cluster, node, open }) => {
+    const queues = node.queues.internal;
+    const configs = { 'max.message.bytes': `${8 * MIB}`, 'segment.bytes': `${16 * MIB}` };
+    for (const [queue, bytes] of Object.entries({ large: 5 * MIB, quiet: 10 })) {
+      await cluster.wait(queues.declare(queue, { configs }));
+      await cluster.wait(queues.publish(queue, { value: Buffer.alloc(bytes) }));
+    }
+    const [stalled, fresh] = [await open(), await open()];
+    stalled.socket.pause();
+    await stalled.send([['basic.get', { queue: 'large' }]], 100);
+    expect(await fresh.send([['basic.get', { queue: 'quiet' }]], 50)).toEqual(['basic.get-ok']);
+  }));
+
+it('lets no message expire for a consumer that only waits for the response memory', () =>
+  besideLargeMessages(async ({ cluster, node, open, stall }) => {
+    const queues = node.queues.internal;
+    await cluster.wait(queues.declare('live', { configs: { 'queue.ttl.ms': '100' } }));
+    const viewer = await open();
+    await viewer.send([['basic.consume', { queue: 'live' }]]);
+    for (let count = 0; count < 2; count += 1) await stall(5 * MIB);
+    expect(node.clients.responses.full).toBe(true);
+    await cluster.wait(queues.publish('live', { value: Buffer.alloc(1) }));
+    expect(await viewer.send([], 4000)).toEqual(['basic.deliver']);
+  }));

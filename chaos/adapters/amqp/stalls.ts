@@ -1,4 +1,4 @@
-/** Consumers that stop reading their sockets until a node's response memory is full, beside a queue that must go on. */
+/** A consumer that stops reading with more unsent than its node's response memory, beside queues that must go on. */
 import type { TrackedQueue } from '../ledger/index.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 import { AmqpUser, amqpScenario } from './amqp-user.ts';
@@ -6,10 +6,11 @@ import { burst, send, startConsumer, startPublisher, toQueue } from './programs.
 
 /** One of them is more than twice the response memory. */
 const LARGE_BYTES = 2_600_000;
-const LARGE_CONFIGS = [
-  { key: 'segment.bytes', value: String(4 << 20) },
-  { key: 'max.message.bytes', value: String(3 << 20) },
-];
+
+async function setSizes({ stage }: ScenarioContext, { name }: TrackedQueue, bytes: number): Promise<void> {
+  const configs = ['segment.bytes', 'max.message.bytes'].map((key) => ({ key, value: String(bytes) }));
+  await stage.admin.alterConfigs({ kind: 'topic', name }, configs);
+}
 
 /** Reads nothing until a new consumer has had a message from `quiet`. */
 async function stall(amqp: AmqpUser, large: TrackedQueue, quiet: TrackedQueue): Promise<void> {
@@ -31,10 +32,12 @@ async function stall(amqp: AmqpUser, large: TrackedQueue, quiet: TrackedQueue): 
 async function start(context: ScenarioContext): Promise<void> {
   const admin = new AmqpUser(context, 'setup');
   const [large, steady] = [await admin.queue('large'), await admin.queue('steady')];
-  await context.stage.admin.alterConfigs({ kind: 'topic', name: large.name }, LARGE_CONFIGS);
+  await setSizes(context, large, 3 << 20);
   const quiet = await admin.queue('quiet');
   const count = admin.user.pick(1, 1, 20);
   await burst(admin, await admin.channel(), count, () => ({ ...toQueue(large), bytes: LARGE_BYTES / count }));
+  // This closes the large segment. Freed only at the end of the run, it would undo the fault of a tight disk.
+  await setSizes(context, large, 1 << 20);
   startPublisher(context, 'publisher', () => toQueue(steady));
   startConsumer(context, 'worker', steady);
   context.task('stalled', (user) => stall(new AmqpUser(context, user), large, quiet));

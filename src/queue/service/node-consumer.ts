@@ -50,8 +50,8 @@ export interface ConsumerContext {
   readonly settler: Settler;
   readonly consumers: ConsumerRegistry;
   readonly newHolder: () => string;
-  /** The node's response memory cannot even take the deliveries that are on their way. */
-  readonly isOverrun: () => boolean;
+  /** The node's response memory. When overrun, it cannot even take the deliveries that are on their way. */
+  readonly responses: () => { readonly full: boolean; readonly isOverrun: boolean };
   /** See `DeliveryMemory.consumerBytesMax`. */
   readonly consumerBytesMax: () => number;
   /** See `TransientQueues.keep`. */
@@ -84,6 +84,8 @@ export class NodeConsumer implements Consumer, LaneOwner {
   #credit: number;
   /** See `setCredit`. */
   #underWay = 0;
+  /** Its credit is withheld for the node's sake, so it still counts as waiting: messages must not expire or overflow instead. */
+  #waitsForMemory = false;
   /** The average size of the values that arrived last. */
   #messageBytes = Infinity;
   /** While it runs, nothing is taken until every lane knows its next message. */
@@ -155,6 +157,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
     if (this.#credit === 0 && credit > 0 && this.#active().length > 1) this.#startProbe();
     this.#credit = credit;
     this.#underWay = underWay;
+    this.#waitsForMemory = credit === 0 && underWay > 0 && this.#context.responses().full;
     this.schedule();
   }
 
@@ -387,7 +390,8 @@ export class NodeConsumer implements Consumer, LaneOwner {
 
   /** The limits may have been lowered since these were requested. */
   onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
-    const credit = this.#underWay > this.#credit && !this.#context.isOverrun() ? this.#underWay : this.#credit;
+    const credit =
+      this.#underWay > this.#credit && !this.#context.responses().isOverrun ? this.#underWay : this.#credit;
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room(credit) : 0;
     if (isGrouped && relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
@@ -413,6 +417,10 @@ export class NodeConsumer implements Consumer, LaneOwner {
     return Math.max(0, Math.min(credit, this.#prefetch - held));
   }
 
+  #wantedCredit(): number {
+    return this.#waitsForMemory ? this.#underWay : this.#credit;
+  }
+
   #grantedMax(): number {
     const bytesMax = this.#context.consumerBytesMax();
     if (bytesMax === Infinity) return GRANTED_MAX;
@@ -426,7 +434,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
   /** Tells the leaders what they cannot see from the credit. */
   #report(hasRoom: boolean, skipsSuspects: boolean, hadOthers = false): void {
     const held = this.#options.independent === true ? 0 : this.unacknowledged;
-    const capacity = hasRoom ? Math.min(this.#prefetch, this.#credit + this.unacknowledged, MESSAGES_MAX) : 0;
+    const capacity = hasRoom ? Math.min(this.#prefetch, this.#wantedCredit() + this.unacknowledged, MESSAGES_MAX) : 0;
     const { sharesUpTo } = this.#isolation;
     for (const lane of this.#lanes)
       lane.report(lane.isActive ? capacity : 0, hadOthers || held > lane.held.size, skipsSuspects, sharesUpTo);
@@ -466,9 +474,9 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const grantedMax = this.#grantedMax();
     const free = Math.min(room, grantedMax) - granted;
     const pushes = active.length === 1 && this.#draining === null && !isHeldBack;
-    const waitingRoom = this.#draining === null ? room : 0;
+    const waitingRoom = this.#draining === null && !isHeldBack ? this.#room(this.#wantedCredit()) : 0;
     this.#noteRoom(waitingRoom);
-    this.#report(waitingRoom > (pushes ? grantedMax : 0), phase === 'skipping');
+    this.#report(waitingRoom > (pushes ? Math.min(room, grantedMax) : 0), phase === 'skipping');
     if (phase === 'clearing' && this.#room() > granted)
       this.#isolation.request(active, this.unacknowledged + granted === 0);
     const isCongested = this.#credit === 0 && this.#underWay > 0;

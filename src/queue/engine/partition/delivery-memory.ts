@@ -23,6 +23,8 @@ export interface ResponseAccount {
   readonly queued: number;
   /** The part of `queued` by which single connections exceed their share. */
   readonly excess: number;
+  /** `excess` if it is all of one connection, otherwise 0. */
+  readonly loneExcess: number;
   /** By reservations and kept pages. */
   reserved: number;
 }
@@ -191,11 +193,11 @@ export class DeliveryMemory {
 
   /**
    * Shares shrink so that many slow consumers do not add up. A few that hold very large messages get no more, so their excess
-   * is left out, up to half the limit.
+   * is left out: up to half the limit, or all of it if there is only one.
    */
   get #crowdedBytes(): number {
-    const { max, queued, excess } = this.#account();
-    return queued - Math.min(excess, max / 2);
+    const { max, queued, excess, loneExcess } = this.#account();
+    return queued - (loneExcess || Math.min(excess, max / 2));
   }
 
   /** What one subscription may have under way. It shrinks as the sockets fill up, so that slow consumers hold little. */
