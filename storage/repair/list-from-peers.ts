@@ -52,7 +52,11 @@ async function ownHeaders(
     const headers: ListedBatch[] = [];
     for await (const position of headerLookalikes(window, previous.to, to)) {
       const header = await headerToList(window, position);
-      if (header !== null && headers.push(header) === 2 * LOST_MAX) break;
+      if (header === null) continue;
+      // Above its start, the log knows the term.
+      const isKnown = header.term >= 0 && header.end > log.facts.logStart;
+      if (headers.push(isKnown ? { ...header, term: termBefore(log.facts, header.end) } : header) === 2 * LOST_MAX)
+        break;
     }
     return headers;
   });

@@ -201,6 +201,14 @@ it.each([
   expect(await copy.contents()).toEqual(hex(BATCHES));
 });
 
+it('a rotted term does not prevent the repair of a list, although no peer has that batch', async () => {
+  const [copy, peer] = await ListedCopy.many(2, BATCHES, COMPACTED);
+  await compact(peer);
+  await copy.restart(() => (zeroList(copy), copy.flip(BATCHES[1], 14)));
+  await copy.heal([peer]);
+  expect([copy.holes, filesOf(copy, /quarantine/)]).toEqual([[], []]);
+});
+
 it('the search for lost entries is not exhausted by damage that looks like gaps', () => {
   const key = { base: 0, salt: 1 };
   const batches = Array.from({ length: 300 }, (_, at) => ({
