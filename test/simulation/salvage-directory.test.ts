@@ -142,7 +142,7 @@ it.each(['known', 'recreated'])('a %s topic waits for the longest salvaged log',
     if (node !== 3) for (const topic of Object.keys(TOPICS)) flipAt(cluster, node, topic, VALUES.at(-1));
     await salvage(cluster, node, { newQuorum: node === 1 });
   }
-  cluster.start(1);
+  void cluster.start(1);
   await cluster.run(40_000);
   expect(cluster.record('orders', 0).leader).toBeNull();
   cluster.kill(1);
