@@ -355,7 +355,7 @@ export class ClusterNode implements NodeServices {
       commands: this.commands(),
       batchBytesDefault: config.topics.batchBytesMax,
       bufferBytes: memoryBudget(config, ports.host).publishes,
-      responses: () => this.clients.responses,
+      isOverrun: () => this.clients.responses.isOverrun,
       engine: () => this.queueEngine,
       image: () => this.image(),
       transactions: () => pool,

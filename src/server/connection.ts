@@ -202,6 +202,11 @@ export class ClientConnection implements ConnectionInfo {
     return this.#output.isBacklogged;
   }
 
+  /** It is congested only because of other clients. */
+  get waitsForMemory(): boolean {
+    return this.isCongested && !this.isBacklogged;
+  }
+
   get unsentBytes(): number {
     return this.#output.unsent;
   }

@@ -64,7 +64,7 @@ export class ResponseMemory {
 
   /** Even the deliveries that were on their way when it became {@link full} are too many. */
   get isOverrun(): boolean {
-    return this.queued - this.loneExcess > 3 * this.max;
+    return this.queued > 3 * this.max;
   }
 
   /** True: {@link full} does not hold for the consumers of small messages. */

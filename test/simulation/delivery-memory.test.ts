@@ -355,3 +355,17 @@ it('lets no message expire for a consumer that only waits for the response memor
     await cluster.wait(queues.publish('live', { value: Buffer.alloc(1) }));
     expect(await viewer.send([], 4000)).toEqual(['basic.deliver']);
   }));
+
+it('lets messages expire for a consumer that fills the response memory itself', () =>
+  besideLargeMessages(async ({ cluster, node, open, stall }) => {
+    const queues = node.queues.internal;
+    await cluster.wait(queues.declare('live', { configs: { 'queue.ttl.ms': '100' } }));
+    const viewer = await open();
+    await viewer.send([['basic.consume', { queue: 'live' }]]);
+    await stall(5 * MIB);
+    await stall(5 * MIB, viewer);
+    await cluster.wait(queues.publish('live', { value: Buffer.alloc(1) }));
+    await cluster.run(500);
+    const live = node.queueEngine.leader(cluster.replica(1, 'live', 0)).subscription('');
+    expect([node.clients.responses.full, live.stored.state.count('ready')]).toEqual([true, 0]);
+  }));

@@ -245,7 +245,7 @@ export class Consuming {
     this.#isLimited = isLimited;
     for (const { handle, noAck } of this.#consumers.values()) {
       const credit = noAck ? unshared : shared;
-      handle.setCredit(isCongested ? 0 : credit, credit);
+      handle.setCredit(isCongested ? 0 : credit, credit, connection.waitsForMemory);
     }
   }
 

@@ -121,7 +121,8 @@ export class Consumer implements Subscriber, FeedListener {
     this.#applyPrefetch(feed);
     const { connection, memory, mayDeliver } = this.#context;
     const credit = this.#isOpen ? wanted : 0;
-    feed.consumer.setCredit(mayDeliver() ? credit : 0, connection.isCongested && !memory.isOverdrawn ? credit : 0);
+    const underWay = connection.isCongested && !memory.isOverdrawn ? credit : 0;
+    feed.consumer.setCredit(mayDeliver() ? credit : 0, underWay, connection.waitsForMemory);
   }
 
   onDeliveries(feed: Feed, deliveries: readonly Delivery[]): void {

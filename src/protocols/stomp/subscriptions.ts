@@ -56,6 +56,7 @@ export class Subscriptions {
   readonly #byId = new Map<string, Subscription>();
   #isFlowing = true;
   #credit = Infinity;
+  #waitsForMemory = false;
   #underWay = Infinity;
 
   constructor(context: SessionContext, unacknowledged: Unacknowledged) {
@@ -94,11 +95,13 @@ export class Subscriptions {
   updateCredit(isFlowing = this.#isFlowing): void {
     this.#isFlowing = isFlowing;
     const underWay = isFlowing && !this.#context.memory.isOverdrawn ? Infinity : 0;
-    const credit = this.#context.connection.isCongested ? 0 : underWay;
-    if (credit === this.#credit && underWay === this.#underWay) return;
+    const { isCongested, waitsForMemory } = this.#context.connection;
+    const credit = isCongested ? 0 : underWay;
+    if (credit === this.#credit && underWay === this.#underWay && waitsForMemory === this.#waitsForMemory) return;
+    this.#waitsForMemory = waitsForMemory;
     this.#credit = credit;
     this.#underWay = underWay;
-    for (const { consumer } of this.#byId.values()) consumer.setCredit(credit, underWay);
+    for (const { consumer } of this.#byId.values()) consumer.setCredit(credit, underWay, waitsForMemory);
   }
 
   async subscribe(frame: Frame): Promise<Outcome> {
@@ -130,7 +133,7 @@ export class Subscriptions {
     const state = { queue: queue.value, isQuorum, consumer: consumer.value, inTransactions: 0, isClosed: false };
     const subscription: Subscription = { ...request, ...state, memory, pending: new Set() };
     this.#byId.set(id, subscription);
-    consumer.value.setCredit(this.#credit, this.#underWay);
+    consumer.value.setCredit(this.#credit, this.#underWay, this.#waitsForMemory);
     return DONE;
   }
 

@@ -50,8 +50,8 @@ export interface ConsumerContext {
   readonly settler: Settler;
   readonly consumers: ConsumerRegistry;
   readonly newHolder: () => string;
-  /** The node's response memory. When overrun, it cannot even take the deliveries that are on their way. */
-  readonly responses: () => { readonly full: boolean; readonly isOverrun: boolean };
+  /** The node's response memory cannot even take the deliveries that are on their way. */
+  readonly isOverrun: () => boolean;
   /** See `DeliveryMemory.consumerBytesMax`. */
   readonly consumerBytesMax: () => number;
   /** See `TransientQueues.keep`. */
@@ -84,7 +84,6 @@ export class NodeConsumer implements Consumer, LaneOwner {
   #credit: number;
   /** See `setCredit`. */
   #underWay = 0;
-  /** Its credit is withheld for the node's sake, so it still counts as waiting: messages must not expire or overflow instead. */
   #waitsForMemory = false;
   /** The average size of the values that arrived last. */
   #messageBytes = Infinity;
@@ -152,12 +151,12 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.schedule();
   }
 
-  setCredit(credit: number, underWay = 0): void {
+  setCredit(credit: number, underWay = 0, waitsForMemory = false): void {
     // Announcements may be under way, and the most urgent message must go first.
     if (this.#credit === 0 && credit > 0 && this.#active().length > 1) this.#startProbe();
     this.#credit = credit;
     this.#underWay = underWay;
-    this.#waitsForMemory = credit === 0 && underWay > 0 && this.#context.responses().full;
+    this.#waitsForMemory = waitsForMemory;
     this.schedule();
   }
 
@@ -390,8 +389,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
 
   /** The limits may have been lowered since these were requested. */
   onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
-    const credit =
-      this.#underWay > this.#credit && !this.#context.responses().isOverrun ? this.#underWay : this.#credit;
+    const credit = this.#underWay > this.#credit && !this.#context.isOverrun() ? this.#underWay : this.#credit;
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room(credit) : 0;
     if (isGrouped && relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];

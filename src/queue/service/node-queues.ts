@@ -38,7 +38,7 @@ export interface NodeQueuesOptions
   readonly hosting: Pick<Hosting, 'use'>;
   readonly security: Security;
   readonly engine: () => QueueEngine;
-  readonly responses: () => { readonly full: boolean; readonly isOverrun: boolean };
+  readonly isOverrun: () => boolean;
   readonly transactions: () => TransactionPort;
   readonly image: () => MetadataImage;
 }

@@ -177,8 +177,9 @@ export interface QueueConsumer {
   /**
    * Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit.
    * @param underWay if only congestion has lowered the credit: what it would be. So many that are on their way may still arrive.
+   * @param waitsForMemory other clients cause that congestion, so messages must not expire or overflow instead of reaching this one
    */
-  setCredit(credit: number, underWay?: number): void;
+  setCredit(credit: number, underWay?: number, waitsForMemory?: boolean): void;
   /** Stops deliveries at once, and closes when all that it holds is settled. Resolves after an auto-delete. */
   cancel(): Promise<void>;
   /** Before `close`. Without it the consumer is lost, and each of its deliveries shows a failure. */

@@ -42,6 +42,7 @@ export interface InboxOptions {
   readonly connection: {
     /** Call {@link Inbox.updateCredit} when it changes. */
     readonly isCongested: boolean;
+    readonly waitsForMemory: boolean;
     retain(bytes: number): boolean;
     unretain(bytes: number): void;
   };
@@ -186,7 +187,8 @@ export class Inbox {
   updateCredit(): void {
     const missing = Math.min(this.#missing(), CREDIT_MAX);
     const credit = missing === 0 ? 0 : missing + this.#skipCredit;
-    if (!this.#closed) this.#consumer?.setCredit(this.#options.connection.isCongested ? 0 : credit, credit);
+    const { isCongested, waitsForMemory } = this.#options.connection;
+    if (!this.#closed) this.#consumer?.setCredit(isCongested ? 0 : credit, credit, waitsForMemory);
   }
 
   #remove(receive: Receive): boolean {
