@@ -236,8 +236,9 @@ export class MoveChecks {
       if (partition?.isr.some(isNode) === true) inflow.bytes += Math.min(bytes, stage.bytesOf(partition));
     }
     checked('N8');
-    if (copies.length === COPIES_MAX) stage.reached.add('four-copies');
-    if (copies.length > COPIES_MAX) violated('N8', `node ${node} receives ${copies.length} copies at once`);
+    const { length } = copies.filter(({ partition }) => !this.#onlyAwaitsLeader(node, partition));
+    if (length === COPIES_MAX) stage.reached.add('four-copies');
+    if (length > COPIES_MAX) violated('N8', `node ${node} receives ${length} copies at once`);
     const tookMs = Math.round(stage.now() - inflow.since);
     if (inflow.bytes > (COPY_RATE * tookMs) / 1000 + inflow.senders.size * BURST_BYTES)
       violated(
@@ -246,6 +247,13 @@ export class MoveChecks {
       );
     if (copies.length === 0) this.#inflows.delete(node);
     else this.#inflows.set(node, inflow);
+  }
+
+  /** Its copy is complete, but there is no leader to report it as in sync. */
+  #onlyAwaitsLeader(node: number, { topicId, index, leader, replicas }: Partition): boolean {
+    const endOn = (each: number): number | undefined =>
+      this.#stage.cluster.node(each)?.node.hosting.partition(topicId, index)?.logEnd;
+    return leader === null && replicas.every((each) => (endOn(node) ?? -1) >= (endOn(each) ?? 0));
   }
 
   #hasRecords(node: number, { topicId, index }: Partition): boolean {
