@@ -68,11 +68,12 @@ function limited({ end, isServed, listed, found }: BatchReport & { readonly end:
 
 export type RangeReport = BatchReport & OffsetRange;
 
-/** The donor's reports on a range, ascending. Null: it did not answer. */
+/** The donor's reports on a range, ascending. Null: it did not answer, or with `needsAll` has yet to receive a part. */
 export async function askForReports(
   { log }: RepairedLog,
   donor: Donor,
   range: OffsetRange,
+  needsAll = false,
 ): Promise<readonly RangeReport[] | null> {
   const reports: RangeReport[] = [];
   for (let at = range.base; ;) {
@@ -80,7 +81,7 @@ export async function askForReports(
     const request = firstTermOf(log.facts, { base, end: range.end });
     if (request.end <= base) return reports;
     const response = await donor({ ...request, wantsReport: true });
-    if (response === null) return null;
+    if (response === null || (needsAll && response.kind === 'absent')) return null;
     if (response.kind === 'absent' || response.end <= base) return reports;
     if (response.kind === 'missing' && response.report !== undefined)
       reports.push({ ...response.report, base, end: response.end });

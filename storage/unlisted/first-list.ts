@@ -50,6 +50,8 @@ async function listCompared(
   pace: ListingPace,
 ): Promise<boolean> {
   const { bytes, cuts } = segment;
+  // The end of the active segment may always be on its way to a peer.
+  const isClosed = segment !== target.log.set.segments.at(-1);
   let headers: BatchHeader[] = [];
   while (list.last.to < bytes) {
     const from = endOf(list);
@@ -66,7 +68,7 @@ async function listCompared(
     if (survey === null || survey.holes.length > 0) return false;
     const own = headers.map((header) => reportOf(header));
     for (const donor of donors) {
-      const reports = await askForReports(target, donor, { base, end: offset(list.last.end) });
+      const reports = await askForReports(target, donor, { base, end: offset(list.last.end) }, isClosed);
       if (reports === null) return false;
       const differing = firstDiffering(own, new BatchTable(reports.flatMap(({ listed }) => listed)));
       if (differing === undefined) continue;

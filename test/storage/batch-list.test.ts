@@ -46,6 +46,15 @@ describe("with a zeroed list and a flipped bit, offset 3's record is not served 
     expect(filesOf(copy, /quarantine.*log$/)).toEqual([]);
   });
 
+  it('beside a peer that has not received it yet', async () => {
+    const [copy, behind] = await ListedCopy.many(2, BATCHES, COMPACTED);
+    await behind.persist(behind.log, { truncateTo: offset(1) });
+    await compact(copy);
+    await copy.restart(() => (zeroList(copy), copy.flip(BATCHES[3], 7, 1)));
+    await healAll([copy, behind]);
+    await expect(readAt(copy, 1)).rejects.toMatchObject({ hole: { path: copy.segments[0] } });
+  });
+
   it('by the only replica, also when its loss is accepted', async () => {
     const [copy] = await ListedCopy.many(1, BATCHES, COMPACTED);
     await compact(copy);
@@ -289,6 +298,12 @@ describe('a segment of format 5', () => {
     expect(await list(copy, copy.donors([peer]))).toEqual(['batches', 'batches']);
     expect((await copy.verify()).relisted).toBeUndefined();
     expect(await copy.contents()).toEqual(hex(BATCHES));
+  });
+
+  it('waits for a peer that has not received it yet', async () => {
+    const [copy, behind] = await Copy.many(2, BATCHES, COMPACTED);
+    await behind.persist(behind.log, { truncateTo: offset(1) });
+    expect((await list(copy, copy.donors([behind])))[0]).toBe('checksums');
   });
 
   it('also lists what is appended meanwhile', async () => {
