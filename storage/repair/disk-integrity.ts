@@ -203,6 +203,8 @@ export class DiskIntegrity implements LogIntegrity {
     const buried = await (segment.list === null
       ? BuriedBatches.find(this.#target, segment, donors)
       : StrandedBatches.find(this.#target, segment, segment.list, donors, mayGuess));
+    // Even a partial rewrite would replace the hash.
+    if (buried instanceof StrandedBatches && buried.awaitsPeer && !this.#isLossNear) return null;
     // A rewrite moves the doubtful ones away from their neighbours and from the edges of their hole.
     const isWaiting = buried.hasDoubtful && !this.#isLossNear && this.#failures.count < ATTEMPTS_FOR_PROOF;
     if (isWaiting && segment.list !== null && !mayGuess()) return null;

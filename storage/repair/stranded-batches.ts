@@ -33,6 +33,8 @@ export class StrandedBatches implements PieceSource {
   readonly isOwn = true;
   /** Some batch is neither used nor ruled out yet. */
   hasDoubtful = false;
+  /** The list's hash shows that one of the batches is wrong, and no peer has received them all yet. */
+  awaitsPeer = false;
   readonly #log: RepairedLog['log'];
   readonly #segment: Segment;
   /** Ascending. */
@@ -59,11 +61,8 @@ export class StrandedBatches implements PieceSource {
     for (const batch of own.filter((each) => stranded.#isMissing(each)))
       missing.set(batch.from, await isInOwnList(list, batch));
     stranded.#usable = own.filter(({ from }) => missing.get(from) === true);
-    const isDisproved = isDisprovedByHash(list, segment, own);
-    // A peer that has not received the range says nothing against the hash.
-    const mayUse = (isKnownToPeer: boolean): boolean => (isKnownToPeer || !isDisproved) && mayGuess();
-    if ([...missing.values()].includes(null) && (donors.length > 0 || !isDisproved))
-      await stranded.#judge(target, own, ({ from }) => missing.get(from) === null, donors, mayUse);
+    if ([...missing.values()].includes(null) && (donors.length > 0 || !isDisprovedByHash(list, segment, own)))
+      await stranded.#judge(target, own, ({ from }) => missing.get(from) === null, donors, mayGuess);
     stranded.#usable = stranded.#usable.toSorted((left, right) => left.base - right.base);
     return stranded;
   }
@@ -78,7 +77,7 @@ export class StrandedBatches implements PieceSource {
     own: readonly Sighting[],
     isOpen: (batch: Sighting) => boolean,
     donors: readonly Donor[],
-    mayGuess: (isKnownToPeer: boolean) => boolean,
+    mayGuess: () => boolean,
   ): Promise<void> {
     const [segment, { hasGaps }] = [this.#segment, this.#log.set];
     const ask = async (donor: Donor): Promise<readonly RangeReport[]> =>
@@ -102,10 +101,11 @@ export class StrandedBatches implements PieceSource {
         (other) => other.rank < batch.rank,
       );
     const plausible = ranked.filter((batch) => isOpen(batch) && isPlausible(batch));
-    const isKnownToPeer = (batch: Ranked): boolean => theirs.some(({ end }) => end >= batch.end);
-    const usable = plausible.filter(
-      (batch) => batch.rank === RANK.listed || (mayGuess(isKnownToPeer(batch)) && isBest(batch)),
-    );
+    this.awaitsPeer =
+      segment.list !== null &&
+      isDisprovedByHash(segment.list, segment, own) &&
+      plausible.some((batch) => batch.rank !== RANK.listed && theirs.every(({ end }) => end < batch.end));
+    const usable = plausible.filter((batch) => batch.rank === RANK.listed || (mayGuess() && isBest(batch)));
     this.hasDoubtful = usable.length < plausible.length;
     this.#usable = this.#usable.concat(usable);
   }
