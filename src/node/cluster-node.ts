@@ -13,7 +13,7 @@
 import { METADATA_GROUP, millis, present } from '../../raft/index.ts';
 import type { Millis, NodeId, Term, Voter } from '../../raft/index.ts';
 import { describeFailure, SMALL_WRITE_BYTES, WorkBudget } from '../../storage/index.ts';
-import type { LogFailure, SpaceUse } from '../../storage/index.ts';
+import type { LogFailure } from '../../storage/index.ts';
 import {
   BrokerLifecycle,
   Controller,
@@ -100,6 +100,7 @@ import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
+import { SpaceReports } from './space-reports.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
 const EAGER_INTERVAL = millis(5);
@@ -167,8 +168,7 @@ export class ClusterNode implements NodeServices {
   #metadata: MetadataGroup | null = null;
   #metadataLeader: { readonly leader: NodeId | null; readonly term: Term | null } = { leader: null, term: null };
   lowOnSpace: readonly NodeId[] = [];
-  /** The nodes that have no disk space for each use, as the controller last said. */
-  #withoutSpace: Readonly<Partial<Record<SpaceUse | 'sends', readonly NodeId[]>>> = {};
+  readonly #withoutSpace = new SpaceReports();
   #stopped = false;
 
   constructor(options: ClusterNodeOptions) {
@@ -450,7 +450,7 @@ export class ClusterNode implements NodeServices {
         featureLevel: () => this.image().featureLevel,
         producerPeers: (id) => producers.peersOf(id),
         isHeld: (id) => this.backups.holds.covers(id),
-        dependsOnLowNodes: (id) => this.#dependsOn(id, this.#withoutSpace.sends),
+        dependsOnLowNodes: (id) => this.#dependsOn(id, this.#withoutSpace.latest.sends),
         hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(this.image(), topicId, index),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),
       },
@@ -502,7 +502,7 @@ export class ClusterNode implements NodeServices {
           onLowNodes: (nodes, full, atFloor) => {
             // A node that is low itself knows better how much each of its queues needs.
             const sends = nodes.includes(config.node) ? [] : nodes;
-            this.#withoutSpace = { sends, copy: full, records: full, decision: atFloor };
+            this.#withoutSpace.note({ sends, copy: full, records: full, decision: atFloor }, ports.clock.now());
             this.lowOnSpace = nodes;
             this.#quorums.handover.onLowSpace(nodes);
           },
@@ -784,7 +784,13 @@ export class ClusterNode implements NodeServices {
       sink: ports.log,
       snapshots: null,
       maySkip: (hole) => this.image().featureLevel >= FeatureLevel.V5 && this.repairs.isUnfilled(spec.group, hole),
-      lacksReplicas: (use) => this.#dependsOn(spec.id, this.#withoutSpace[use]),
+      lacksReplicas: (use) => this.#dependsOn(spec.id, this.#withoutSpace.latest[use]),
+      // After two heartbeat intervals.
+      hasLeaderStopped: (use) =>
+        this.#dependsOn(
+          spec.id,
+          this.#withoutSpace.namedSince(use, ports.clock.now() - config.timing.brokerSession / 2),
+        ),
       isNeeded: () => this.#dependsOn(spec.id, [config.node]),
       notify: spec.notify,
       onDue: (due, replica) => this.replicas.noteDue(due, replica),

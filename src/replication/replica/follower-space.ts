@@ -9,10 +9,12 @@ import { isControlBatch } from '../../../storage/batch/index.ts';
 import { SMALL_WRITE_BYTES } from '../../../storage/index.ts';
 import type { ReplicaLog, SpaceUse } from '../../../storage/index.ts';
 
-/** What the metadata says about the other replicas. The default of both is no. */
+/** What the metadata says about the other replicas. The default of each is no. */
 export interface OtherReplicas {
   /** Whether too few replicas have disk space for this use to commit it. */
   readonly lacksReplicas?: (use: SpaceUse) => boolean;
+  /** Whether that has lasted so long that the leader knows it too. */
+  readonly hasLeaderStopped?: (use: SpaceUse) => boolean;
   /** Whether too few of the others are in sync to commit anything. */
   readonly isNeeded?: () => boolean;
 }
@@ -22,7 +24,7 @@ export function hasRoomForAppend(
   log: ReplicaLog,
   { batches, highWatermark }: Append,
   attachment: Uint8Array,
-  { lacksReplicas, isNeeded }: OtherReplicas,
+  { hasLeaderStopped, isNeeded }: OtherReplicas,
 ): boolean {
   if (log.refusal('records', 0) === null) return true;
   let [at, recordBytes] = [0, 0];
@@ -34,7 +36,7 @@ export function hasRoomForAppend(
     if (!isControl) recordBytes += bytes;
     at += bytes;
   }
-  const isAwaited = highWatermark > log.logEnd ? isNeeded?.() : lacksReplicas?.(use);
+  const isAwaited = highWatermark > log.logEnd ? isNeeded?.() : hasLeaderStopped?.(use);
   if (isAwaited !== true) return log.refusal(use, 0) === null;
   const { freeBytes, reserveBytes, floorBytes } = log.space;
   // The journal may have to grow as well.
