@@ -8,7 +8,7 @@
  * A platter of a machine that is dead or got another disk counts with what it held: it was there when the answer was given. What was
  * cut since, because another leader had something else there, does not count.
  */
-import { METADATA_GROUP, termBefore } from '../../raft/index.ts';
+import { METADATA_GROUP, offset as toOffset, termBefore } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import { minInsyncReplicas, replicationFactorOf } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
@@ -54,7 +54,10 @@ export class DurableCopies {
     if (isMetadata && core.durableEnd <= platter.snapshotEnd()) return;
     const directory = isMetadata ? `@${METADATA_GROUP}` : `${name}.${group.slice(0, group.lastIndexOf(':'))}`;
     checked('D8');
-    if (!platter.segmentsHold(group, directory, core.durableEnd, termBefore(core, core.durableEnd) ?? 0))
+    const termAt = (end: number): number => termBefore(core, toOffset(end)) ?? 0;
+    platter.attach(group, directory, termAt);
+    if (core.durableEnd <= platter.end(group)) return;
+    if (!platter.segmentsHold(group, directory, core.durableEnd, termAt(core.durableEnd)))
       violated(
         'D8',
         `node ${number} considers ${name} durable below ${core.durableEnd}, but it is synced only below ${held}`,

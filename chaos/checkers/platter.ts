@@ -33,6 +33,8 @@ interface DurableLog {
   hardState: HardState | null;
   /** The newest term that was opened in it, or written in. */
   term: number;
+  /** Consecutive appends that begin above `end`, as in a log that was rebuilt from its segments. */
+  detached?: { readonly from: number; readonly end: number } | undefined;
 }
 
 /** Where a record names its file's generation. */
@@ -99,6 +101,17 @@ export class Platter {
       return true;
     }
     return false;
+  }
+
+  /** Counts the journal's detached appends, if the synced segments reach their start. */
+  attach(group: GroupId, directory: string, termAt: (end: number) => number): void {
+    const known = this.#logs.get(group);
+    if (known?.detached === undefined) return;
+    const { from, end } = known.detached;
+    if (!this.segmentsHold(group, directory, from, termAt(from))) return;
+    known.end = Math.max(known.end, end);
+    known.detached = undefined;
+    this.#held.set(group, Math.max(this.held(group), end));
   }
 
   /** The newest term that was opened in the group's log, or written in; 0 when nothing is known of it. */
@@ -183,12 +196,15 @@ export class Platter {
     }
     known.log = log;
     const before = known.end;
+    if (operation.kind === 'truncate' || operation.kind === 'reset') known.detached = undefined;
     if (operation.kind === 'open-term') known.term = operation.start.term;
     else if (operation.kind === 'append') {
       known.term = operation.position.term;
       // Behind a gap it says nothing of what should be in it.
       const isGap = end > known.end && (group !== METADATA_GROUP || end > this.snapshotEnd());
       if (!isGap) known.end = operation.position.end;
+      else
+        known.detached = { from: known.detached?.end === end ? known.detached.from : end, end: operation.position.end };
     } else if (operation.kind === 'truncate') known.end = Math.min(known.end, operation.to);
     else if (operation.kind === 'reset') known.end = operation.to.end;
     else if (operation.kind === 'hard-state') known.hardState = operation.hardState;
