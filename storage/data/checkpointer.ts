@@ -15,7 +15,7 @@ import type { GroupId, TermStart } from '../../raft/index.ts';
 import { forEachConcurrently, RECOVERY_CONCURRENCY } from '../concurrently.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValueChange } from '../key-value.ts';
-import { encodeGroupRecord, groupKey, reachedBy, REBUILD_FORMAT } from '../log/checkpoint/group-record.ts';
+import { encodeGroupRecord, groupKey, reachedSince } from '../log/checkpoint/group-record.ts';
 import type { DiskLog } from '../log/disk-log.ts';
 import type { LogCapture } from '../log/checkpoint/log-capture.ts';
 import type { LogFacts } from '../log/log-state.ts';
@@ -165,7 +165,7 @@ export class Checkpointer {
       const rescued = record.rescued || saved?.has(log) === true;
       // Batches that bypass the journal are safe only if no write or sync has failed.
       const whole = rescued && (record.flush === 'always' || log.failure?.transient !== undefined);
-      const reached = formatVersion() >= REBUILD_FORMAT ? reachedBy(log.facts) : undefined;
+      const reached = reachedSince(record.facts, log.facts, formatVersion());
       captures.set(log, { states, record: { ...record, whole, rescued, reached } });
     }
   }

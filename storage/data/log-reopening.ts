@@ -7,7 +7,7 @@ import { DiskError } from '../disk.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
 import type { LogRecords } from '../journal/record-scan.ts';
 import { DiskLog } from '../log/disk-log.ts';
-import { reachedBy, REBUILD_FORMAT, storedFailure } from '../log/checkpoint/group-record.ts';
+import { reachedSince, storedFailure } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord } from '../log/checkpoint/group-record.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
 import { failureOf } from '../log/log-failed.ts';
@@ -146,7 +146,7 @@ async function tryRecover(
   } catch (error) {
     const failure = failureOf(error);
     if (failure === null) throw error;
-    const reached = environment.formatVersion >= REBUILD_FORMAT ? reachedBy(plan.facts) : undefined;
+    const reached = reachedSince(record.facts, plan.facts, environment.formatVersion);
     return {
       failed: {
         reached,

@@ -8,7 +8,7 @@ import { NO_RECORDS } from '../journal/record-scan.ts';
 import { compactedAtMost, reachedBy, REBUILD_FORMAT } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord, Reached } from '../log/checkpoint/group-record.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
-import { EMPTY_FACTS } from '../log/log-state.ts';
+import { applyOperation, EMPTY_FACTS } from '../log/log-state.ts';
 import { planRecovery } from '../log/recovery/recovery-plan.ts';
 import type { RecoveryPlan } from '../log/recovery/recovery-plan.ts';
 import { salvageFiles } from '../log/recovery/salvage.ts';
@@ -111,10 +111,17 @@ async function planOf(
 ): Promise<{ readonly plan: RecoveryPlan; readonly isComplete: boolean }> {
   const rescued = record.rescued ? await readRescued(ports.disk, directory, record.log) : NO_RECORDS;
   const plan = rescued instanceof DamageError ? rescued : await planRecovery(record, rescued);
-  if (!(plan instanceof DamageError)) return { plan, isComplete: record.whole || record.rescued };
-  const checkpoint = await planRecovery(record, NO_RECORDS);
+  if (!(plan instanceof DamageError) && (record.whole || record.rescued)) return { plan, isComplete: true };
+  const facts = untruncatedFacts(record);
+  const checkpoint = await planRecovery({ ...record, facts }, NO_RECORDS);
   assert(!(checkpoint instanceof DamageError), 'a plan without records is consistent');
   return { plan: checkpoint, isComplete: false };
+}
+
+/** The checkpoint's facts, without what the log has truncated since. */
+function untruncatedFacts({ facts, reached }: GroupRecord): GroupRecord['facts'] {
+  const to = reached?.truncatedTo;
+  return to === undefined ? facts : applyOperation(facts, { kind: 'truncate', to });
 }
 
 function unwritable({ path, reason }: LogFailure): DiskError {
