@@ -229,7 +229,11 @@ export class AdminClient {
     const answer = await (own === null ? this.#client.any(api, body) : this.#client.on(own, api, body));
     const [result] = answer.results;
     if (result === undefined) throw new ClientError('protocol', 'empty DescribeConfigs response');
-    this.#refuseUnlessOk(result.errorCode, `configs of ${name.kind} ${result.resourceName}`, result.errorMessage);
+    this.#refuseUnlessOk(
+      result.errorCode,
+      `configs of ${name.kind} ${result.resourceName || 'defaults'}`,
+      result.errorMessage,
+    );
     return result.configs.map((config) => ({
       key: config.name,
       value: config.value,
@@ -252,7 +256,7 @@ export class AdminClient {
       ? this.#client.on(name.node, api, body)
       : this.#client.any(api, body));
     for (const { errorCode, errorMessage, resourceName } of answer.responses) {
-      this.#refuseUnlessOk(errorCode, `configs of ${name.kind} ${resourceName}`, errorMessage);
+      this.#refuseUnlessOk(errorCode, `configs of ${name.kind} ${resourceName || 'defaults'}`, errorMessage);
     }
   }
 

@@ -7,6 +7,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, bytesText, counted, facts, table } from '../output.ts';
+import { durationText } from './queue-output.ts';
 
 function tooOld(): CliError {
   const next = 'upgrade all nodes, then run `flotilla cluster upgrade`';
@@ -49,7 +50,7 @@ export async function autopilot(context: CliContext, mode: AutopilotMode | undef
 function describe({ mode, paused, goals, voters, nodes, pinnedPartitions }: AutopilotReport): string {
   const notes = nodes.flatMap(({ node, state, absentMs, maintenanceUntil }): [string, string][] => {
     if (state === 'stable' && maintenanceUntil === null) return [];
-    const absence = absentMs === null ? '' : `, no contact for ${counted(Math.floor(absentMs / 60_000), 'minute')}`;
+    const absence = absentMs === null ? '' : `, no contact for ${durationText(absentMs - (absentMs % 1000))}`;
     const maintenance =
       maintenanceUntil === null ? '' : `, in maintenance until ${new Date(maintenanceUntil).toISOString()}`;
     return [[`node ${node}`, state + absence + maintenance]];

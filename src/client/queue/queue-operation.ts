@@ -20,7 +20,7 @@ export function queueOperation<Output>(
         code: 'UNSUPPORTED_VERSION',
       });
     const { errorCode, errorMessage, output } = await kafka.on(node, schema, request);
-    refuseUnlessOk(errorCode, `${operation} on ${sourceName(source)}`, errorMessage);
+    refuseUnlessOk(errorCode, `${operation.replace(/Step$/, '')} on ${sourceName(source)}`, errorMessage);
     if (output === null) throw new ClientError('protocol', 'empty QueueOperation response');
     return JSON.parse(Buffer.from(output).toString()) as Output;
   });
