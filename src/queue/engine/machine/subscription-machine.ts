@@ -520,6 +520,11 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#surplus.exceedsLimit(count, bytes);
   }
 
+  /** Whether the counts include expired messages that only wait for their slice. */
+  get isExpiring(): boolean {
+    return this.#sweeper.isUnfinished && this.state.nextExpiry <= this.#environment.wallNow();
+  }
+
   /** How many messages the waiting consumers can take now. */
   get waitingRoom(): number {
     let sum = 0;
@@ -540,8 +545,7 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#sweeper.sweep(
       () => (state.lowest('delayed') <= wallNow ? state.first('delayed') : null),
       (run) => {
-        const hasExpired = (state.expiryOf(run) || Infinity) < run.mark && !state.isOutdated(run.first);
-        if (hasExpired) this.#transitions.deadLetter(run, 'expired');
+        if (this.#expiryOf(run) < run.mark) this.#transitions.deadLetter(run, 'expired');
         else this.#transitions.makeDue(run);
       },
     );
@@ -552,11 +556,15 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#sweeper.sweep(
       () => this.#selection.ready(),
       (run) => {
-        const isExpired = (state.expiryOf(run) || Infinity) <= wallNow && !state.isOutdated(run.first);
-        if (isExpired) this.#transitions.deadLetter(run, 'expired');
+        if (this.#expiryOf(run) <= wallNow) this.#transitions.deadLetter(run, 'expired');
         else this.#transitions.force(run, 'forwarding', 'due');
       },
     );
+  }
+
+  /** Infinity if it has none, or if that is not known yet. */
+  #expiryOf(run: Run): number {
+    return this.state.isOutdated(run.first) ? Infinity : this.state.expiryOf(run) || Infinity;
   }
 
   /** Milliseconds until `tick` or `dispatch` has work, by the current clocks; Infinity if nothing is pending. */

@@ -486,6 +486,10 @@ export class LedSubscription implements Subscription {
     return state.bytes(['ready', 'delayed']) + bytes > (policy.bytesMax ?? Infinity);
   }
 
+  get isExpiring(): boolean {
+    return this.#machine.isExpiring;
+  }
+
   get waitingRoom(): number {
     return this.#machine.waitingRoom;
   }

@@ -409,6 +409,7 @@ export class QueuePartition implements QueueHooks {
     this.#guardedTurn();
     const full = fullAt(count, size);
     if (full === undefined) return null;
+    if (full.isExpiring) return { kind: 'storage', reason: 'the queue is removing expired messages' };
     const limits = `queue.max.length=${full.policy.lengthMax ?? -1}, queue.max.bytes=${full.policy.bytesMax ?? -1}`;
     // Its messages would pass one by one if the consumers keep up, which cannot be known before they are stored.
     // The reservations of other transactions still count, or any number of concurrent commits would pass.
