@@ -202,9 +202,10 @@ export class ClientConnection implements ConnectionInfo {
     return this.#output.isBacklogged;
   }
 
-  /** It is congested only because of other clients. */
-  get waitsForMemory(): boolean {
-    return this.isCongested && !this.isBacklogged;
+  /** Who causes `isCongested`. */
+  get congestion(): 'none' | 'own' | 'others' {
+    if (!this.isCongested) return 'none';
+    return this.isBacklogged ? 'own' : 'others';
   }
 
   get unsentBytes(): number {

@@ -47,19 +47,23 @@ export class ResponseMemory {
   }
 
   /** The excess of a connection that is alone with one. It does not count against the others. */
-  get loneExcess(): number {
+  get #loneExcess(): number {
     return this.exceeding === 1 ? this.excess : 0;
+  }
+
+  /**
+   * The part of `queued` by which shares shrink, so that many slow clients do not add up. A few that hold very large messages
+   * get no more, so their excess is left out: up to half the limit, or all of it if there is only one.
+   */
+  get crowded(): number {
+    return this.queued - (this.#loneExcess || Math.min(this.excess, this.max / 2));
   }
 
   /** Bytes that the next answer should keep to. */
   get left(): number {
-    const free = this.max - this.queued - this.reserved;
+    const unreserved = this.max - this.reserved;
     // Beside a stalled large message, it stays as large as a subscription's share (delivery-memory.ts).
-    return Math.max(
-      ANSWER_BYTES_MIN,
-      free,
-      Math.floor((free + (this.loneExcess || Math.min(this.excess, this.max / 2))) / 8),
-    );
+    return Math.max(ANSWER_BYTES_MIN, unreserved - this.queued, Math.floor((unreserved - this.crowded) / 8));
   }
 
   /** Even the deliveries that were on their way when it became {@link full} are too many. */
@@ -83,7 +87,7 @@ export class ResponseMemory {
     this.queued += change;
     if (change > 0) this.answers += 1;
     const over = this.queued > this.max * (this.over ? 0.75 : 1);
-    const full = this.queued - this.loneExcess > this.max * (this.full ? 1.75 : 2);
+    const full = this.queued - this.#loneExcess > this.max * (this.full ? 1.75 : 2);
     const hasChanged = over !== this.over || full !== this.full;
     if (over && !this.over) this.shortages += 1;
     this.over = over;

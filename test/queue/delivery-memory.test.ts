@@ -10,7 +10,18 @@ import { TestClock } from '../coordinators/groups/test-clock.ts';
 const MIB = 1 << 20;
 
 function account(queued = 0) {
-  const [clock, responses, granted] = [new TestClock(), { max: 32 * MIB, queued, excess: 0, reserved: 0 }, []];
+  const [clock, responses, granted] = [
+    new TestClock(),
+    {
+      max: 32 * MIB,
+      queued,
+      get crowded() {
+        return this.queued;
+      },
+      reserved: 0,
+    },
+    [],
+  ];
   const memory = new DeliveryMemory(clock, () => responses);
   const ask = (name, size, most = size) => memory.request(size, size, most, () => granted.push(name));
   return { clock, responses, memory, granted, ask };

@@ -18,7 +18,7 @@ it.each([
   ['long header names', LONG_NAMES],
 ])('returns the acquisitions that decompress to too many %s', async (_, record) => {
   const returned = [];
-  const responses = { max: 16 << 20, queued: 0, excess: 0, reserved: 0 };
+  const responses = { max: 16 << 20, queued: 0, crowded: 0, reserved: 0 };
   const bytes = new Uint8Array(1000);
   const pipeline = new DeliveryPipeline({
     memory: new DeliveryMemory(new TestClock(), () => responses),

@@ -158,7 +158,7 @@ it.each([
       .subscription('');
     const { consumer, got } = consume((leader % 3) + 1, 'q', 10);
     await cluster.until(() => queue.info(0).state === 'acquired', 1000, 'they are on their way');
-    consumer.setCredit(0, underWay);
+    consumer.setCredit(underWay, 'own');
     await fill('q', 3, 10);
     await cluster.run(100);
     expect([got.length, queue.next('ready', 10).length]).toEqual([count, 8 - count]);
@@ -352,9 +352,34 @@ it('lets no message expire for a consumer that only waits for the response memor
     await viewer.send([['basic.consume', { queue: 'live' }]]);
     for (let count = 0; count < 2; count += 1) await stall(5 * MIB);
     expect(node.clients.responses.full).toBe(true);
-    await cluster.wait(queues.publish('live', { value: Buffer.alloc(1) }));
+    await cluster.wait(queues.publish('live', { value: Buffer.alloc(100_000) }));
     expect(await viewer.send([], 4000)).toEqual(['basic.deliver']);
   }));
+
+it.each([
+  ['replicated', 10, 3],
+  ['temporary', 10, 3],
+  ['replicated', 100_000, 0],
+  ['temporary', 100_000, 0],
+])(
+  'beside several stalled clients, a new consumer of a %s queue with messages of %d bytes gets %d at once',
+  (kind, bytes, count) =>
+    besideLargeMessages(async ({ node, open, stall }) => {
+      const fresh = await open();
+      await fresh.send(
+        [['queue.declare', { queue: 'q', durable: kind === 'replicated', exclusive: kind === 'temporary' }]],
+        500,
+      );
+      await fresh.send(
+        [bytes, 10, 10].map((size) => ['basic.publish', { routingKey: 'q' }, Buffer.alloc(size), {}]),
+        200,
+      );
+      for (let stalled = 0; stalled < 2; stalled += 1) await stall(7 * MIB);
+      expect(node.clients.responses.isOverrun).toBe(true);
+      expect(await fresh.send([['basic.consume', { queue: 'q' }]], 100)).toHaveLength(1 + count);
+      expect(await fresh.send([], 4000)).toHaveLength(3 - count);
+    }),
+);
 
 it('lets messages expire for a consumer that fills the response memory itself', () =>
   besideLargeMessages(async ({ cluster, node, open, stall }) => {
@@ -368,4 +393,23 @@ it('lets messages expire for a consumer that fills the response memory itself', 
     await cluster.run(500);
     const live = node.queueEngine.leader(cluster.replica(1, 'live', 0)).subscription('');
     expect([node.clients.responses.full, live.stored.state.count('ready')]).toEqual([true, 0]);
+  }));
+
+it('lets a sender retry while expired messages that wait for their slice fill the queue', () =>
+  story({ nodes: 1 }, async ({ cluster, fill }) => {
+    await fill('q', 0, 0, { 'queue.max.length': '9000', 'queue.overflow': 'reject', 'queue.dead.letter': 'drop' });
+    const { node } = cluster.node(1);
+    const partition = cluster.replica(1, 'q', 0);
+    const produce = (count, options) => {
+      const record = (at) => ({ key: null, value: null, timestamp: -1, headers: optionHeaders(options(at)) });
+      const bytes = buildBatch({ records: range(count).map(record) });
+      return new Promise((resolve) => partition.produce(bytes, 'all', { internal: false, version: 9 }, resolve));
+    };
+    await cluster.wait(produce(9000, (at) => ({ priority: at % 2, ttl: 1000 })));
+    const { state } = node.queueEngine.leader(partition).subscription('').stored;
+    await cluster.until(() => state.count('ready') < 9000, 5000, 'the first slice has expired');
+    expect(await cluster.wait(produce(9000, () => ({})))).toMatchObject({ kind: 'storage' });
+    await cluster.run(100);
+    await cluster.wait(produce(9000, () => ({})));
+    expect(state.count('ready')).toBe(9000);
   }));

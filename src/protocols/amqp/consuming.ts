@@ -237,16 +237,13 @@ export class Consuming {
   updateCredit(): void {
     if (this.#consumers.size === 0) return;
     const { connection, admission, memory } = this.#channel;
-    const { isCongested } = connection;
     const unshared = !connection.isGone && admission.mayDeliver() ? Infinity : 0;
     const shared = memory.isOverdrawn ? 0 : Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
-    const isLimited = isCongested || shared !== Infinity;
+    const isLimited = connection.isCongested || shared !== Infinity;
     if (!isLimited && !this.#isLimited) return;
     this.#isLimited = isLimited;
-    for (const { handle, noAck } of this.#consumers.values()) {
-      const credit = noAck ? unshared : shared;
-      handle.setCredit(isCongested ? 0 : credit, credit, connection.waitsForMemory);
-    }
+    for (const { handle, noAck } of this.#consumers.values())
+      handle.setCredit(noAck ? unshared : shared, connection.congestion);
   }
 
   /** Charges the consumer unless it is refused. */

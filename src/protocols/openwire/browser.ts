@@ -74,7 +74,7 @@ export class Browser implements Subscriber {
   }
 
   get #room(): number {
-    if (!this.#context.mayDeliver()) return 0;
+    if (!this.#context.mayDeliver() || this.#context.connection.isCongested) return 0;
     return Math.max(Number(this.#isPulled), this.#prefetch - this.#sent + this.#acknowledged);
   }
 

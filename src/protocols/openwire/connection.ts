@@ -291,8 +291,7 @@ export class OpenWireConnection implements Session<Frame> {
     const owner = routing.connect(DEFAULT_VHOST);
     if (owner.kind === 'error') return owner;
     const client = { clientId, connectionId, faultTolerant, failoverReconnect };
-    const mayDeliver = (): boolean =>
-      this.#state === 'open' && !connection.isCongested && this.#admission?.mayDeliver() === true;
+    const mayDeliver = (): boolean => this.#state === 'open' && this.#admission?.mayDeliver() === true;
     const context = { ...this.#server, connection, client, mayDeliver, write: this.#write, deliver: this.#deliver };
     this.#session = new OpenWireSession(context, routing, owner.value);
     const onReady = (): void => {

@@ -119,10 +119,8 @@ export class Consumer implements Subscriber, FeedListener {
     const room = this.#window === null ? Infinity : Math.max(0, this.#prefetch - this.#window.size);
     const wanted = this.#prefetch > 0 ? room : Number(this.#pull !== null);
     this.#applyPrefetch(feed);
-    const { connection, memory, mayDeliver } = this.#context;
-    const credit = this.#isOpen ? wanted : 0;
-    const underWay = connection.isCongested && !memory.isOverdrawn ? credit : 0;
-    feed.consumer.setCredit(mayDeliver() ? credit : 0, underWay, connection.waitsForMemory);
+    const { connection, mayDeliver } = this.#context;
+    feed.consumer.setCredit(this.#isOpen && mayDeliver() ? wanted : 0, connection.congestion);
   }
 
   onDeliveries(feed: Feed, deliveries: readonly Delivery[]): void {

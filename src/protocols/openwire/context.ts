@@ -27,6 +27,7 @@ export interface ClientContext extends ServerState {
   readonly write: (command: Draft) => void;
   /** Writes encoded messages, and charges them to the client's quota. */
   readonly deliver: (frames: readonly Buffer[]) => void;
+  /** Apart from congestion. */
   readonly mayDeliver: () => boolean;
 }
 

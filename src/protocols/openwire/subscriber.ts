@@ -31,7 +31,7 @@ export interface Subscriber {
   /** With a prefetch of 0, asks for one message. A timeout of 0 never ends, and one of -1 does not wait. */
   pull?(timeoutMs: number): void;
   setPrefetch?(prefetch: number): void;
-  /** `mayDeliver` has changed. */
+  /** `mayDeliver` or the connection's congestion has changed. */
   onFlow?(): void;
   list?(): ConsumerInfo[];
 }

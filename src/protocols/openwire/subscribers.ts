@@ -1,4 +1,5 @@
 /** The consumers and browsers of a connection, by id. Unsupported options are refused here, by name. */
+import type { Congestion } from '../../queue/service/index.ts';
 import { compileSqlFilter, FILTER_LIMITS, JMS_DIALECT, selectorBytesMax } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
@@ -47,6 +48,7 @@ export class Subscribers {
   readonly #advisories = new Set<Advisories>();
   readonly #mayDeliver: () => boolean;
   #isFlowing = true;
+  #congestion: Congestion = 'none';
   #awaitsMemory = false;
 
   constructor(context: SessionContext) {
@@ -77,7 +79,9 @@ export class Subscribers {
   onFlow(): void {
     if (this.#context.memory.isOverdrawn && !this.#awaitsMemory) void this.#awaitMemory();
     const isFlowing = this.#mayDeliver();
-    if (isFlowing === this.#isFlowing) return;
+    const { congestion } = this.#context.connection;
+    if (isFlowing === this.#isFlowing && congestion === this.#congestion) return;
+    this.#congestion = congestion;
     this.#isFlowing = isFlowing;
     for (const subscriber of this.list()) subscriber.onFlow?.();
   }

@@ -3,7 +3,7 @@ import { readOrigin } from '../../message/index.ts';
 import { bindingKey, readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import type { ConsumeOptions } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
-import type { Delivery } from '../../queue/service/index.ts';
+import type { Congestion, Delivery } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
 import type { ChannelDetails, ConsumerInfo } from '../../server/index.ts';
 import {
@@ -56,8 +56,7 @@ export class Subscriptions {
   readonly #byId = new Map<string, Subscription>();
   #isFlowing = true;
   #credit = Infinity;
-  #waitsForMemory = false;
-  #underWay = Infinity;
+  #congestion: Congestion = 'none';
 
   constructor(context: SessionContext, unacknowledged: Unacknowledged) {
     this.#context = context;
@@ -94,14 +93,12 @@ export class Subscriptions {
 
   updateCredit(isFlowing = this.#isFlowing): void {
     this.#isFlowing = isFlowing;
-    const underWay = isFlowing && !this.#context.memory.isOverdrawn ? Infinity : 0;
-    const { isCongested, waitsForMemory } = this.#context.connection;
-    const credit = isCongested ? 0 : underWay;
-    if (credit === this.#credit && underWay === this.#underWay && waitsForMemory === this.#waitsForMemory) return;
-    this.#waitsForMemory = waitsForMemory;
+    const credit = isFlowing && !this.#context.memory.isOverdrawn ? Infinity : 0;
+    const { congestion } = this.#context.connection;
+    if (credit === this.#credit && congestion === this.#congestion) return;
     this.#credit = credit;
-    this.#underWay = underWay;
-    for (const { consumer } of this.#byId.values()) consumer.setCredit(credit, underWay, waitsForMemory);
+    this.#congestion = congestion;
+    for (const { consumer } of this.#byId.values()) consumer.setCredit(credit, congestion);
   }
 
   async subscribe(frame: Frame): Promise<Outcome> {
@@ -133,7 +130,7 @@ export class Subscriptions {
     const state = { queue: queue.value, isQuorum, consumer: consumer.value, inTransactions: 0, isClosed: false };
     const subscription: Subscription = { ...request, ...state, memory, pending: new Set() };
     this.#byId.set(id, subscription);
-    consumer.value.setCredit(this.#credit, this.#underWay, this.#waitsForMemory);
+    consumer.value.setCredit(this.#credit, this.#congestion);
     return DONE;
   }
 

@@ -2,6 +2,8 @@
 export type * from './messages.ts';
 export { CLOSED_BY_BROKER, CLOSED_BY_CLIENT, progressOf } from './close-report.ts';
 export type { CloseReport } from './close-report.ts';
+export { creditUnder, SMALL_DELIVERY_BYTES } from './congestion.ts';
+export type { Congestion } from './congestion.ts';
 export type { FanOut } from './fan-out.ts';
 export { failuresOf, redeliveriesOf } from './messages.ts';
 export { defineOnLeader, LEADERSHIP_LOST, peekOffsets, withSubscription } from './leader-calls.ts';

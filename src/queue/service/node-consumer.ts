@@ -15,6 +15,8 @@ import { holderPrefix, QUEUE_GROUP } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
 import type { CloseReport } from './close-report.ts';
 import type { Enlistment } from './commit/types.ts';
+import { creditUnder, SMALL_DELIVERY_BYTES } from './congestion.ts';
+import type { Congestion } from './congestion.ts';
 import { ConsumerLane } from './consumer-lane.ts';
 import type { LaneOwner } from './consumer-lane.ts';
 import type { ConsumerRegistry } from './consumer-registry.ts';
@@ -82,7 +84,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
   #roomSince: number | null = null;
   #prefetch: number;
   #credit: number;
-  /** See `setCredit`. */
+  /** While its connection is congested: what the credit would otherwise be. */
   #underWay = 0;
   #waitsForMemory = false;
   /** The average size of the values that arrived last. */
@@ -151,12 +153,14 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.schedule();
   }
 
-  setCredit(credit: number, underWay = 0, waitsForMemory = false): void {
+  setCredit(wanted: number, congestion: Congestion = 'none'): void {
+    const mayBeSmall = this.#messageBytes <= SMALL_DELIVERY_BYTES || this.#messageBytes === Infinity;
+    const credit = creditUnder(congestion, wanted, mayBeSmall);
     // Announcements may be under way, and the most urgent message must go first.
     if (this.#credit === 0 && credit > 0 && this.#active().length > 1) this.#startProbe();
     this.#credit = credit;
-    this.#underWay = underWay;
-    this.#waitsForMemory = waitsForMemory;
+    this.#underWay = congestion === 'none' ? 0 : wanted;
+    this.#waitsForMemory = congestion === 'others';
     this.schedule();
   }
 
@@ -389,20 +393,21 @@ export class NodeConsumer implements Consumer, LaneOwner {
 
   /** The limits may have been lowered since these were requested. */
   onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
+    let bytes = 0;
+    for (const { value } of relayed) bytes += value?.length ?? 0;
+    this.#messageBytes = bytes / relayed.length;
+    if (this.#waitsForMemory && this.#messageBytes > SMALL_DELIVERY_BYTES) this.#credit = 0;
     const credit = this.#underWay > this.#credit && !this.#context.isOverrun() ? this.#underWay : this.#credit;
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room(credit) : 0;
     if (isGrouped && relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
-    let bytes = 0;
     for (const each of relayed) {
-      bytes += each.value?.length ?? 0;
       lane.hold(each.offset, each.token);
       this.#isolation.onDelivery(lane, each);
       each.source = lane.source;
       if (deliveries.length >= room) this.onUnwanted(lane, each);
       else deliveries.push(each as Delivery);
     }
-    this.#messageBytes = bytes / relayed.length;
     this.#credit = Math.max(0, this.#credit - deliveries.length);
     this.#underWay -= deliveries.length;
     if (deliveries.length === 0) return;
@@ -477,10 +482,10 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.#report(waitingRoom > (pushes ? Math.min(room, grantedMax) : 0), phase === 'skipping');
     if (phase === 'clearing' && this.#room() > granted)
       this.#isolation.request(active, this.unacknowledged + granted === 0);
-    const isCongested = this.#credit === 0 && this.#underWay > 0;
+    const isCongested = this.#underWay > this.#credit;
     for (const lane of this.#lanes) {
       // A request that still waits for the leader's memory is withdrawn too.
-      const withdrawsTake = isCongested && lane.taking > 0 && lane.lastTake > 0;
+      const withdrawsTake = isCongested && lane.taking > 0 && lane.lastTake > this.#credit;
       if (withdrawsTake || (lane.hasCredit && (free < 0 || !pushes || !lane.isActive))) lane.take(0);
     }
     if (!pushes) return this.#pull(active, free);

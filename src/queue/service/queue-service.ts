@@ -19,6 +19,7 @@ import type {
   StartPosition,
 } from './messages.ts';
 import type { Committed, Enlisting, QueueTransaction } from './commit/types.ts';
+import type { Congestion } from './congestion.ts';
 import type { CopyBudget } from './copy-budget.ts';
 import type { QueueError, Result } from './result.ts';
 
@@ -176,10 +177,9 @@ export interface QueueConsumer {
   setPrefetch(prefetch: number): void;
   /**
    * Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit.
-   * @param underWay if only congestion has lowered the credit: what it would be. So many that are on their way may still arrive.
-   * @param waitsForMemory other clients cause that congestion, so messages must not expire or overflow instead of reaching this one
+   * @param congestion of its connection; call again when it changes. Deliveries that are on their way may still arrive.
    */
-  setCredit(credit: number, underWay?: number, waitsForMemory?: boolean): void;
+  setCredit(credit: number, congestion?: Congestion): void;
   /** Stops deliveries at once, and closes when all that it holds is settled. Resolves after an auto-delete. */
   cancel(): Promise<void>;
   /** Before `close`. Without it the consumer is lost, and each of its deliveries shows a failure. */

@@ -21,10 +21,8 @@ export interface ResponseAccount {
   readonly max: number;
   /** In the queues of sockets. */
   readonly queued: number;
-  /** The part of `queued` by which single connections exceed their share. */
-  readonly excess: number;
-  /** `excess` if it is all of one connection, otherwise 0. */
-  readonly loneExcess: number;
+  /** The part of `queued` by which shares shrink. */
+  readonly crowded: number;
   /** By reservations and kept pages. */
   reserved: number;
 }
@@ -191,29 +189,18 @@ export class DeliveryMemory {
     return this.#small.waiting.size + this.#large.waiting.size + this.#resumed.waiting.size;
   }
 
-  /**
-   * Shares shrink so that many slow consumers do not add up. A few that hold very large messages get no more, so their excess
-   * is left out: up to half the limit, or all of it if there is only one.
-   */
-  get #crowdedBytes(): number {
-    const { max, queued, excess, loneExcess } = this.#account();
-    return queued - (loneExcess || Math.min(excess, max / 2));
-  }
-
   /** What one subscription may have under way. It shrinks as the sockets fill up, so that slow consumers hold little. */
   get shareMax(): number {
-    const { max } = this.#account();
-    const queued = this.#crowdedBytes;
-    return Math.min(SHARE_BYTES_MAX, Math.max((max - queued) / 8, Math.min(SHARE_BYTES_MIN, max / 8)));
+    const { max, crowded } = this.#account();
+    return Math.min(SHARE_BYTES_MAX, Math.max((max - crowded) / 8, Math.min(SHARE_BYTES_MIN, max / 8)));
   }
 
   /** What a consumer on this node may have on its way. A leader on another node cannot see that the sockets here fill up. */
   get consumerBytesMax(): number {
-    const { max } = this.#account();
-    const queued = this.#crowdedBytes;
-    if (2 * queued <= max) return Infinity;
+    const { max, crowded } = this.#account();
+    if (2 * crowded <= max) return Infinity;
     // Nobody is served at twice the limit. It falls to 0, which means one message, a quarter of the way there.
-    return this.shareMax * Math.max(0, Math.min(1, 1 - (4 * (queued - max)) / max));
+    return this.shareMax * Math.max(0, Math.min(1, 1 - (4 * (crowded - max)) / max));
   }
 
   /** Reads have found much more than they had reserved. */

@@ -9,6 +9,7 @@ import type { Filter } from '../../../message/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import { ok, queueError } from '../../service/index.ts';
 import type {
+  Congestion,
   CloseReport,
   Consumer,
   Delivery,
@@ -41,8 +42,7 @@ const UNSEEN: Settlement = { kind: 'release', uncounted: true };
 export interface InboxOptions {
   readonly connection: {
     /** Call {@link Inbox.updateCredit} when it changes. */
-    readonly isCongested: boolean;
-    readonly waitsForMemory: boolean;
+    readonly congestion: Congestion;
     retain(bytes: number): boolean;
     unretain(bytes: number): void;
   };
@@ -187,8 +187,7 @@ export class Inbox {
   updateCredit(): void {
     const missing = Math.min(this.#missing(), CREDIT_MAX);
     const credit = missing === 0 ? 0 : missing + this.#skipCredit;
-    const { isCongested, waitsForMemory } = this.#options.connection;
-    if (!this.#closed) this.#consumer?.setCredit(isCongested ? 0 : credit, credit, waitsForMemory);
+    if (!this.#closed) this.#consumer?.setCredit(credit, this.#options.connection.congestion);
   }
 
   #remove(receive: Receive): boolean {

@@ -8,7 +8,16 @@ import type { Timer } from '../../../platform/ports/index.ts';
 import { Phase } from '../../../replication/rpc/index.ts';
 import type { QueueEngine } from '../../engine/index.ts';
 import { Attachment, OK, payloadBytes, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
-import type { Delivery, QueueError, Result, Router, Settlement, Source, SourcedReceipt } from '../../service/index.ts';
+import type {
+  Congestion,
+  Delivery,
+  QueueError,
+  Result,
+  Router,
+  Settlement,
+  Source,
+  SourcedReceipt,
+} from '../../service/index.ts';
 import type { ConsumeOptions, QueueConsumer, StreamOptions } from '../api.ts';
 import { READ_STREAM } from './stream-reader.ts';
 import type { Acknowledged, Chunk, Demand } from './stream-reader.ts';
@@ -97,8 +106,8 @@ export class StreamConsumer implements QueueConsumer {
     this.#schedule();
   }
 
-  setCredit(credit: number): void {
-    this.#credit = credit;
+  setCredit(credit: number, congestion: Congestion = 'none'): void {
+    this.#credit = congestion === 'none' ? credit : 0;
     this.#schedule();
   }
 

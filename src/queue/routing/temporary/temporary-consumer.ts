@@ -4,8 +4,16 @@ import { filterHeaders } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
 import { endingsOfClose, showsFailure } from '../../engine/index.ts';
 import type { Ending } from '../../engine/index.ts';
-import { OK, progressOf, queueError } from '../../service/index.ts';
-import type { CloseReport, Delivery, Result, Settlement, Source, SourcedReceipt } from '../../service/index.ts';
+import { contentBytes, creditUnder, OK, progressOf, queueError, SMALL_DELIVERY_BYTES } from '../../service/index.ts';
+import type {
+  CloseReport,
+  Congestion,
+  Delivery,
+  Result,
+  Settlement,
+  Source,
+  SourcedReceipt,
+} from '../../service/index.ts';
 import type { ConsumeOptions, QueueConsumer } from '../api.ts';
 import type { RoutingError } from '../result.ts';
 import type { Kept, Recipient, TemporaryQueue } from './temporary-queue.ts';
@@ -29,6 +37,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   readonly #held = new Map<number, Kept>();
   #taken: Delivery[] = [];
   #credit: number;
+  #waitsForMemory = false;
   /** Null: it is lost. */
   #closeReport: CloseReport | null = null;
   #hasNeighbour = false;
@@ -59,6 +68,11 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
 
   accepts(message: Kept): boolean {
     return this.#filter?.matches(filterHeaders(message)) ?? true;
+  }
+
+  stopsAt(message: Kept): boolean {
+    if (this.#waitsForMemory && contentBytes(message) > SMALL_DELIVERY_BYTES) this.#credit = 0;
+    return this.#credit <= 0;
   }
 
   take(message: Kept): void {
@@ -107,9 +121,10 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
     this.#queue.schedule();
   }
 
-  setCredit(credit: number): void {
+  setCredit(credit: number, congestion: Congestion = 'none'): void {
     this.#returnTaken();
-    this.#credit = credit;
+    this.#credit = creditUnder(congestion, credit, true);
+    this.#waitsForMemory = congestion === 'others';
     this.#queue.schedule();
   }
 

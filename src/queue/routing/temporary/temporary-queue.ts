@@ -54,6 +54,8 @@ export interface Recipient {
   /** How many more messages it takes now. */
   readonly room: number;
   accepts(message: Kept): boolean;
+  /** It has no room for a message of this size, and then takes no later one either. */
+  stopsAt(message: Kept): boolean;
   take(message: Kept): void;
   /** Hands out what it has taken. */
   deliver(): void;
@@ -425,7 +427,12 @@ export class TemporaryQueue {
   #give(message: Kept, able: Recipient[]): boolean {
     let index = -1;
     for (const [each, consumer] of able.entries())
-      if (consumer.priority > (able[index]?.priority ?? -Infinity) && this.#mayTake(consumer, message)) index = each;
+      if (
+        consumer.priority > (able[index]?.priority ?? -Infinity) &&
+        this.#mayTake(consumer, message) &&
+        !consumer.stopsAt(message)
+      )
+        index = each;
     const [consumer] = index < 0 ? [] : able.splice(index, 1);
     if (consumer === undefined) return false;
     message.attempts += 1;
