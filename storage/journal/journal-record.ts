@@ -31,6 +31,7 @@ import {
   readBatchHeader,
   UNCOVERED_BYTES,
 } from '../segment/batch-header.ts';
+import { positionOf } from '../segment/segment-run.ts';
 
 export const RECORD_MAGIC = 0x464c4a52;
 export const RECORD_HEADER_BYTES = 60;
@@ -271,12 +272,5 @@ function operationOf(
 function positionOfBatch(payload: Buffer): BatchPosition | null {
   if (payload.length < BATCH_HEADER_BYTES || invalidBatchHeader(payload, 0) !== null) return null;
   if (batchBytesAt(payload, 0) !== payload.length || !batchChecks(payload, 0, payload.length)) return null;
-  const header = readBatchHeader(payload, 0);
-  return {
-    base: offset(header.base),
-    end: offset(header.end),
-    term: term(header.term),
-    bytes: byteCount(header.bytes),
-    control: null,
-  };
+  return positionOf(readBatchHeader(payload, 0));
 }
