@@ -30,8 +30,13 @@ const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'EACCES', 'EPERM', 'EROFS'];
 /** ext4 and XFS. Others, such as btrfs and NFS, may not keep direct and buffered writes of one file coherent. */
 export const DIRECT_FILE_SYSTEMS = [0xef53, 0x5846_5342];
 
+/** Asks the kernel to drop the clean cached pages of a range. Never rejects. */
+export type EvictPages = (descriptor: number, position: number, length: number) => Promise<void>;
+
 /** One per disk. */
 export class DirectIo {
+  /** The fallback for reads that cannot be direct. */
+  readonly evict: EvictPages | undefined;
   /** By device number. Reads need no coherent writes: the kernel writes dirty pages back before a direct read. */
   readonly #support = new Map<number, 'all' | 'reads' | 'none'>();
   /** The aligned buffers that are not in use. */
@@ -39,6 +44,10 @@ export class DirectIo {
   #readStage: Uint8Array = new Uint8Array(0);
   /** Reads take turns, which bounds their memory and leaves the thread pool to writes. */
   #lastRead: Promise<unknown> = Promise.resolve();
+
+  constructor(evict?: EvictPages) {
+    this.evict = evict;
+  }
 
   /** False once the file's device is known to take no direct writes. */
   mayWrite(descriptor: number): boolean {

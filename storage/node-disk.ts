@@ -26,12 +26,14 @@ import { access, mkdir, readdir, readFile, rename, rm, statfs, unlink } from 'no
 import { DiskError } from './disk.ts';
 import type { DirectoryEntry, Disk, DiskErrorKind, DiskFile, OpenMode, Pending } from './disk.ts';
 import { DIRECT_BLOCK_BYTES, DIRECT_BYTES_MIN, DirectIo } from './node-disk-direct.ts';
+import type { EvictPages } from './node-disk-direct.ts';
 import * as windows from './node-disk-windows.ts';
 import { remainingBuffers } from './remaining-buffers.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import type { Clock } from './clock.ts';
 
 export { alignedMemory, descriptorPath, DIRECT_BLOCK_BYTES, DIRECT_FILE_SYSTEMS } from './node-disk-direct.ts';
+export type { EvictPages } from './node-disk-direct.ts';
 
 /** Largest write made on this thread, in bytes; above it the loop would stall on a cold page cache. */
 const WRITE_NOW_MAX = 128 * 1024;
@@ -167,16 +169,22 @@ export class NodeDiskFile implements DiskFile {
 
   read(target: Uint8Array, position: number, isUncached = false): Promise<number> {
     if (target.length === 0) return Promise.resolve(0);
-    const direct = isUncached ? this.#direct.open(this.#descriptor, constants.O_RDONLY) : null;
-    if (direct === null) return this.#readCached(target, position);
+    if (!isUncached) return this.#readCached(target, position);
+    const direct = this.#direct.open(this.#descriptor, constants.O_RDONLY);
+    if (direct === null) return this.#readEvicted(target, position);
     return this.readDirectly(direct, target, position).finally(() => closeSync(direct));
   }
 
   protected readDirectly(direct: number, target: Uint8Array, position: number): Promise<number> {
     return this.#direct.read(direct, target, position).then(undefined, (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EINVAL') throw diskError(error, this.path);
-      return this.#readCached(target, position);
+      return this.#readEvicted(target, position);
     });
+  }
+
+  async #readEvicted(target: Uint8Array, position: number): Promise<number> {
+    await this.#direct.evict?.(this.#descriptor, position, target.length);
+    return this.#readCached(target, position);
   }
 
   #readCached(target: Uint8Array, position: number): Promise<number> {
@@ -232,11 +240,12 @@ export class NodeDiskFile implements DiskFile {
 /** The file systems of this machine. Everything rejects with {@link DiskError}. */
 export class NodeDisk implements Disk {
   readonly syncLatency = new LatencyHistogram();
-  readonly #direct = new DirectIo();
+  readonly #direct: DirectIo;
   readonly #timing: SyncTiming | null;
 
   /** Syncs are timed only with a clock. */
-  constructor(clock?: Clock) {
+  constructor(clock?: Clock, evict?: EvictPages) {
+    this.#direct = new DirectIo(evict);
     this.#timing = clock === undefined ? null : { clock, latency: this.syncLatency };
   }
 

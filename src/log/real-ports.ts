@@ -8,6 +8,7 @@ import {
   NodeHost,
   NodeNetwork,
   nodeRandom,
+  pageEviction,
   realPath,
   startNodeHeartbeatThread,
 } from '../platform/runtime/index.ts';
@@ -69,7 +70,7 @@ export function realPorts(): LogPorts {
   shared = {
     ...common,
     random: nodeRandom(),
-    disk: new NodeDisk(common.clock),
+    disk: new NodeDisk(common.clock, pageEviction(SILENT)),
     keyValues: KEY_VALUES,
     startHeartbeatThread: startNodeHeartbeatThread,
     host: new NodeHost(() => undefined),

@@ -16,6 +16,7 @@ import {
   NodeNetwork,
   NodePatterns,
   nodeRandom,
+  pageEviction,
   SendfileDisk,
   NodeWorker,
 } from '../platform/runtime/index.ts';
@@ -45,7 +46,7 @@ export function realPorts(
     ports: {
       clock,
       random: nodeRandom(),
-      disk: zeroCopy && HAS_SENDFILE ? new SendfileDisk(clock, sink) : new NodeDisk(clock),
+      disk: zeroCopy && HAS_SENDFILE ? new SendfileDisk(clock, sink) : new NodeDisk(clock, pageEviction(sink)),
       keyValues: checkingTables(new LevelKeyValueOpener(new NodeDisk(), clock), new NodeDisk()),
       network,
       tlsClient: async (pems) => network.secured((await loadTls()).clientSecurity(pems)),

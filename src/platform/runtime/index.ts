@@ -51,3 +51,4 @@ export { NodeCrypto } from './node-crypto.ts';
 export { readPassword } from './password-file.ts';
 export { readPackageFile } from './package-file.ts';
 export { HAS_SENDFILE, SendfileDisk } from './sendfile-disk.ts';
+export { pageEviction } from './page-eviction.ts';

@@ -12,6 +12,7 @@ import type { DiskFile, FilePages, OpenMode, Pending, SocketSink } from '../../.
 import { NodeDisk, NodeDiskFile } from '../../../storage/node-disk.ts';
 import type { Clock, LogSink } from '../ports/index.ts';
 import { blocksRead, detachPage, isOnSupportedFileSystem, LinuxPageCache, readAheadBytes } from './linux-page-cache.ts';
+import { pageEviction } from './page-eviction.ts';
 
 export const HAS_SENDFILE = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
 
@@ -52,7 +53,7 @@ export class SendfileDisk extends NodeDisk {
   readonly #shared: Shared;
 
   constructor(clock: Clock, log: LogSink) {
-    super(clock);
+    super(clock, pageEviction(log));
     this.#shared = { clock, log, watched: new Map(), cache: null, retryAt: -Infinity, hasReported: false };
   }
 
