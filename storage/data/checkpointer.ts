@@ -15,9 +15,10 @@ import type { GroupId, TermStart } from '../../raft/index.ts';
 import { forEachConcurrently, RECOVERY_CONCURRENCY } from '../concurrently.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValueChange } from '../key-value.ts';
-import { encodeGroupRecord, groupKey, reachedSince } from '../log/checkpoint/group-record.ts';
+import { encodeGroupRecord, groupKey } from '../log/checkpoint/group-record.ts';
 import type { DiskLog } from '../log/disk-log.ts';
 import type { LogCapture } from '../log/checkpoint/log-capture.ts';
+import { reachedSince } from '../log/checkpoint/truncated-since.ts';
 import type { LogFacts } from '../log/log-state.ts';
 import { DiskError } from '../disk.ts';
 import { encodeTermCheckpoint, TERM_CHECKPOINT_NAME } from '../segment/term-checkpoint.ts';
@@ -165,8 +166,8 @@ export class Checkpointer {
       const rescued = record.rescued || saved?.has(log) === true;
       // Batches that bypass the journal are safe only if no write or sync has failed.
       const whole = rescued && (record.flush === 'always' || log.failure?.transient !== undefined);
-      const reached = reachedSince(record.facts, log.facts, formatVersion());
-      captures.set(log, { states, record: { ...record, whole, rescued, reached } });
+      const reached = reachedSince(record, log.facts, formatVersion());
+      captures.set(log, { states, record: { ...record, whole, rescued, ...reached } });
     }
   }
 }

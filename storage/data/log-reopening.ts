@@ -7,8 +7,9 @@ import { DiskError } from '../disk.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
 import type { LogRecords } from '../journal/record-scan.ts';
 import { DiskLog } from '../log/disk-log.ts';
-import { reachedSince, storedFailure } from '../log/checkpoint/group-record.ts';
+import { storedFailure } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord } from '../log/checkpoint/group-record.ts';
+import { reachedSince } from '../log/checkpoint/truncated-since.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
 import { failureOf } from '../log/log-failed.ts';
 import { idleSegments, recoverFiles } from '../log/recovery/recover-files.ts';
@@ -29,7 +30,8 @@ export interface Circumstances {
   readonly mayDefer?: boolean;
 }
 
-type Failed = Pick<GroupRecord, 'whole' | 'lossy' | 'reached'> & { readonly failure: LogFailure };
+type Failed = Pick<GroupRecord, 'whole' | 'lossy'> &
+  Partial<ReturnType<typeof reachedSince>> & { readonly failure: LogFailure };
 
 /** The log as it was at its checkpoint; nothing was written after it. */
 export async function reopenLog(
@@ -146,10 +148,9 @@ async function tryRecover(
   } catch (error) {
     const failure = failureOf(error);
     if (failure === null) throw error;
-    const reached = reachedSince(record.facts, plan.facts, environment.formatVersion);
     return {
       failed: {
-        reached,
+        ...reachedSince(record, plan.facts, environment.formatVersion),
         failure: lasting(environment, error, failure, record),
         whole: true,
         lossy: record.lossy || lost,

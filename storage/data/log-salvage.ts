@@ -7,6 +7,7 @@ import { DiskError } from '../disk.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
 import { compactedAtMost, reachedBy, REBUILD_FORMAT } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord, Reached } from '../log/checkpoint/group-record.ts';
+import { untruncatedEnd } from '../log/checkpoint/truncated-since.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';
 import { applyOperation, EMPTY_FACTS } from '../log/log-state.ts';
 import { planRecovery } from '../log/recovery/recovery-plan.ts';
@@ -41,8 +42,8 @@ export async function salvage(
   const { ports } = environment;
   const { directory, record, fault } = log;
   if (fault.transient !== undefined) throw unwritable(fault);
-  const { plan, isComplete } = await planOf(environment, log);
   const acceptsLoss = purpose === 'operator';
+  const { plan, isComplete } = await planOf(environment, log, acceptsLoss);
   const isMissing = !(await ports.disk.exists(directory));
   if (isMissing && acceptsLoss) await makeLogDirectory(environment, directory);
   const startsEmpty = isMissing && !acceptsLoss;
@@ -108,20 +109,22 @@ function rebuildTarget({ rebuildTo }: GroupRecord, { position }: Reached): Reach
 async function planOf(
   { ports }: LogEnvironment,
   { directory, record }: FailedLog,
+  acceptsLoss: boolean,
 ): Promise<{ readonly plan: RecoveryPlan; readonly isComplete: boolean }> {
   const rescued = record.rescued ? await readRescued(ports.disk, directory, record.log) : NO_RECORDS;
   const plan = rescued instanceof DamageError ? rescued : await planRecovery(record, rescued);
   if (!(plan instanceof DamageError) && (record.whole || record.rescued)) return { plan, isComplete: true };
-  const facts = untruncatedFacts(record);
+  const facts = untruncatedFacts(record, acceptsLoss);
   const checkpoint = await planRecovery({ ...record, facts }, NO_RECORDS);
   assert(!(checkpoint instanceof DamageError), 'a plan without records is consistent');
   return { plan: checkpoint, isComplete: false };
 }
 
-/** The checkpoint's facts, without what the log has truncated since. */
-function untruncatedFacts({ facts, reached }: GroupRecord): GroupRecord['facts'] {
-  const to = reached?.truncatedTo;
-  return to === undefined ? facts : applyOperation(facts, { kind: 'truncate', to });
+/** The checkpoint's facts, without what the log has truncated since. Only an operator keeps what is in doubt. */
+function untruncatedFacts(record: GroupRecord, acceptsLoss: boolean): GroupRecord['facts'] {
+  const { facts, highWatermark } = record;
+  const to = untruncatedEnd(record) ?? (acceptsLoss ? facts.logEnd : offset(Math.max(highWatermark, facts.logStart)));
+  return to >= facts.logEnd ? facts : applyOperation(facts, { kind: 'truncate', to });
 }
 
 function unwritable({ path, reason }: LogFailure): DiskError {

@@ -7,6 +7,7 @@ import { change, GROUP, makeBatch, OTHER, StoreRig, vote } from './store-rig.ts'
 const DIRECTORY = '/data/logs/topic-a-0';
 const RESCUED = '/data/journal/rescued-1';
 const batches = Array.from({ length: 41 }, (_, index) => makeBatch(index, index < 25 ? 1 : 2, { bytes: 1000 }));
+const newTerm = (base: number) => [0, 1, 2, 3].map((index) => makeBatch(base + index, 3));
 
 function segment(base: number): string {
   return `${DIRECTORY}/${String(base).padStart(20, '0')}.log`;
@@ -25,6 +26,7 @@ class Rig extends StoreRig {
     await rig.start();
     await rig.run(rig.store.setFeatureLevel(level));
     await rig.persist(rig.log, { hardState: vote(1), append: batches.slice(0, 15) });
+    rig.log.noteHighWatermark(12);
     await rig.run(rig.store.checkpoint());
     await rig.persist(rig.log, { hardState: vote(2), append: batches.slice(15, 40) });
     await rig.world.runFor(100);
@@ -153,15 +155,41 @@ describe.each(['always', 'os'] as const)('a log with flush=%s', (flush) => {
     expect(await rig.run(rig.log.loadStartState())).toMatchObject({ end: 22 });
   });
 
-  it('keeps its vote and position if its rescued records are damaged', async () => {
-    const rig = await Rig.filled(flush);
+  // The ends are those of levels 4, 5 and 6. The checkpoint's high watermark is 12.
+  it.each([
+    ['without an append', { truncateTo: 13 }, [12, 13, 13]],
+    ['before a new term', { truncateTo: 13, append: newTerm(13) }, [12, 12, 13]],
+    ['of committed records', { truncateTo: 11, append: newTerm(11) }, [11, 11, 11]],
+    ['after the checkpoint', { truncateTo: 20 }, [12, 15, 15]],
+    ['above the new log start', { truncateTo: 13, append: newTerm(13), logStart: 5 }, [12, 12, 13]],
+    ['that the log start has passed', { truncateTo: 12, append: newTerm(12), logStart: 14 }, [0, 0, 0]],
+    ['when the log starts after the checkpoint', { truncateTo: 13, append: newTerm(13), logStart: 16 }, [0, 0, 0]],
+  ])('is rebuilt without its journal records, and keeps a truncation %s', async (_, changed, ends) => {
+    for (const [index, level] of [4, 5, 6].entries()) {
+      const rig = await Rig.filled(flush, level);
+      await rig.persist(rig.log, { hardState: vote(3), ...changed });
+      // Under flush=os, the truncation has synced it already.
+      rig.log.set.segments.at(-1).dirty = true;
+      rig.disk.inject({ operation: 'datasync', path: /topic-a-0|rescued/, times: Infinity });
+      await rig.run(rig.store.checkpoint());
+      await rig.restartAfter(() => rig.disk.faults.clear());
+      await rig.reopen(rig.store.rebuildLog(GROUP, false));
+      expect(await rig.shape(), `level ${level}`).toEqual([ends[index]]);
+    }
+  });
+
+  it.each([
+    [5, 12],
+    [6, 15],
+  ])('keeps its vote and position if its rescued records are damaged at level %i', async (level, end) => {
+    const rig = await Rig.filled(flush, level);
     await rig.refuse('write');
     rig.disk.faults.clear();
     await rig.restartAfter(() => rig.disk.flipBit(RESCUED, 100));
     await rig.reopen(rig.store.rebuildLog(GROUP, true));
     rig.powerLoss('lose-all');
     await rig.start();
-    expect([await rig.shape(), rig.gone()]).toEqual([[15], []]);
+    expect([await rig.shape(), rig.gone()]).toEqual([[end], []]);
     expect([rig.log.recovered.hardState, rig.log.rebuildTo]).toEqual([vote(2), { end: 41, term: 2 }]);
   });
 

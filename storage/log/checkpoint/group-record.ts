@@ -59,7 +59,7 @@ export interface GroupRecord {
 export interface Reached {
   readonly position: LogPosition;
   readonly hardState: HardState;
-  /** From format 6: the first offset of the checkpoint that the log has truncated since. */
+  /** From format 6: the checkpoint's records from here on were truncated or deleted since. Its log end if none were. */
   readonly truncatedTo?: Offset;
 }
 
@@ -71,18 +71,6 @@ export const AGES_FORMAT = 5;
 
 export function reachedBy(facts: LogFacts): Reached {
   return { position: { end: facts.logEnd, term: termBefore(facts, facts.logEnd) }, hardState: facts.hardState };
-}
-
-/** What a failed log's record keeps of `facts`, which are newer than its checkpoint. */
-export function reachedSince(checkpoint: LogFacts, facts: LogFacts, formatVersion: number): Reached | undefined {
-  if (formatVersion < LISTS_FORMAT) return formatVersion < REBUILD_FORMAT ? undefined : reachedBy(facts);
-  const from = Math.max(checkpoint.logStart, facts.logStart);
-  const differs = (at: number): boolean =>
-    at >= facts.logEnd || termBefore(facts, offset(at + 1)) !== termBefore(checkpoint, offset(at + 1));
-  const first = [facts.logEnd, ...[...checkpoint.terms, ...facts.terms].map(({ start }) => start)]
-    .toSorted((left, right) => left - right)
-    .find((at) => at >= from && at < checkpoint.logEnd && differs(at));
-  return first === undefined ? reachedBy(facts) : { ...reachedBy(facts), truncatedTo: first };
 }
 
 /** Only an attempt to reopen the log can tell whether its failure is transient. */
