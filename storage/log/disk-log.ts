@@ -145,7 +145,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const whileReadsWait = (cut: () => Promise<void>): Promise<void> =>
       this.#moves.during(cut).then(() => this.holes.onFilesCut());
     this.pipeline = new LogPipeline({ environment, owner: this, group, log, set, onWritten, whileReadsWait, onError });
-    this.unlinked = new UnlinkedSegments(environment, set, this.pipeline, () => environment.changed(this));
+    this.unlinked = new UnlinkedSegments(environment, this, () => environment.changed(this));
     this.#cleaner = new LogCleaner(this, this.#moves, environment, {
       closed: () => this.#closed || !this.isChecked || this.#policy.copy !== null,
       store: (changed, move) => this.#store(changed, move),

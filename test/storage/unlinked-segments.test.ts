@@ -6,13 +6,14 @@ import { makeBatch, OTHER, StoreRig } from './store-rig.ts';
 const DIRECTORY = '/data/logs/topic-a-0';
 const SEGMENT = `${DIRECTORY}/${'0'.repeat(20)}.log`;
 const BATCHES = Array.from({ length: 9 }, (_, base) => makeBatch(base, 1));
+const LARGE = BATCHES.map((_, base) => makeBatch(base, 1, { bytes: 1000 }));
 
-async function running(limits = {}) {
+async function running(limits = {}, level = 5, batches = BATCHES) {
   const rig = new StoreRig('unlinked');
   const store = await rig.tryOpen({ openFilesMax: 1, ...limits }, { isRepairable: () => true });
-  await rig.run(store.setFeatureLevel(5));
+  await rig.run(store.setFeatureLevel(level));
   const log = await rig.openLog(store);
-  await rig.persist(log, { append: BATCHES.slice(0, 6) });
+  await rig.persist(log, { append: batches.slice(0, 6) });
   await rig.run(store.checkpoint());
   return { rig, store, log, disk: rig.machine.disk };
 }
@@ -64,6 +65,47 @@ it('without space, the open file is still read, and new records go to a file wit
   disk.capacityBytes = Infinity;
   await OCCASIONS.checkpoint(node);
   await expectKept(rig, 9);
+});
+
+/** Batches 6 to 8 are in the journal when the segment is deleted. Its copy would use the reserve. */
+async function checkpointedWithoutSpace(level: number, isTruncated = false) {
+  const node = await running({ freeBytesMin: 20_000, openFilesMax: 8 }, level, LARGE);
+  const { rig, store, log, disk } = node;
+  await rig.world.runFor(1000);
+  await rig.persist(log, isTruncated ? { truncateTo: 5, append: LARGE.slice(5) } : { append: LARGE.slice(6) });
+  LOSSES.deleted(node);
+  disk.capacityBytes = disk.usedBytes() + 21_000;
+  await rig.run(store.checkpoint());
+  await rig.world.runFor(120_000);
+  expect([log.unlinked.restored, await rig.readAll(log)]).toEqual([0, LARGE]);
+  return node;
+}
+
+// Without a batch list, they are inside the hole until a repair searches it.
+it('without space at level 5, the bytes that the journal had outlive it', async () => {
+  const { rig, disk } = await checkpointedWithoutSpace(5);
+  rig.powerLoss('lose-all');
+  await rig.openLog(await rig.tryOpen({}, { isRepairable: () => true }));
+  const journaled = LARGE.slice(6).map(({ bytes }) => bytes);
+  expect(Buffer.concat([Buffer.alloc(6000), ...journaled]).equals(disk.cachedBytes(SEGMENT))).toBe(true);
+});
+
+it.each([6, 5])('without space, the records that the journal had from offset %i outlive it', async (from) => {
+  const { rig } = await checkpointedWithoutSpace(6, from < 6);
+  rig.powerLoss('lose-all');
+  const log = await rig.openLog(await rig.tryOpen({}, { isRepairable: () => true }));
+  await verify({ rig, log });
+  expect(log.integrity.holes).toMatchObject([{ base: 0, end: from }]);
+  expect(await rig.readAll(log, from)).toEqual(LARGE.slice(from));
+});
+
+it('the whole segment replaces its partial copy, which needs no quarantine', async () => {
+  const { rig, store, disk } = await checkpointedWithoutSpace(6);
+  disk.capacityBytes = Infinity;
+  await rig.world.runFor(120_000);
+  expect(store.status().quarantine).toEqual([]);
+  rig.powerLoss('lose-all');
+  expect(await rig.readAll(await rig.openLog(await rig.open()))).toEqual(LARGE);
 });
 
 it('a checkpoint leaves a deleted journal file', async () => {
