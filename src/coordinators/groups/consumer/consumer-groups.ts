@@ -100,6 +100,7 @@ export class ConsumerGroups {
   }
 
   #resume(group: ConsumerGroup, context: ConsumerContext): void {
+    skipLostEpochs(group);
     resumeClassic(consumerStep(group, context));
     group.emptySince = group.storedEmptySince;
     noteEmpty(group, context);
@@ -248,6 +249,16 @@ export class ConsumerGroups {
   clear(): void {
     this.#groups.clear();
     this.#matchers.clear();
+  }
+}
+
+/** After a gap, a member may have an epoch that the group has lost. It would ignore another target of the same epoch. */
+function skipLostEpochs(group: ConsumerGroup): void {
+  for (const { epoch } of group.members.values()) {
+    if (epoch <= group.epoch) continue;
+    group.epoch = epoch;
+    // The next heartbeat then begins a new epoch.
+    group.metadataHash = 0;
   }
 }
 

@@ -176,6 +176,17 @@ describe('a later coordinator', () => {
     expect(members.groups[0]?.members.map(({ memberId }) => memberId)).toEqual(['a']);
   });
 
+  test('an epoch that was lost in a gap is not used again', async () => {
+    const bench = await ready();
+    await beat(bench, {});
+    await beat(bench, { memberId: 'b' });
+    expect(await goOn(bench, 1, { topicPartitions: [] })).toMatchObject({ memberEpoch: 2 });
+    bench.log.batches.splice(1, 1);
+    await bench.lead();
+    await beat(bench, { memberId: 'c', subscribedTopicNames: ['other'] });
+    expect(await goOn(bench, 2)).toMatchObject({ assignment: { topicPartitions: [{ partitions: [0, 1, 2] }] } });
+  });
+
   test('what a step wrote is in the log as Kafka writes it: member, epoch, target, its epoch, progress', async () => {
     const bench = await ready();
     await beat(bench, {});
