@@ -158,7 +158,7 @@ function expectRewritten<Name>(image: LogImage<Name>, other: LogImage<Name>): vo
 function runTransactions(bytes: Buffer): string {
   const image = new TransactionImage(codec);
   let unreadable = 0;
-  for (const record of recordsOf(bytes)) if (image.apply(record) !== null) unreadable += 1;
+  for (const record of recordsOf(bytes)) if (image.apply(record, NOWHERE) !== null) unreadable += 1;
   image.commitAll();
   expectRewritten(image, new TransactionImage(codec));
   return unreadable === 0 ? 'read' : 'some unreadable';

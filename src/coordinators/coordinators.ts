@@ -109,7 +109,9 @@ export class Coordinators {
   /** Call it once. The queue service commits its transactions through the result. */
   serveQueues(router: Router, incarnation: string): TransactionPort {
     const { transactions: coordinator, verifier } = this;
-    this.#forgotten = new ForgottenTransactions(router, coordinator);
+    this.#forgotten = new ForgottenTransactions(router, coordinator, ({ id }, marker) => {
+      if (id.topic === OFFSETS_TOPIC) this.groups.transactionEnded(id.index, marker);
+    });
     this.#lostMarkers = new LostMarkers(router, coordinator);
     this.#pool = new TransactionPool({ self: router.context.self, incarnation, router, coordinator, verifier });
     return this.#pool;

@@ -363,6 +363,36 @@ describe.each([
     }));
 });
 
+// The coordinator's records: Empty, twice Ongoing, PrepareCommit and CompleteCommit, then Ongoing for the topic and for the group.
+it.each([0, 1, 2, 3, 4, 5, 6, 7, 8])('blocks nothing if a transaction coordinator loses all from offset %i', (first) =>
+  tell(ONE, async (stage) => {
+    const topic = '__transaction_state';
+    await stage.topic('t');
+    await stage.wait(new GroupAdmin(clientOf(stage)).commit('g', [{ topic: 't', partition: 0, offset: 1 }]));
+    const [old, next] = [0, 1].map(() => new TransactionalProducer(clientOf(stage), { transactionalId: 'id' }));
+    await stage.wait(old.init());
+    for (const value of 'abc') {
+      old.begin();
+      await stage.wait(old.send(record(value)));
+      if (value !== 'c') await stage.wait(old.commit());
+    }
+    await stage.wait(old.sendOffsets({ group: 'g', offsets: [{ topic: 't', partition: 0, offset: 5 }] }));
+    await spoil(stage, topic, [...Array(9).keys()].slice(first), true);
+    await accept(stage, topic);
+    await stage.cluster.run(6000);
+    const partition = stage.cluster.replica(1, 't', 0);
+    expect(partition.lastStableOffset()).toBe(partition.logEnd);
+    expect(leaderOf(stage, topic).coordinators.groups.partitions()[0].image.undecided).toBe(false);
+    await expect(stage.wait(old.commit())).rejects.toThrow();
+    await stage.wait(next.init());
+    next.begin();
+    await stage.wait(next.send(record('d')));
+    await stage.wait(next.commit());
+    await spoil(stage, topic, [], true);
+    expect([await values(stage), await offsetsOf(stage, 'g')]).toEqual(['abd', ['t-0@1']]);
+  }),
+);
+
 it('keeps the batches buried between two destroyed ones in the only replica of a compacted topic', () =>
   tell(ONE, async (stage) => {
     const { cluster } = stage;

@@ -4,11 +4,16 @@ import type { Partition } from '../../partition/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { LeaderCall, Router } from '../../queue/service/index.ts';
+import type { LogMarker } from '../log/index.ts';
 import type { TransactionCoordinator } from './transaction-coordinator.ts';
 import { includes, isIdle } from './transaction.ts';
 
 const RETRY_MS = 250;
 const TIMEOUT_MS = 5000;
+/** A coordinator that tracks a transaction now may still forget it, and so may its successor. */
+const TRACKED_RETRY_MS = 5000;
+
+type OnAborted = (partition: Partition, marker: LogMarker) => void;
 
 interface Question {
   readonly producerId: number;
@@ -21,10 +26,12 @@ interface Question {
 export class ForgottenTransactions {
   readonly #router: Router;
   readonly #coordinator: TransactionCoordinator;
+  readonly #onAborted: OnAborted;
   /** Null: the coordinator cannot tell now. */
   readonly #isTracked: LeaderCall<Question, boolean | null>;
 
-  constructor(router: Router, coordinator: TransactionCoordinator) {
+  constructor(router: Router, coordinator: TransactionCoordinator, onAborted: OnAborted) {
+    this.#onAborted = onAborted;
     this.#router = router;
     this.#coordinator = coordinator;
     this.#isTracked = router.define('transaction-tracked', ({ id }, asked) =>
@@ -60,7 +67,7 @@ export class ForgottenTransactions {
       leading !== null &&
       partition.leading === leading &&
       producers.state.get(producerId)?.openFrom === openFrom;
-    for (; isOpen(); await sleep(clock, RETRY_MS)) {
+    for (let isTracked = false; isOpen(); await sleep(clock, isTracked ? TRACKED_RETRY_MS : RETRY_MS)) {
       // The log does not have the transactional id, so any coordinator may be the one.
       const coordinators = image().topicsByName.get(this.#coordinator.topic.name)?.partitions ?? [];
       const asked = coordinators.map(async ({ topicId, index, leaderTerm: coordinatorTerm }) => {
@@ -69,14 +76,16 @@ export class ForgottenTransactions {
         return result.kind === 'ok' ? result.value : null;
       });
       const answers = await Promise.all(asked);
-      if (answers.includes(true)) return;
+      isTracked = answers.includes(true);
       const known = producers.state.get(producerId);
-      if (answers.includes(null) || known === null || !producers.ready || !isOpen()) continue;
-      const marker = { producerId, producerEpoch: known.producerEpoch, coordinatorTerm: known.coordinatorTerm ?? 0 };
-      partition.writeMarker({ ...marker, committed: false, transactionVersion: 1 }, ({ kind }) => {
+      if (isTracked || answers.includes(null) || known === null || !producers.ready || !isOpen()) continue;
+      const marker = { producerId, producerEpoch: known.producerEpoch, committed: false };
+      const coordinatorTerm = known.coordinatorTerm ?? 0;
+      partition.writeMarker({ ...marker, coordinatorTerm, transactionVersion: 1 }, ({ kind }) => {
+        if (kind !== 'written') return;
+        this.#onAborted(partition, marker);
         const fields = { topic: id.topic, partition: id.index, producerId };
-        if (kind === 'written')
-          this.#coordinator.options.sink.log('warn', 'aborted a transaction that its coordinator has lost', fields);
+        this.#coordinator.options.sink.log('warn', 'aborted a transaction that its coordinator has lost', fields);
       });
     }
   }

@@ -13,7 +13,8 @@ import type { Term } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { InternalTopic, LedPartitions } from '../log/index.ts';
 import type { PartitionLog } from '../log/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { gapsOf } from '../../cluster/metadata/index.ts';
+import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
 import type { MarkerPort } from './marker-job.ts';
@@ -63,7 +64,18 @@ export class TransactionCoordinator {
   #make(log: PartitionLog): TransactionPartition {
     const { settings, clock, sink, markers, freshProducerId, image } = this.options;
     const codec = this.#codec;
-    return new TransactionPartition({ log, settings, clock, sink, codec, markers, freshProducerId, metadata: image });
+    const gaps = (): readonly Gap[] => gapsOf(image().topicsByName.get(TRANSACTIONS_TOPIC), log.partition);
+    return new TransactionPartition({
+      log,
+      settings,
+      clock,
+      sink,
+      codec,
+      markers,
+      freshProducerId,
+      gaps,
+      metadata: image,
+    });
   }
 
   /** This node does not lead the partition any more, or not in `term`. Does nothing when a later term has begun already. */

@@ -7,11 +7,13 @@
  */
 import { Buffer } from 'node:buffer';
 import { assert } from '../../../raft/index.ts';
+import type { Gap } from '../../cluster/metadata/index.ts';
 import { recordBytes } from '../log/index.ts';
 import type { KeyValueRecord, LogImage } from '../log/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
 import { CommitSessions, isSessionRecord } from './commit-sessions.ts';
 import type { Known } from './decision.ts';
+import { verdictAfterGaps } from './outdated-ids.ts';
 import { decodeTransactionRecord, transactionRecord } from './transaction-record.ts';
 import { isEnded } from './transaction.ts';
 import type { Transaction } from './transaction.ts';
@@ -22,6 +24,8 @@ interface Entry {
   newest: Transaction | null;
   /** Of the newest record; 0 for a tombstone. */
   bytes: number;
+  /** Offset of the batch with the newest transition. */
+  base: number;
   /** Numbers of the newest transition, and of the newest that is known to be committed. */
   written: number;
   settled: number;
@@ -44,6 +48,8 @@ export class TransactionImage implements LogImage<TransactionName> {
   readonly #codec: WireCodec;
   readonly #entries = new Map<string, Entry>();
   readonly #others = new Map<string, KeyValueRecord>();
+  /** Ids that are deleted once their commit markers are written. */
+  readonly #outdated = new Set<string>();
   #liveBytes = 0;
   /** Transitions of all ids so far: no number comes twice, also when an id is forgotten and comes back. */
   #transitions = 0;
@@ -81,7 +87,7 @@ export class TransactionImage implements LogImage<TransactionName> {
     );
   }
 
-  apply(record: KeyValueRecord): string | null {
+  apply(record: KeyValueRecord, { base }: { readonly base: number }): string | null {
     if (isSessionRecord(record)) {
       const reason = this.sessions.apply(record);
       if (reason !== null || this.#others.size > 0)
@@ -95,7 +101,7 @@ export class TransactionImage implements LogImage<TransactionName> {
     }
     // One that was not readable: written again by a rewrite, it would pass for newer than this.
     if (this.#others.size > 0) this.#applyOther({ key: record.key, value: null });
-    this.#set(decoded.transactionalId, decoded.value, decoded.value === null ? 0 : recordBytes(record));
+    this.#set(decoded.transactionalId, decoded.value, decoded.value === null ? 0 : recordBytes(record), base);
     return null;
   }
 
@@ -127,17 +133,43 @@ export class TransactionImage implements LogImage<TransactionName> {
       this.commit(transactionalId, written, newest);
   }
 
-  #set(transactionalId: string, value: Transaction | null, bytes: number): void {
+  /** Call it after the log was read. Every coordinator comes to the same result, so nothing is written. Returns how many ids it affects. */
+  forgetOutdated(gaps: readonly Gap[]): number {
+    const before = this.size;
+    for (const [transactionalId, { newest, base, bytes }] of this.#entries) {
+      const verdict = newest === null ? 'keep' : verdictAfterGaps(newest, base, gaps);
+      if (verdict === 'finish') this.#outdated.add(transactionalId);
+      if (verdict !== 'forget') continue;
+      this.#entries.delete(transactionalId);
+      this.#liveBytes -= bytes;
+    }
+    return before - this.size + this.#outdated.size;
+  }
+
+  isOutdated(transactionalId: string): boolean {
+    return this.#outdated.has(transactionalId);
+  }
+
+  #set(transactionalId: string, value: Transaction | null, bytes: number, base: number): void {
+    this.#outdated.delete(transactionalId);
     const entry = this.#entries.get(transactionalId);
     this.#liveBytes += bytes - (entry?.bytes ?? 0);
     this.#transitions += 1;
     const written = this.#transitions;
     if (entry === undefined) {
-      this.#entries.set(transactionalId, { committed: null, newest: value, bytes, written, settled: written - 1 });
+      this.#entries.set(transactionalId, {
+        committed: null,
+        newest: value,
+        bytes,
+        base,
+        written,
+        settled: written - 1,
+      });
       return;
     }
     entry.newest = value;
     entry.bytes = bytes;
+    entry.base = base;
     entry.written = written;
   }
 
@@ -165,9 +197,9 @@ export class TransactionImage implements LogImage<TransactionName> {
     return newest === null ? null : transactionRecord(this.#codec, name.transactionalId, newest);
   }
 
-  /** Transactions are not written within transactions. */
+  /** A rewrite would move an outdated record behind its gap. */
   get undecided(): boolean {
-    return false;
+    return this.#outdated.size > 0;
   }
 
   isUndecided(): boolean {

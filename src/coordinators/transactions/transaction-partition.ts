@@ -14,7 +14,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { KeyValueRecord, PartitionLog } from '../log/index.ts';
 import { checkEvery, sleep } from '../../platform/ports/index.ts';
@@ -47,6 +47,8 @@ export interface TransactionPartitionOptions {
   readonly codec: WireCodec;
   readonly markers: MarkerPort;
   readonly metadata: () => MetadataImage;
+  /** The accepted losses of this partition. */
+  readonly gaps: () => readonly Gap[];
   /** A producer id that nobody has; null when there is none in time. */
   readonly freshProducerId: () => Promise<number | null>;
 }
@@ -89,7 +91,7 @@ export class TransactionPartition {
       subject: 'transactions',
       onRun: (run) => {
         this.#writer.rewrite.noteRead(run.bytes);
-        for (const record of run.records) this.#noteUnreadable(this.image.apply(record));
+        for (const record of run.records) this.#noteUnreadable(this.image.apply(record, run));
       },
       onActive: () => this.#activate(),
       onClosed: () => this.#end(),
@@ -215,6 +217,10 @@ export class TransactionPartition {
   #activate(): { readonly transactions: number; readonly ending: number } {
     let ending = 0;
     this.image.commitAll();
+    const { gaps, sink } = this.options;
+    const ids = this.image.forgetOutdated(gaps());
+    if (ids > 0)
+      sink.log('warn', 'expired the transactional ids that precede a gap', { partition: this.partition, ids });
     for (const { transactionalId, transaction } of this.image.transactions())
       if (isEnding(transaction)) {
         ending += 1;
@@ -330,7 +336,8 @@ export class TransactionPartition {
     const { clock, settings } = this.options;
     const known = this.image.known(transactionalId);
     if (this.unavailable() !== 0 || known.pending || known.transaction !== ending) return;
-    const error = await this.#write(transactionalId, completed(ending, clock.wallNow()));
+    const next = this.image.isOutdated(transactionalId) ? null : completed(ending, clock.wallNow());
+    const error = await this.#write(transactionalId, next);
     if (error === 0) return;
     clock.setTimer(millis(settings.markerRetryMs), () => void this.#complete(transactionalId, ending));
   }

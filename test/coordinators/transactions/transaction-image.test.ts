@@ -22,7 +22,7 @@ const empty: Transaction = {
 };
 
 function write(image: TransactionImage, next: Transaction | null): number {
-  image.apply(transactionRecord(codec, 'pay', next));
+  image.apply(transactionRecord(codec, 'pay', next), { base: 0 });
   return image.decided('pay', next);
 }
 
@@ -40,7 +40,7 @@ test('an id that was forgotten and is back stays, though the end of its former l
 test('a record that could not be read is gone once another has its key', () => {
   const image = new TransactionImage(codec);
   const { key } = transactionRecord(codec, 'pay', null);
-  image.apply({ key, value: Buffer.from('7fff', 'hex') });
+  image.apply({ key, value: Buffer.from('7fff', 'hex') }, { base: 0 });
   write(image, empty);
   expect(image.names()).toEqual([{ kind: 'transaction', transactionalId: 'pay' }]);
 });

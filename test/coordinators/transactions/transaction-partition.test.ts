@@ -358,3 +358,22 @@ test('the log is written anew when most of it is superseded, and says the same',
   await bench.lead();
   expect(bench.state()).toMatchObject({ status: 'CompleteAbort', producerId: 100 });
 });
+
+test.each([
+  { version: 5, lost: 2, markers: 1 },
+  { version: 3, lost: 1, markers: 1 },
+  { version: 3, lost: 2, markers: 0 },
+])('a commit by EndTxn $version before a gap of $lost gets $markers markers', async ({ version, lost, markers }) => {
+  const { bench, producer } = await ready();
+  await bench.add(producer);
+  await bench.end(producer, true, version);
+  const gaps = [{ partition: 0, base: 3, end: 3 + lost }];
+  for (let count = 0; count < lost; count += 1) await bench.init('other');
+  Object.assign(bench.image.topicsByName.get('__transaction_state'), { gaps });
+  await bench.lead();
+  bench.coordinator.partitions()[0].rewriteLog();
+  await bench.lead();
+  expect(bench.jobs.filter((job) => job.active())).toHaveLength(markers);
+  await bench.written();
+  expect(await bench.init()).toEqual({ errorCode: 0, producerId: 102, producerEpoch: 0 });
+});
