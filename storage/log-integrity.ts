@@ -43,6 +43,8 @@ export interface CopyRequest extends OffsetRange {
   readonly crcs?: readonly number[];
   /** From level 6: the donor sends no batches, and answers `missing` with a report. */
   readonly wantsReport?: boolean;
+  /** From level 6: with `missing`, the donor sends the intact batches that it finds in its hole. They may be another log's. */
+  readonly wantsFound?: boolean;
 }
 
 export interface ReportedBatch {
@@ -90,6 +92,9 @@ export type CopyResponse =
       readonly end: Offset;
       readonly traces?: readonly HeaderTrace[];
       readonly report?: BatchReport;
+      readonly bytes?: Uint8Array;
+      /** See {@link LogIntegrity.hasUnproven}. */
+      readonly hasUnproven?: boolean;
     }
   /** It ends before that offset, or has another term there. */
   | { readonly kind: 'absent' };
@@ -101,6 +106,8 @@ export type Donor = (request: CopyRequest) => Promise<CopyResponse | null>;
 export interface LogIntegrity {
   /** The known holes between log start and log end, ascending. */
   readonly holes: readonly Hole[];
+  /** A hole has intact batches whose list entries are lost. Only an accepted loss uses them. */
+  readonly hasUnproven: boolean;
   /**
    * Reads the range from the disk, bypassing caches, and updates {@link holes}. Stops within one batch of `bytesMax`.
    * Its memory does not depend on the range.

@@ -66,7 +66,7 @@ export class BatchList {
   /** Replaced by every change except `add`. */
   #unsaved: EntryBuffer;
   #file: ListFile | null = null;
-  #onlyTerm: number | undefined;
+  #only: Pick<ListedBatch, 'term' | 'crc'> | undefined;
   #needsNewFile = false;
   #mayRebuild = true;
   #isHashChecked = false;
@@ -89,13 +89,19 @@ export class BatchList {
     return this.#unsaved.length > 0 && this.#onlyTerm === undefined;
   }
 
+  /** Undefined unless the group record can stand in for the file. That of an older release may lack the CRC. */
+  get #onlyTerm(): number | undefined {
+    return this.#only?.crc === (this.#segment.lastCrc ?? 0) ? this.#only.term : undefined;
+  }
+
   summary(): ListSummary {
     const { count, hash } = this.last;
     return this.#onlyTerm === undefined ? [count, hash] : [count, hash, this.#onlyTerm];
   }
 
   add(batch: ListedBatch): void {
-    this.#onlyTerm = this.last.count === 0 && batch.base === this.#segment.base ? batch.term : undefined;
+    const isOnly = this.last.count === 0 && batch.base === this.#segment.base;
+    this.#only = isOnly ? { term: batch.term, crc: batch.crc } : undefined;
     this.#unsaved.add(batch);
   }
 
@@ -105,7 +111,7 @@ export class BatchList {
     this.#unsaved =
       kept.count > first.count ? this.#unsaved.between(first, kept) : new EntryBuffer(this.#segment, kept);
     this.#file = null;
-    this.#onlyTerm = undefined;
+    this.#only = undefined;
     this.isDamaged = false;
     this.retry();
   }
@@ -149,7 +155,7 @@ export class BatchList {
       const unsaved = this.#unsaved;
       const { last } = unsaved;
       if (this.#segment.removed || unsaved.length === 0) return false;
-      this.#onlyTerm = undefined;
+      this.#only = undefined;
       const isNew = await this.#write(`${this.path}${suffix}`, unsaved);
       if (unsaved === this.#unsaved) this.#unsaved = unsaved.between(last, unsaved.last);
       // The whole log may have been deleted meanwhile.

@@ -1,4 +1,5 @@
 /** The `LogIntegrity` of a log on disk: which kind of repair is tried when. */
+import type { BatchList } from '../batch-list/batch-list.ts';
 import { DiskError } from '../disk.ts';
 import type {
   CopyRequest,
@@ -18,24 +19,28 @@ import { rebuildIndex } from '../segment/segment-index.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { BuriedBatches } from '../unlisted/buried-batches.ts';
 import { listSegments } from '../unlisted/first-list.ts';
+import { fillUnlisted } from '../unlisted/unlisted-fill.ts';
 import { reportBatches } from './batch-reports.ts';
 import { donate, Donations } from './donations.ts';
 import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
+import { candidatesIn, isUnproven } from './hole-search.ts';
+import type { Candidate } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
 import { repairList } from './list-from-peers.ts';
+import { ListedCopies } from './listed-copies.ts';
 import type { SurveyRequest } from './log-holes.ts';
 import { LogVerifier } from './log-verifier.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
-import { StrandedBatches } from './stranded-batches.ts';
+import { findUnproven } from './unproven-batches.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
-/** Attempts after which no proof of a doubtful batch is expected any more. Until then, it holds up the rest of its segment. */
+/** Without a list: attempts after which no proof of a doubtful batch is expected any more. Until then, it holds up the rest of its segment. */
 const ATTEMPTS_FOR_PROOF = 12;
 
 /** One per log. Its changes run one at a time. */
@@ -47,6 +52,8 @@ export class DiskIntegrity implements LogIntegrity {
   #failures = { count: 0, offsets: 0 };
   /** The next attempt may be the last before a loss. */
   #isLossNear = false;
+  /** As of the last attempt. */
+  readonly #hasUnproven = new WeakMap<Segment, boolean>();
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -57,12 +64,19 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#target.holes.list;
   }
 
+  get hasUnproven(): boolean {
+    return this.#damagedSegments().some((each) => this.#hasUnproven.get(each) ?? each.list?.isDamaged === true);
+  }
+
   verify(range: OffsetRange, bytesMax: number): Promise<Verified> {
     return this.#guarded(() => this.#verifier.verify(range, bytesMax));
   }
 
-  copy(request: CopyRequest): Promise<CopyResponse> {
-    return this.#guarded(() => (request.wantsReport === true ? reportBatches : donate)(this.#target, request));
+  async copy(request: CopyRequest): Promise<CopyResponse> {
+    const response = await this.#guarded(() =>
+      (request.wantsReport === true ? reportBatches : donate)(this.#target, request),
+    );
+    return response.kind === 'missing' && this.hasUnproven ? { ...response, hasUnproven: true } : response;
   }
 
   listSegments(donors: readonly Donor[], pace: ListingPace): Promise<void> {
@@ -82,7 +96,8 @@ export class DiskIntegrity implements LogIntegrity {
 
   salvage(): Promise<void> {
     const work = async (): Promise<void> => {
-      for (const { base } of this.#damagedSegments()) await this.#useBuried(base, [], () => true);
+      for (const { base, list } of this.#damagedSegments())
+        await (list === null ? this.#useBuried(base, []) : this.#useLastCopies(base, [], true));
     };
     return this.#changes.run(() => this.#guarded(work));
   }
@@ -130,7 +145,8 @@ export class DiskIntegrity implements LogIntegrity {
     await log.pipeline.barrier(() => undefined);
     const damaged = this.#damagedSegments();
     for (const segment of damaged) await this.#refreshList(segment, donors);
-    await this.#fillInPlace(donors);
+    for (const segment of damaged) await this.#fillListed(segment, donors);
+    await this.#fillUnlisted(donors);
     await this.#recheck();
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
@@ -139,12 +155,15 @@ export class DiskIntegrity implements LogIntegrity {
     const mayGuess = (): boolean => this.#isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
     if (reached.size > 0) {
       await this.#narrow();
-      await this.#fillInPlace(donors);
-      await this.#fillPartly(donors, 'partial', mayGuess);
+      await this.#fillUnlisted(donors);
+      for (const { base } of this.#damagedSegments()) await this.#useLastCopies(base, donors, this.#isLossNear);
+      await this.#fillPartly(donors, 'partial');
       const answering = donors.filter((donor) => !missed.has(donor));
-      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort', mayGuess);
+      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort');
     }
     this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
+    for (const segment of this.#damagedSegments())
+      this.#hasUnproven.set(segment, (await candidatesIn(log, segment)).some(isUnproven));
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
         await rebuildIndex(log.set.ports, segment, log.set.shape.indexIntervalBytes);
@@ -158,8 +177,38 @@ export class DiskIntegrity implements LogIntegrity {
       await this.#recheck();
   }
 
+  async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
+    if (segment.list === null || segment.isDoubted) return;
+    const { log } = this.#target;
+    // It could be overwritten before it is copied. In a compacted log, so could an earlier version in a restored file.
+    const isDisplaced = ({ batch, entry }: Candidate): boolean =>
+      entry.term >= 0 &&
+      batch.end === entry.end &&
+      batch.to !== entry.to &&
+      (batch.crc === entry.crc || log.set.hasGaps);
+    if ((await candidatesIn(log, segment)).some(isDisplaced)) return;
+    await unlessAbandoned(fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.list, donors)));
+  }
+
+  /** Rewrites a listed segment with the batches that could not be written in place, and before a loss with the unproven ones. */
+  async #useLastCopies(base: number, donors: readonly Donor[], isLossNear: boolean): Promise<void> {
+    const target = this.#target;
+    const rewrite = async (
+      find: (segment: Segment, list: BatchList) => PieceSource | Promise<PieceSource>,
+    ): Promise<void> => {
+      const segment = this.#damagedSegments().find((each) => each.base === base);
+      if (segment?.list == null) return;
+      const { holes, list } = segment;
+      await unlessAbandoned(
+        new RewritingFill(target, segment, await find(segment, list), 'partial').run(holes, isLossNear),
+      );
+    };
+    if (isLossNear) await rewrite((segment) => findUnproven(target, segment, donors));
+    await rewrite((_segment, list) => new ListedCopies(target, list, donors));
+  }
+
   /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */
-  async #fillInPlace(donors: readonly Donor[]): Promise<void> {
+  async #fillUnlisted(donors: readonly Donor[]): Promise<void> {
     const { log, holes } = this.#target;
     for (let before = Infinity; this.#damagedOffsets() < before;) {
       before = this.#damagedOffsets();
@@ -168,8 +217,8 @@ export class DiskIntegrity implements LogIntegrity {
           for (const { from } of segment.holes) {
             await holes.untilSteady();
             const hole = segment.holes.find((each) => each.from === from);
-            if (hole === undefined || log.set.hasGaps) continue;
-            await unlessAbandoned(fillInPlace(this.#target, segment, hole, new Donations(this.#target, [donor])));
+            if (hole === undefined || log.set.hasGaps || segment.list !== null) continue;
+            await unlessAbandoned(fillUnlisted(this.#target, segment, hole, new Donations(this.#target, [donor])));
           }
     }
   }
@@ -179,12 +228,12 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#target.log.set.hasGaps && donors.length > 0 ? donors.map((donor) => [donor]) : [donors];
   }
 
-  async #fillPartly(donors: readonly Donor[], effort: Effort, mayGuess: () => boolean): Promise<void> {
+  async #fillPartly(donors: readonly Donor[], effort: Effort): Promise<void> {
     const target = this.#target;
     const asked = effort === 'last-resort' ? donors.map(mustAnswer) : donors;
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(asked)) {
-        const searched = await this.#useBuried(base, donors, mayGuess);
+        const searched = await this.#useBuried(base, donors);
         if (searched === null) break;
         const others = asked.filter((donor) => !some.includes(donor));
         await this.#rewrite(base, new Donations(target, some), effort, new Donations(target, others), searched);
@@ -192,23 +241,17 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   /** Resolves to the holes whose batches it has looked for, or to null if batches remain buried in the segment. */
-  async #useBuried(
-    base: number,
-    donors: readonly Donor[],
-    mayGuess: () => boolean,
-  ): Promise<readonly OffsetRange[] | null> {
+  async #useBuried(base: number, donors: readonly Donor[]): Promise<readonly OffsetRange[] | null> {
     const segment = this.#damagedSegments().find((each) => each.base === base);
     if (segment === undefined) return [];
     const searched = segment.holes;
-    const buried = await (segment.list === null
-      ? BuriedBatches.find(this.#target, segment, donors)
-      : StrandedBatches.find(this.#target, segment, segment.list, donors, mayGuess));
-    // Even a partial rewrite would replace the hash.
-    if (buried instanceof StrandedBatches && buried.awaitsPeer && !this.#isLossNear) return null;
+    if (segment.list !== null) return searched;
+    const buried = await BuriedBatches.find(this.#target, segment, donors);
     // A rewrite moves the doubtful ones away from their neighbours and from the edges of their hole.
     const isWaiting = buried.hasDoubtful && !this.#isLossNear && this.#failures.count < ATTEMPTS_FOR_PROOF;
-    if (isWaiting && segment.list !== null && !mayGuess()) return null;
-    const isDone = await unlessAbandoned(new RewritingFill(this.#target, segment, buried, 'partial').run(searched));
+    const isDone = await unlessAbandoned(
+      new RewritingFill(this.#target, segment, buried, 'partial').run(searched, false),
+    );
     return isDone && !isWaiting ? searched : null;
   }
 
@@ -217,11 +260,13 @@ export class DiskIntegrity implements LogIntegrity {
     source: PieceSource,
     effort: Effort,
     fallback?: PieceSource,
-    searched?: readonly OffsetRange[],
+    searched: readonly OffsetRange[] = [],
   ): Promise<void> {
     const segment = this.#damagedSegments().find((each) => each.base === base);
     if (segment !== undefined)
-      await unlessAbandoned(new RewritingFill(this.#target, segment, source, effort, fallback).run(searched));
+      await unlessAbandoned(
+        new RewritingFill(this.#target, segment, source, effort, fallback).run(searched, this.#isLossNear),
+      );
   }
 
   /** A read error may have passed, or an operator may have restored the file. */

@@ -16,6 +16,7 @@ import { readBatchHeader } from '../segment/batch-header.ts';
 import { termBefore } from '../segment/batch-place.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { findTraces } from '../unlisted/header-traces.ts';
+import { readFound } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -24,7 +25,7 @@ const COPY_BYTES = byteCount(1 << 20);
 /** A batch, or without `bytes` a range that no donor could provide. */
 export interface Piece extends OffsetRange {
   readonly bytes: Buffer | null;
-  /** Of a missing range: the part of the hole's bytes where its batches were, if that is known. */
+  /** The part of the hole's bytes where its batches were, if that is known. */
   readonly within?: { readonly from: number; readonly to: number };
 }
 
@@ -57,7 +58,11 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
   } catch (error) {
     if (!(error instanceof RangeDamaged)) throw error;
     const traces = request.crcs && (await tracesOf(log, error.hole.path, request));
-    return { kind: 'missing', end: offset(Math.min(range.end, error.hole.end)), ...(traces && { traces }) };
+    const end = offset(Math.min(range.end, error.hole.end));
+    const segment = log.set.segments.find(({ path }) => path === error.hole.path);
+    if (request.wantsFound !== true || segment === undefined)
+      return { kind: 'missing', end, ...(traces && { traces }) };
+    return { kind: 'missing', ...(await readFound(log, segment, { base: range.base, end }, COPY_BYTES)) };
   }
   const found = batchesOf(run).flatMap((batch) => {
     const { base, end } = readBatchHeader(asBuffer(batch), 0);

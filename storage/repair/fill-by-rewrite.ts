@@ -17,11 +17,14 @@ import { covers } from '../log-integrity.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
+import { MAGIC_AT } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Steps } from '../steps.ts';
+import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
-import { hideRuledOut } from './hole-search.ts';
+import { candidatesIn, isListed, isUnproven } from './hole-search.ts';
+import type { Candidate } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -52,8 +55,9 @@ export class RewritingFill {
   #remainsBytes = 0;
   #hasAdjusted = false;
   #hasGapBatches = false;
-  /** The batch that was merged last, if the donor has none at its offset. */
-  #dropped: OwnBatch | null = null;
+  #isLossNear = false;
+  /** In the holes of the segment that is being rewritten. */
+  #candidates: readonly Candidate[] | null = null;
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -64,8 +68,12 @@ export class RewritingFill {
     this.#effort = effort;
   }
 
-  /** @param searched the holes for whose batches the segment's hole marks have been searched */
-  async run(searched: readonly OffsetRange[] = []): Promise<void> {
+  /**
+   * @param searched the holes for whose batches the segment's hole marks have been searched
+   * @param isLossNear holes may stay although the segment has unproven batches
+   */
+  async run(searched: readonly OffsetRange[], isLossNear: boolean): Promise<void> {
+    this.#isLossNear = isLossNear;
     if (!(await this.#canShrinkAHole())) return;
     const { log, cleaner } = this.#target;
     const segment = this.#segment;
@@ -133,6 +141,7 @@ export class RewritingFill {
   }
 
   #rewrite(files: Compactable, segment: Segment): Promise<void> {
+    this.#candidates = null;
     const isChanged = (): boolean => this.#hasGapBatches || segment.end >= this.#addsFrom;
     return rewriteSegment(this.#target, files, segment, withoutOverlaps(this.#contents(segment)), () => ({
       compactedEnd: offset(Math.max(this.#donations.compactedEnd, this.#fallback?.compactedEnd ?? 0)),
@@ -153,6 +162,7 @@ export class RewritingFill {
     const missing: Piece = { ...hole, bytes: null };
     for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
+      if (piece.bytes === null) await this.#requireMayStay(segment, piece);
       yield piece.bytes !== null || piece.base === missingEnd
         ? piece
         : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }) };
@@ -161,8 +171,17 @@ export class RewritingFill {
     }
   }
 
-  async #remainsOf(segment: Segment, { kind, from, to }: SegmentHole): Promise<Buffer> {
+  /** The new file would lack what can still prove a batch, or a gap between two: the list's hash, and their neighbours. */
+  async #requireMayStay(segment: Segment, { base, end }: OffsetRange): Promise<void> {
     if (this.#effort === 'whole') throw new RepairAbandoned('no donor has all batches');
+    const { log } = this.#target;
+    this.#candidates ??= await candidatesIn(log, segment);
+    const isNeeded = ({ batch }: Candidate): boolean => log.set.hasGaps || (batch.base < end && base < batch.end);
+    if (!this.#isLossNear && this.#candidates.some((each) => isUnproven(each) && isNeeded(each)))
+      throw new RepairAbandoned('the segment has unproven batches');
+  }
+
+  async #remainsOf(segment: Segment, { kind, from, to }: SegmentHole): Promise<Buffer> {
     const window = await FileWindow.open(this.#target.environment.ports, segment.path);
     const remains = await window.use(() => {
       const end = kind === 'foreign' ? from : Math.min(to, window.size);
@@ -171,7 +190,10 @@ export class RewritingFill {
         throw new RepairAbandoned('too many damaged bytes would have to be kept');
       return window.salvage(from, end);
     });
-    if (segment.list !== null) await hideRuledOut(this.#target.log, segment, segment.list, remains, from);
+    // A hole mark has no entries. So the batches that the list has ruled out lose their magic byte, and no later search finds them.
+    for (const each of this.#candidates ?? [])
+      if (from <= each.batch.from && each.batch.to <= to && !isUnproven(each) && !isListed(each))
+        remains[each.batch.from - from + MAGIC_AT] = 0;
     return remains;
   }
 
@@ -184,12 +206,12 @@ export class RewritingFill {
       this.#theirs({ base, end: stretch.end }, base === stretch.base ? floor : base),
     );
     let previousEnd = stretch.base;
-    this.#dropped = null;
+    const rotted = segment.list === null ? new RottedOffsets() : null;
     for await (const own of ownBatches(this.#target, segment, stretch)) {
       const range = { base: previousEnd, end: own.end };
       const lacksRecords = weightOf(own.bytes) < own.end - previousEnd;
       if (own.end <= logStart || !(drops || (adds && lacksRecords))) yield own;
-      else yield* this.#merged(own, theirs.read(range), drops, adds && lacksRecords, segment.list !== null);
+      else yield* this.#merged(own, theirs.read(range), drops, adds && lacksRecords, rotted);
       previousEnd = own.end;
     }
   }
@@ -210,11 +232,9 @@ export class RewritingFill {
     theirs: AsyncIterable<Piece>,
     drops: boolean,
     adds: boolean,
-    isListed: boolean,
+    rotted: RottedOffsets | null,
   ): AsyncGenerator<Piece> {
     let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
-    // Without checksums, only the donor's copy shows that a batch was not compacted there, but has a rotted offset here.
-    let twin: Piece | null = null;
     for await (const piece of theirs) {
       if (piece.bytes === null) {
         if (((drops && piece.end > own.base) || adds) && this.#effort !== 'last-resort')
@@ -226,29 +246,20 @@ export class RewritingFill {
       } else if (piece.end === own.end) {
         const gain = weightOf(piece.bytes) - weightOf(own.bytes);
         kept = (gain < 0 && drops) || (gain > 0 && adds) ? piece : own;
-      } else if (
-        (adds || isCopyOf(piece.bytes, this.#dropped)) &&
-        piece.end <= own.base &&
-        !isEmptyBatch(piece.bytes)
-      ) {
+      } else if ((adds || rotted?.wasDropped(piece) === true) && piece.end <= own.base && !isEmptyBatch(piece.bytes)) {
         this.#hasAdjusted = true;
         yield piece;
-      } else if (piece.end < own.end && isCopyOf(piece.bytes, own)) twin = piece;
+      } else rotted?.compare(piece, own);
     }
     const isReduced = kept === null || (kept.bytes !== null && weightOf(kept.bytes) < weightOf(own.bytes));
     if (isReduced && own.end > this.#keepsTombstonesFrom) {
       const budget = WorkBudget.of(this.#target.environment.clock);
       if (await budget.run(hasTombstoneOrMarker(own.bytes))) kept = own;
     }
-    if (!isListed) kept ??= twin;
-    this.#dropped = kept === null && !isListed ? own : null;
+    if (rotted !== null) kept = rotted.settle(own, kept);
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
   }
-}
-
-function isCopyOf(batch: Buffer, own: OwnBatch | null): boolean {
-  return own !== null && readBatchHeader(batch).crc === readBatchHeader(own.bytes).crc;
 }
 
 /** Shortens a hole that the next batch reaches into. */

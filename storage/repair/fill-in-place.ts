@@ -1,115 +1,55 @@
 /**
- * Writes a donor's batches over a hole of a log without gaps.
+ * Writes the listed batches over a hole.
  *
  * They are the bytes that were there before the damage. So the write needs no space, a crash leaves no more damage than there was, and
  * pages that `sendfile` has queued keep their contents.
  */
 import { offset } from '../../raft/index.ts';
-import { ListCursor } from '../batch-list/list-cursor.ts';
-import type { Boundary } from '../segment/batch-boundaries.ts';
-import { BATCH_HEADER_BYTES, isOriginal, readBatchHeader } from '../segment/batch-header.ts';
+import { readBatchHeader } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
-import { misnamed } from '../segment/batch-place.ts';
 import { isDamage } from '../segment/damage.ts';
-import { FileWindow } from '../segment/file-window.ts';
-import { headerLookalikes } from '../segment/header-search.ts';
-import type { Segment, SegmentHole } from '../segment/segment.ts';
-import type { Donations } from './donations.ts';
+import type { Segment } from '../segment/segment.ts';
+import type { ListedCopies } from './listed-copies.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
-/** A hole without a near anchor is mostly intact, so the first step is small. */
-const FIRST_STEP_BYTES = 256 * 1024;
 /** Appends wait for one write. */
-const WRITE_BYTES = 4 * 1024 * 1024;
+export const WRITE_BYTES = 4 * 1024 * 1024;
 
-/** Fills the hole from its start, as far as the batches fit and read back. */
-export async function fillInPlace(
-  target: RepairedLog,
-  segment: Segment,
-  first: SegmentHole,
-  donations: Donations,
-): Promise<void> {
-  let hole: SegmentHole | undefined = first;
-  for (let bytesMax = FIRST_STEP_BYTES; hole?.kind === 'bytes'; bytesMax *= 4) {
-    const reached: Boundary = await writeStep(target, segment, hole, donations, bytesMax);
-    if (reached.position === hole.from) return;
-    const from = { position: hole.from, offset: hole.base };
-    const survey = await target.holes.survey(segment, {
-      from,
-      isUncached: true,
-      anchors: [reached],
-      visit: () => false,
-    });
-    if (survey === null) return;
-    hole = segment.holes.find((each) => each.from >= reached.position && each.from < first.to);
-  }
-}
-
-async function writeStep(
-  target: RepairedLog,
-  segment: Segment,
-  hole: SegmentHole,
-  donations: Donations,
-  bytesMax: number,
-): Promise<Boundary> {
+/** The holes stay until a survey has read the batches back. */
+export async function fillInPlace(target: RepairedLog, segment: Segment, copies: ListedCopies): Promise<void> {
+  await target.holes.untilSteady();
   const { cuts } = target.holes;
-  let at: Boundary = { position: hole.from, offset: hole.base };
-  const listed = segment.list && new ListCursor(segment.list);
-  let written = hole.from;
-  let unwritten: Buffer[] = [];
-  const flush = async (): Promise<void> => {
-    await requireNoStray(target, segment, hole, written, at);
-    await write(target, segment, cuts, Buffer.concat(unwritten), written);
-    [written, unwritten] = [at.position, []];
+  let run = { from: 0, to: 0, batches: [] as Buffer[] };
+  const flush = async (next: number): Promise<void> => {
+    if (run.to > run.from) await overwrite(target, segment, cuts, Buffer.concat(run.batches), run.from);
+    run = { from: next, to: next, batches: [] };
   };
-  for await (const { bytes } of donations.read(hole)) {
-    if (bytes === null) break;
-    const header = readBatchHeader(bytes, 0);
-    if (listed === null ? !fits(segment, hole, at, header) : (await listed.faultOf(header, at.position)) !== null)
-      break;
-    const { end, maxTimestamp } = header;
-    if (maxTimestamp > (segment.largest?.timestamp ?? -1))
-      segment.largest = { timestamp: maxTimestamp, offset: offset(end - 1) };
-    unwritten.push(bytes);
-    at = { position: at.position + bytes.length, offset: offset(end) };
-    if (at.position - hole.from >= bytesMax) break;
-    if (at.position - written >= WRITE_BYTES) await flush();
-  }
-  if (unwritten.length > 0) await flush();
-  return at;
-}
-
-/** A misdirected write may have put the last copy of another damaged batch here. Only a rewrite would keep it. */
-async function requireNoStray(
-  { log }: RepairedLog,
-  segment: Segment,
-  hole: SegmentHole,
-  from: number,
-  to: Boundary,
-): Promise<void> {
-  const remaining = segment.holes.map((each) => (each.from === hole.from ? { ...each, base: to.offset } : each));
-  if (remaining.every(({ base, end }) => base === end)) return;
-  const window = await FileWindow.open(log.set.ports, segment.path);
-  await window.use(async () => {
-    for await (const position of headerLookalikes(window, from, to.position + BATCH_HEADER_BYTES - 1)) {
-      const header = await window.batchAt(position, hole.to);
-      if (typeof header === 'string' || misnamed(header, log.facts) !== null) continue;
-      if (remaining.some(({ base, end }) => base < header.end && header.end <= end))
-        throw new RepairAbandoned('the hole may contain the last copy of another batch');
+  for (const hole of segment.holes)
+    for await (const { bytes, within } of copies.read(hole)) {
+      if (bytes === null) continue;
+      if (within.from !== run.to || run.to - run.from >= WRITE_BYTES) await flush(within.from);
+      noteTimestamp(segment, readBatchHeader(bytes, 0));
+      run.batches.push(bytes);
+      run.to = within.to;
     }
-  });
+  await flush(0);
 }
 
-function fits(segment: Segment, hole: SegmentHole, at: Boundary, header: BatchHeader): boolean {
-  const to = at.position + header.bytes;
-  if (header.base !== at.offset || !isOriginal(header)) return false;
-  if (to === segment.bytes && header.crc !== segment.lastCrc) return false;
-  return header.end === hole.end ? to === hole.to : to < hole.to;
+/** Recovery and truncation cannot see the timestamps in a hole. */
+export function noteTimestamp(segment: Segment, { end, maxTimestamp }: BatchHeader): void {
+  if (maxTimestamp > (segment.largest?.timestamp ?? -1))
+    segment.largest = { timestamp: maxTimestamp, offset: offset(end - 1) };
 }
 
 /** If a sector refuses the write, the read-back finds the hole again, and the segment is rewritten. */
-async function write(target: RepairedLog, segment: Segment, cuts: number, bytes: Buffer, at: number): Promise<void> {
+export async function overwrite(
+  target: RepairedLog,
+  segment: Segment,
+  cuts: number,
+  bytes: Buffer,
+  at: number,
+): Promise<void> {
   const { disk } = target.environment.ports;
   const writeDurably = async (): Promise<void> => {
     const file = await disk.open(segment.path, 'create');

@@ -1,12 +1,14 @@
-/** Searches the damaged bytes of a listed segment for headers. */
-import type { BatchList } from '../batch-list/batch-list.ts';
+/** Searches the damaged bytes of a segment for headers. What it finds is not known to belong to the log. */
+import { offset } from '../../raft/index.ts';
+import type { Offset } from '../../raft/index.ts';
+import type { ListEntry } from '../batch-list/list-entries.ts';
 import { isHoleMark } from '../batch/index.ts';
-import type { ReportedBatch, Sighting } from '../log-integrity.ts';
+import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { headerAt, headerLookalikes, MAGIC_AT } from '../segment/header-search.ts';
-import type { Segment } from '../segment/segment.ts';
+import { headerAt, headerLookalikes } from '../segment/header-search.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { reportOf } from './batch-table.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -37,26 +39,75 @@ export async function searchBytes(
   });
 }
 
-/**
- * A hole mark has no entries for the batches that it stands for. So in its remains, which begin at byte `from` of the segment, the
- * batches that the list has ruled out lose their magic byte, and no later search finds them.
- */
-export async function hideRuledOut(
-  log: RepairedLog['log'],
-  segment: Segment,
-  list: BatchList,
-  remains: Buffer,
-  from: number,
-): Promise<void> {
-  // The others keep their entries, and go on discrediting the batches beside them.
-  const isInHole = ({ base }: Sighting): boolean => segment.holes.some((hole) => hole.base <= base && base < hole.end);
-  for (const batch of await searchBytes(log, segment, from, from + remains.length))
-    if (batch.isIntact && isInHole(batch) && (await isInOwnList(list, batch)) === false)
-      remains[batch.from - from + MAGIC_AT] = 0;
+/** Valid until a survey replaces the holes. A large hole takes many requests. */
+const SEARCHES = new WeakMap<readonly SegmentHole[], Promise<readonly Sighting[]>>();
+
+/** {@link searchBytes} for all holes. */
+export function searchHoles(log: RepairedLog['log'], segment: Segment): Promise<readonly Sighting[]> {
+  const { holes, bytes } = segment;
+  const search = async (): Promise<readonly Sighting[]> => {
+    let found: readonly Sighting[] = [];
+    for (const { from, to } of holes)
+      found = found.concat(await searchBytes(log, segment, from, to === bytes ? Infinity : to));
+    return found;
+  };
+  const searched = SEARCHES.get(holes) ?? search();
+  SEARCHES.set(holes, searched);
+  searched.catch(() => SEARCHES.delete(holes));
+  return searched;
 }
 
-/** Null: the list does not know the batches at this offset. */
-export async function isInOwnList(list: BatchList, { base, crc }: ReportedBatch): Promise<boolean | null> {
-  const [entry] = await list.find('end', base);
-  return entry === undefined || entry.term < 0 ? null : entry.base === base && entry.crc === crc;
+/** An intact batch with offsets that the segment lacks, and the entry for its first offset. */
+export interface Candidate {
+  readonly batch: Sighting;
+  readonly entry: ListEntry;
+}
+
+/** None if the segment has no list. */
+export async function candidatesIn(log: RepairedLog['log'], segment: Segment): Promise<readonly Candidate[]> {
+  const { list, holes } = segment;
+  if (list === null) return [];
+  const candidates: Candidate[] = [];
+  let entry: ListEntry | undefined;
+  for (const batch of await searchHoles(log, segment)) {
+    const isMissing = holes.some(({ base, end }) => base <= batch.base && batch.end <= end);
+    if (!batch.isIntact || !isMissing || batch.end <= log.facts.logStart) continue;
+    if (entry === undefined || batch.base < entry.base || batch.base >= entry.end)
+      [entry] = await list.find('end', batch.base);
+    if (entry !== undefined) candidates.push({ batch, entry });
+  }
+  return candidates;
+}
+
+/** The list does not know the batches at its offset. */
+export function isUnproven({ entry }: Candidate): boolean {
+  return entry.term < 0;
+}
+
+export function isListed({ batch, entry }: Candidate): boolean {
+  return entry.term >= 0 && entry.base === batch.base && entry.crc === batch.crc;
+}
+
+/** The intact batches in the holes that end in `range`, for a replica whose list can judge them. Stops after about `bytesMax`. */
+export async function readFound(
+  log: RepairedLog['log'],
+  segment: Segment,
+  range: OffsetRange,
+  bytesMax: number,
+): Promise<{ readonly end: Offset; readonly bytes: Buffer }> {
+  const found = (await searchHoles(log, segment)).filter(
+    ({ isIntact, end }) => isIntact && range.base < end && end <= range.end,
+  );
+  const window = await FileWindow.open(log.set.ports, segment.path);
+  return window.use(async () => {
+    const batches: Buffer[] = [];
+    let [bytes, reached] = [0, range.base];
+    for (const { from, to, end } of found.sort((left, right) => left.end - right.end)) {
+      if (bytes >= bytesMax && end > reached) return { end: reached, bytes: Buffer.concat(batches) };
+      const header = await window.batchAt(from, to);
+      if (typeof header !== 'string') batches.push(Buffer.from(window.view(from, header.bytes)));
+      [bytes, reached] = [bytes + to - from, offset(end)];
+    }
+    return { end: range.end, bytes: Buffer.concat(batches) };
+  });
 }

@@ -5,6 +5,7 @@ import { byteCount, offset } from '../../raft/index.ts';
 import { dumpBatchList } from '../../src/cli/log-dump/index-dump.ts';
 import { emptyPrefix, extended, LIST_ENTRY_BYTES, unknownEntry } from '../../storage/batch-list/list-entries.ts';
 import { findLostEntries } from '../../storage/batch-list/list-search.ts';
+import type { DiskLog } from '../../storage/log/disk-log.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { Copy, healAll, hex, ListedCopy } from './repair-rig.ts';
 import { change, makeBatch } from './store-rig.ts';
@@ -29,6 +30,12 @@ const readAt = (copy: Copy, at: number) =>
 function overwrite(copy: Copy, index: number, bytes: Uint8Array = Buffer.alloc(BATCHES[index].bytes.length)): void {
   const { path, at } = copy.find(BATCHES[index]);
   overwriteAtRest(copy.disk, path, at, bytes);
+}
+
+/** What `partition recover --accept-loss` does before it gives anything up. */
+async function recover(copies: readonly Copy[]): Promise<void> {
+  for (const copy of copies) await copy.run(copy.log.integrity.narrow());
+  await healAll(copies);
 }
 
 describe("with a zeroed list and a flipped bit, offset 3's record is not served at offset 1", () => {
@@ -185,6 +192,76 @@ describe.each([PLAIN, COMPACTED])('a list that is lost together with a header (c
   });
 });
 
+describe.each([PLAIN, COMPACTED])('a last copy whose list is beyond repair (compact: $compact)', (settings) => {
+  async function damaged() {
+    const copies = await ListedCopy.many(2, BATCHES, settings);
+    const [copy, peer] = copies;
+    // The peer cannot report the header of the first batch.
+    await peer.persist(peer.log, { logStart: offset(1) });
+    await copy.restart(() => (zeroList(copy), overwrite(copy, 0)));
+    await copy.persist(copy.log, { logStart: offset(1) });
+    return copies;
+  }
+
+  it("is proven by a peer's entry", async () => {
+    const [copy, peer] = await damaged();
+    await peer.restart(() => overwrite(peer, 4));
+    await peer.heal([copy]);
+    await copy.heal([peer]);
+    for (const each of [copy, peer]) expect([each.holes, await each.contents(1)]).toEqual([[], hex(BATCHES.slice(1))]);
+  });
+
+  it('stays as it is without one, until an operator recovers it', async () => {
+    const [copy, peer] = await damaged();
+    await peer.restart(() => (zeroList(peer), overwrite(peer, 0), overwrite(peer, 4)));
+    const before = bytesOf(copy, copy.segments[0]);
+    await healAll([copy, peer]);
+    expect([copy.log.integrity.hasUnproven, bytesOf(copy, copy.segments[0])]).toEqual([true, before]);
+    await recover([peer, copy]);
+    for (const each of [copy, peer]) expect([each.holes, await each.contents(1)]).toEqual([[], hex(BATCHES.slice(1))]);
+  });
+});
+
+it('unproven batches that a peer serves do not wait for a batch that nobody has', async () => {
+  const [copy, peer] = await ListedCopy.many(2, BATCHES, PLAIN);
+  await peer.restart(() => (zeroList(peer), overwrite(peer, 4)));
+  await peer.verify();
+  await peer.run(peer.log.integrity.salvage());
+  await copy.restart(() => (zeroList(copy), overwrite(copy, 4)));
+  await copy.heal([peer]);
+  expect([copy.holes, copy.log.integrity.hasUnproven]).toEqual([[[4, 5]], false]);
+});
+
+it('a compaction gap that only the lost entries recorded is recovered', async () => {
+  const all = [
+    keyed(0, 'a=1', 'x=1'),
+    keyed(2, 'b=1'),
+    keyed(3, 'c=1', 'x=2'),
+    keyed(5, 'd=1', 'x=3'),
+    keyed(7, 'b=2', 'x=4'),
+    keyed(9, 'e=1'),
+  ];
+  const segmentBytesMax = Buffer.concat(all.slice(0, 5).map(({ bytes }) => bytes)).length;
+  const [copy, peer] = await ListedCopy.many(2, all, { ...COMPACTED, segmentBytesMax });
+  await compact(copy);
+  const [expected, kept] = [await records(copy, copy.log), await copy.readAll(copy.log)];
+  await copy.restart(() => (zeroList(copy), copy.flip(kept[2], 16)));
+  await peer.restart(() => peer.flip(all[1]));
+  await healAll([copy, peer]);
+  expect(peer.holes).toEqual([[2, 3]]);
+  await recover([copy, peer]);
+  expect([copy.holes, peer.holes]).toEqual([[], []]);
+  expect(await records(peer, peer.log)).toEqual(expect.arrayContaining(expected));
+});
+
+it('a last copy is not overwritten where a misdirected write has put it', async () => {
+  const [copy, peer] = await ListedCopy.many(2, BATCHES, PLAIN);
+  await copy.restart(() => (overwrite(copy, 7), overwrite(copy, 1, BATCHES[7].bytes), overwrite(copy, 4)));
+  await peer.restart(() => overwrite(peer, 7));
+  await healAll([copy, peer]);
+  expect([peer.holes, await peer.contents()]).toEqual([[], hex(BATCHES)]);
+});
+
 it('a lost entry that no peer has is replaced by a copy, and the old segment is quarantined', async () => {
   const [copy, peer] = await ListedCopy.many(2, BATCHES, COMPACTED);
   await compact(peer);
@@ -313,6 +390,17 @@ describe('a segment of format 5', () => {
       new Promise<boolean>((done) => copy.log.persist(change({ append: [BATCHES[3]] }), () => done(true)));
     expect(await list(copy, [], 6, append)).toEqual(['batches']);
     expect(await copy.contents()).toEqual(hex(BATCHES.slice(0, 4)));
+  });
+
+  it('keeps its only batch, although its record has no CRC', async () => {
+    const [copy] = await Copy.many(1, BATCHES.slice(0, 1), PLAIN);
+    await copy.restart();
+    await copy.verify();
+    (copy.log as DiskLog).set.segments[0].lastCrc = null;
+    await list(copy, []);
+    await copy.verify();
+    expect(copy.holes).toEqual([]);
+    expect(await copy.contents()).toEqual(hex(BATCHES.slice(0, 1)));
   });
 
   it('is repaired first', async () => {

@@ -225,6 +225,8 @@ export class GapRecovery {
     for (const { node, failure } of followers) if (failure !== null) unasked.add(node);
     const isAlone = replicas.every((node) => node === self.node || unasked.has(node));
     if (isAlone && request.isDryRun !== true) await log.integrity.salvage();
+    // A background attempt may have used up the first permission before the followers were ready.
+    if (!isAlone && request.isDryRun !== true) await log.integrity.narrow();
     const tried = log.integrity.holes;
     const repair = await repairs.repairNow(group);
     if (repair.error !== null) return refused(503, `the repair failed, so nothing was given up: ${repair.error}`);

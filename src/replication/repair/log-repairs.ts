@@ -36,6 +36,8 @@ const SLOW_RETRY_MAX_MS = 60_000;
 /** Each may need space for a segment. */
 const ATTEMPTS_AT_ONCE = 2;
 
+const UNPROVEN = 'intact batches have lost their batch list: `flotilla partition recover --accept-loss` restores them';
+
 export interface RepairOutcome {
   /** Those that remain. */
   readonly holes: readonly Hole[];
@@ -43,6 +45,8 @@ export interface RepairOutcome {
   readonly unasked: readonly NodeId[];
   /** The nodes that have never received a part of the remaining holes. */
   readonly lacking: readonly NodeId[];
+  /** The nodes with intact batches in their holes, which only `partition recover` uses. */
+  readonly unproven?: readonly NodeId[];
   /** What this node's disk refused. */
   readonly error: string | null;
 }
@@ -167,10 +171,12 @@ export class LogRepairs {
     if (log === null) return { holes: [], unasked: [], lacking: [], error: 'the log is offline' };
     const unasked = new Set<NodeId>();
     const absences: (OffsetRange & { readonly node: NodeId })[] = [];
+    const unproven = new Set<NodeId>();
     const donors = this.#options.peersOf(group).map((node): Donor => async (request) => {
       const response = unasked.has(node) ? null : await this.#ask(node, group, request);
       if (response === null) unasked.add(node);
       if (response?.kind === 'absent') absences.push({ ...request, node });
+      if (response?.kind === 'missing' && response.hasUnproven === true) unproven.add(node);
       if (response?.kind === 'batches') this.totals.copiedBytes += response.bytes.length;
       return response;
     });
@@ -181,7 +187,13 @@ export class LogRepairs {
     const { holes } = log.integrity;
     const lacking = new Set(absences.filter((range) => outside([range], holes).length === 0).map(({ node }) => node));
     const error = repaired instanceof LogFailed ? repaired.message : null;
-    return { holes, unasked: [...unasked], lacking: [...lacking], error };
+    return {
+      holes,
+      unasked: [...unasked],
+      lacking: [...lacking],
+      error,
+      ...(unproven.size > 0 && { unproven: [...unproven] }),
+    };
   }
 
   /** See `LogIntegrity.listSegments`. The next scrub tries the others again. */
@@ -242,20 +254,21 @@ export class LogRepairs {
     damage.unfilled = outcome.holes.filter((hole) => outside([hole], tried).length === 0);
     const backoff = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** damage.failures);
     const rest = damage.failures < 3 ? 0 : Math.min(SLOW_RETRY_MAX_MS, 4 * (clock.now() - began));
+    const hasUnproven = outcome.unproven !== undefined || this.#usableLog(group)?.integrity.hasUnproven === true;
     damage.failures += 1;
-    damage.answered = outcome.unasked.length === 0 && outcome.error === null ? damage.answered + 1 : 0;
+    damage.answered = outcome.unasked.length === 0 && outcome.error === null && !hasUnproven ? damage.answered + 1 : 0;
     if (this.#holesOf(group).length === 0) this.#damage.delete(group);
     else this.#schedule(group, damage, Math.max(backoff, rest));
     if (damage.unfilled.length > 0) {
-      this.#warn(group, damage, outcome);
+      this.#warn(group, damage, outcome, hasUnproven);
       onUnfilled?.(group, outcome);
     }
     this.#startDue();
   }
 
-  #warn(group: GroupId, damage: Damage, { unasked, error }: RepairOutcome): void {
+  #warn(group: GroupId, damage: Damage, { unasked, error }: RepairOutcome, hasUnproven: boolean): void {
     const asked = unasked.length === 0 ? '' : `; node ${unasked.join(', ')} could not be asked`;
-    const reason = error ?? `no replica has provided an intact copy${asked}`;
+    const reason = error ?? `${hasUnproven ? UNPROVEN : 'no replica has provided an intact copy'}${asked}`;
     if (damage.warning === reason) return;
     damage.warning = reason;
     this.#options.sink.log('error', 'damage cannot be repaired yet', { group, ranges: damage.unfilled.length, reason });

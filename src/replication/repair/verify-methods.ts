@@ -52,6 +52,8 @@ export interface Remaining {
   readonly holes: readonly OffsetRange[];
   /** Replicas that a repair could not ask. */
   readonly unasked: readonly NodeId[];
+  /** See `RepairOutcome`. */
+  readonly unproven?: readonly NodeId[];
   /** Why a repair failed. */
   readonly error: string | null;
 }

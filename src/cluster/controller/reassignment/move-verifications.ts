@@ -292,10 +292,13 @@ export class MoveVerifications implements MoveGate {
       if (failure?.isOlder === false) return `verification on node ${node}: ${failure.reason}`;
       if (remaining === null) continue;
       const unasked = job.leaving.find((each) => remaining.unasked.includes(each));
+      const unproven = job.leaving.find((each) => remaining.unproven?.includes(each) === true);
       for (const hole of remaining.holes) {
         const repair = `repair of offsets ${hole.base} to ${hole.end - 1} on node ${node}`;
         if (remaining.error !== null) return `${repair}: ${remaining.error}`;
         if (unasked !== undefined) return `${repair}: node ${unasked} could not be asked for a copy`;
+        if (unproven !== undefined)
+          return `${repair}: node ${unproven} may have a copy that needs \`flotilla partition recover\``;
         // The attempt may have been interrupted, or have begun before the hole was found.
         if (job.holes !== before || (await mayFill(this.#ports.rpc, group, job.leaving, hole))) return repair;
       }
