@@ -195,16 +195,21 @@ export class DiskIntegrity implements LogIntegrity {
     const target = this.#target;
     const rewrite = async (
       find: (segment: Segment, list: BatchList) => PieceSource | Promise<PieceSource>,
+      isFinal: boolean,
     ): Promise<void> => {
       const segment = this.#damagedSegments().find((each) => each.base === base);
       if (segment?.list == null) return;
       const { holes, list } = segment;
       await unlessAbandoned(
-        new RewritingFill(target, segment, await find(segment, list), 'partial').run(holes, isLossNear),
+        new RewritingFill(target, segment, await find(segment, list), 'partial').run(holes, isFinal),
       );
     };
-    if (isLossNear) await rewrite((segment) => findUnproven(target, segment, donors));
-    await rewrite((_segment, list) => new ListedCopies(target, list, donors));
+    const listed = (_segment: Segment, list: BatchList): PieceSource => new ListedCopies(target, list, donors);
+    // A rewrite drops the entries of the holes that stay, so these are used first.
+    await rewrite(listed, false);
+    if (!isLossNear) return;
+    await rewrite((segment) => findUnproven(target, segment, donors), true);
+    await rewrite(listed, true);
   }
 
   /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */

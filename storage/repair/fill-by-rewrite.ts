@@ -171,14 +171,16 @@ export class RewritingFill {
     }
   }
 
-  /** The new file would lack what can still prove a batch, or a gap between two: the list's hash, and their neighbours. */
+  /** The new file would lack what can still prove a batch, or a gap between two: the entries, their hash and the neighbours. */
   async #requireMayStay(segment: Segment, { base, end }: OffsetRange): Promise<void> {
     if (this.#effort === 'whole') throw new RepairAbandoned('no donor has all batches');
     const { log } = this.#target;
     this.#candidates ??= await candidatesIn(log, segment);
-    const isNeeded = ({ batch }: Candidate): boolean => log.set.hasGaps || (batch.base < end && base < batch.end);
-    if (!this.#isLossNear && this.#candidates.some((each) => isUnproven(each) && isNeeded(each)))
-      throw new RepairAbandoned('the segment has unproven batches');
+    const isInside = ({ batch }: Candidate): boolean => batch.base < end && base < batch.end;
+    const isNeeded = (each: Candidate): boolean =>
+      isUnproven(each) ? log.set.hasGaps || isInside(each) : isListed(each) && isInside(each);
+    if (!this.#isLossNear && this.#candidates.some(isNeeded))
+      throw new RepairAbandoned('the segment may have the last copy of a batch');
   }
 
   async #remainsOf(segment: Segment, { kind, from, to }: SegmentHole): Promise<Buffer> {

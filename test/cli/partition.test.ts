@@ -174,6 +174,17 @@ describe('partition recover', () => {
     },
   );
 
+  it('succeeds if it restores all that the assessment counted as lost', async () => {
+    const { context, output } = rig({ leader: 3, failed: [] });
+    const loss = { topic: 'orders', partition: 0, node: 3, leader: 3, logEnd: 9, damage: null, aside: [], unasked: [] };
+    context.access.post = async (_admin, path) => {
+      if (path.endsWith('assess-loss')) return { ...loss, lost: { from: 2, to: 5 } };
+      throw new CliError(65, 'node 3 leads it: there is no loss to accept');
+    };
+    await recoverPartition(context, 'orders', 0, yes);
+    expect(output()).toMatch(/lost offsets +none known/);
+  });
+
   it('is refused while a leader has lost nothing', async () => {
     const { context } = rig({ leader: 3, failed: [2] });
     context.access.post = () => Promise.reject(new CliError(65, 'there is no loss to accept'));

@@ -121,7 +121,12 @@ export async function recoverPartition(
     );
   }
   const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}`;
-  const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch(withHint)) as Loss;
+  const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch((error: unknown) => {
+    // Unlike the assessment, this restores unproven batches, which may leave nothing to give up.
+    if (loss === null || !(error instanceof CliError) || !error.message.includes('no loss to accept'))
+      return withHint(error);
+    return { ...loss, lost: { from: loss.logEnd, to: loss.logEnd }, gaps: [], withheld: [], schedules: [] };
+  })) as Loss;
   await show(context, { value: accepted, table: () => lossTable(accepted) });
 }
 
