@@ -182,7 +182,7 @@ describe('partition recover', () => {
       throw new CliError(65, 'node 3 leads it: there is no loss to accept');
     };
     await recoverPartition(context, 'orders', 0, yes);
-    expect(output()).toMatch(/lost offsets +none known/);
+    expect(JSON.parse(output())).toMatchObject({ lost: { from: 9, to: 9 }, gaps: [] });
   });
 
   it('is refused while a leader has lost nothing', async () => {
