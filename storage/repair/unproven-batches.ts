@@ -1,12 +1,9 @@
 /**
  * For an accepted loss only: takes the headers of the intact batches in a segment's holes on trust, where their entries are lost.
  * The alternative is to give them up.
- *
- * It leaves out those against which there is evidence. A batch that no list knows takes the verdict of the nearest known batches in
- * its *run*: the headers that follow each other in the file, and so have one origin.
  */
 import { offset } from '../../raft/index.ts';
-import type { Donor, OffsetRange, ReportedBatch, Sighting } from '../log-integrity.ts';
+import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -14,16 +11,10 @@ import { askForReports, reportBatches } from './batch-reports.ts';
 import type { RangeReport } from './batch-reports.ts';
 import { BatchTable } from './batch-table.ts';
 import type { Piece, PieceSource } from './donations.ts';
+import { chooseHeaders } from './header-runs.ts';
 import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
-
-/** Of two batches that conflict, only one with a higher rank is used. */
-const RANK = { ruledOut: 0, unknown: 1, besideListed: 2, listed: 3 } as const;
-
-interface Ranked extends Sighting {
-  readonly rank: number;
-}
 
 type Span = Pick<Sighting, 'base' | 'end'>;
 
@@ -37,27 +28,22 @@ export async function findUnproven(
   const [own, candidates] = await Promise.all([searchHoles(log, segment), candidatesIn(log, segment)]);
   const ask = async (donor: Donor): Promise<readonly RangeReport[]> =>
     (candidates.some(isUnproven) ? await askForReports(target, donor, segment) : null) ?? [];
-  const theirs = (await Promise.all(donors.map(ask))).flat();
+  const byDonor = await Promise.all(donors.map(ask));
+  const theirs = byDonor.flat();
   const reports = [...(await ask((request) => reportBatches(target, request))), ...theirs];
   // The group record names the last batch.
   const last = own.filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
   const listed = new BatchTable([...reports.flatMap((each) => each.listed), ...last]);
-  const ranked = rank(own, listed, hasGaps);
-  const all = [...ranked, ...theirs.flatMap(({ found }) => rank(found, listed, hasGaps))];
-  const rivals = new BatchTable(all.filter(({ isIntact }) => isIntact));
-  const isSuspect = isDisprovedByHash(segment, own) && ranked.every((batch) => batch.rank !== RANK.ruledOut);
-  const isBest = (batch: Ranked): boolean =>
-    batch.rank >= (segment.isDoubted ? RANK.besideListed : RANK.unknown) &&
-    [...rivals.conflictsWith(batch), ...(hasGaps ? rivals.twinsOf(batch) : [])].every(
-      (other) => other.rank < batch.rank,
-    );
+  const headersOf = ({ base, found }: RangeReport): readonly Sighting[] =>
+    found.map((batch) => (hasGaps && batch.from === 0 ? { ...batch, gapFrom: base } : batch));
+  const found = [own, ...byDonor.map((each) => each.flatMap(headersOf))];
+  const { chosen, hasRefused } = chooseHeaders(found, listed, { hasGaps, needsList: segment.isDoubted });
+  const isSuspect = !hasRefused && isDisprovedByHash(segment, own);
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
-  const trusted = ranked.filter(
-    (batch) => open.has(batch.from) && (batch.rank === RANK.listed || (!isSuspect && isBest(batch))),
-  );
+  const trusted = chosen.filter((batch) => open.has(batch.from) && (!isSuspect || listed.has(batch)));
   // What a replica serves needs no trust.
   const served = theirs.filter(({ isServed }) => isServed);
-  const used = trusted.filter((batch) => batch.rank === RANK.listed || without(batch, served).length > 0);
+  const used = trusted.filter((batch) => listed.has(batch) || without(batch, served).length > 0);
   const gaps = hasGaps ? gapsBetween(segment, trusted).flatMap((gap) => without(gap, served)) : [];
   used.sort((left, right) => left.base - right.base);
   return { compactedEnd: offset(0), isOwn: true, read: (range) => read(target, segment, used, gaps, range) };
@@ -143,28 +129,4 @@ function isDisprovedByHash({ list, holes }: Segment, found: readonly Sighting[])
     bytesOf(found) === bytesOf(holes) &&
     found.every(({ isIntact, base }, at) => isIntact && base >= (found[at - 1]?.end ?? 0))
   );
-}
-
-function rank(found: readonly Sighting[], listed: BatchTable<ReportedBatch>, hasGaps: boolean): readonly Ranked[] {
-  const follows = (before: Sighting | undefined, after: Sighting | undefined): boolean =>
-    before !== undefined &&
-    before.to === after?.from &&
-    (hasGaps ? before.end <= after.base : before.end === after.base);
-  const isShifted = (batch: Sighting): boolean => hasGaps && listed.twinsOf(batch).length > 0;
-  // What each batch says about its run. Several logs can have the same marker or empty batch.
-  const verdicts = found.map((batch) => {
-    if (listed.has(batch) || isShifted(batch)) return batch.isDistinctive ? RANK.besideListed : RANK.unknown;
-    return batch.isIntact && listed.conflictsWith(batch).length > 0 ? RANK.ruledOut : RANK.unknown;
-  });
-  const [before, after] = [[...verdicts], [...verdicts]];
-  for (let at = 1, back = found.length - 2; at < found.length; at += 1, back -= 1) {
-    if (before[at] === RANK.unknown && follows(found[at - 1], found[at])) before[at] = before[at - 1] ?? RANK.unknown;
-    if (after[back] === RANK.unknown && follows(found[back], found[back + 1]))
-      after[back] = after[back + 1] ?? RANK.unknown;
-  }
-  return found.map((batch, at) => {
-    if (listed.has(batch)) return { ...batch, rank: RANK.listed };
-    const sides = [before[at] ?? RANK.unknown, after[at] ?? RANK.unknown];
-    return { ...batch, rank: isShifted(batch) || sides.includes(RANK.ruledOut) ? RANK.ruledOut : Math.max(...sides) };
-  });
 }

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { BatchTable } from '../../storage/repair/batch-table.ts';
+import { chooseHeaders } from '../../storage/repair/header-runs.ts';
+
+const run = (records: number, ...bases: number[]) =>
+  bases.map((base, at) => ({
+    base,
+    end: base + records,
+    crc: 100 * records + base,
+    bytes: 100,
+    from: 100 * at,
+    to: 100 * (at + 1),
+    isIntact: true,
+    isOriginal: true,
+    isDistinctive: true,
+  }));
+const chosen = (...found: ReturnType<typeof run>[]) =>
+  chooseHeaders(found, new BatchTable([]), { hasGaps: true, needsList: false }).chosen.map(({ base }) => base);
+
+it("refuses all of another log's run, although only its end conflicts", () => {
+  const [foreign, genuine, witness] = [run(1, 10, 11, 12), run(4, 12, 16), run(4, 16)];
+  expect(chosen(foreign, genuine, witness)).toEqual([]);
+  expect(chosen(genuine, foreign, witness)).toEqual([12, 16]);
+  expect(chosen(foreign, genuine)).toEqual([]);
+});
+
+it('refuses an unconfirmed run in the compaction gap of a confirmed one', () => {
+  expect(chosen(run(1, 8, 9), run(4, 0, 16), run(4, 16))).toEqual([]);
+  expect(chosen(run(1, 8, 9), run(4, 16))).toEqual([8, 9]);
+});
