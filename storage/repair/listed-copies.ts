@@ -17,6 +17,7 @@ import type { Piece, PieceSource } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
+/** One per attempt. After a truncation, `read` rejects with {@link RepairAbandoned}. */
 export class ListedCopies implements PieceSource {
   readonly compactedEnd: Offset = offset(0);
   readonly isOwn = true;

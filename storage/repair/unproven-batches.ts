@@ -18,6 +18,7 @@ import type { RepairedLog } from './repaired-log.ts';
 
 type Span = Pick<Sighting, 'base' | 'end'>;
 
+/** The source is valid until the holes of the segment change. */
 export async function findUnproven(
   target: RepairedLog,
   segment: Segment,
