@@ -1,6 +1,7 @@
 /** What reading and delivering a backlog costs a node, and that nobody who is slow holds up the others. */
 import { expect, it } from 'vitest';
 import { optionHeaders } from '../../src/message/index.ts';
+import { tableOf } from '../../src/protocols/amqp/codec/field-table.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { REMOTE_GUEST, story as amqpStory } from './amqp-rig.ts';
 import { flip, startAgain } from './gap-rig.ts';
@@ -413,3 +414,48 @@ it('lets a sender retry while expired messages that wait for their slice fill th
     await cluster.wait(produce(9000, () => ({})));
     expect(state.count('ready')).toBe(9000);
   }));
+
+it('lets no message on its way overtake one that the consumer had no room for', () =>
+  story({}, async ({ cluster, fill, consume }) => {
+    const leader = await fill('q', 0, 0);
+    const node = (leader % 3) + 1;
+    const { consumer, got } = consume(node, 'q', 10, () => consumer.setCredit(Infinity));
+    await cluster.run(100);
+    cluster.world.network.setLatency(cluster.machine(node), cluster.machine(leader), { least: 30, tail: 0 });
+    for (const pair of range(2)) {
+      for (const at of range(2))
+        void cluster.node(leader).node.queues.internal.publish('q', { value: Buffer.from([2 * pair + at]) });
+      await cluster.run(15);
+    }
+    consumer.setCredit(1);
+    await cluster.run(1000);
+    expect(got.map(({ value }) => value[0])).toEqual(range(4));
+  }));
+
+it.each(
+  [true, false].flatMap((durable) =>
+    ['x-message-ttl', 'x-max-length'].flatMap((limit) => [10, 70_000].map((bytes) => [limit, durable, bytes])),
+  ),
+)('%s removes nothing while a consumer waits for memory (durable: %s, %d bytes)', (limit, durable, bytes) =>
+  besideLargeMessages(async ({ open, stall }) => {
+    const [viewer, sender] = [await open(), await open()];
+    const declare = {
+      queue: 'q',
+      durable,
+      exclusive: !durable,
+      arguments: tableOf({ [limit]: { type: 'I', value: 1n } }),
+    };
+    await viewer.send(
+      [
+        ['queue.declare', declare],
+        ['basic.qos', { prefetchCount: 10 }],
+        ['basic.consume', { queue: 'q' }],
+      ],
+      500,
+    );
+    for (let stalled = 0; stalled < 2; stalled += 1) await stall(7 * MIB);
+    const sends = [bytes, 10, 10].map((size) => ['basic.publish', { routingKey: 'q' }, Buffer.alloc(size), {}]);
+    await sender.send(sends, 0);
+    expect(await viewer.send([], 4000)).toHaveLength(3);
+  }),
+);

@@ -24,7 +24,7 @@ import type { QueueError, Result } from './result.ts';
 import type { SettlementOwner } from './settler.ts';
 
 export interface LaneOwner {
-  onDeliveries(lane: ConsumerLane, deliveries: readonly RelayedDelivery[], isGrouped: boolean): void;
+  onDeliveries(lane: ConsumerLane, deliveries: readonly RelayedDelivery[]): void;
   onRevoked(lane: ConsumerLane, receipts: readonly engine.Receipt[]): void;
   /** The caller of `acquire` has timed out. */
   onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void;
@@ -45,8 +45,10 @@ export class ConsumerLane implements SettlementOwner {
   readonly settling = new Set<readonly engine.Receipt[]>();
   /** False: it gets no credit, and is kept only for what it holds. */
   isActive = true;
-  /** It has returned a message of a group, so it returns those behind it too until none is under way. */
+  /** It has returned a message, so it returns those behind it too until none is under way. */
   isReturning = false;
+  /** The order is `group`, which must survive a failover: nothing is requested until the returns are committed. */
+  isGrouped = false;
   /** Messages that may still arrive. */
   granted = 0;
   /** Whether the leader may have unused credit. */
@@ -302,7 +304,8 @@ export class ConsumerLane implements SettlementOwner {
         this.granted -= event.deliveries.length;
         this.#leaderLetsAcksWait = event.acksMayWait === true;
         if (this.granted < 2 * this.#lateCredit) this.#sendLateCredit();
-        this.#owner.onDeliveries(this, event.deliveries, event.isGrouped === true);
+        this.isGrouped = event.isGrouped === true;
+        this.#owner.onDeliveries(this, event.deliveries);
         break;
       case 'taken':
         this.granted -= event.unused;

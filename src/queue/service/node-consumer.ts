@@ -392,14 +392,14 @@ export class NodeConsumer implements Consumer, LaneOwner {
   }
 
   /** The limits may have been lowered since these were requested. */
-  onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
+  onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[]): void {
     let bytes = 0;
     for (const { value } of relayed) bytes += value?.length ?? 0;
     this.#messageBytes = bytes / relayed.length;
     if (this.#waitsForMemory && this.#messageBytes > SMALL_DELIVERY_BYTES) this.#credit = 0;
     const credit = this.#underWay > this.#credit && !this.#context.isOverrun() ? this.#underWay : this.#credit;
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room(credit) : 0;
-    if (isGrouped && relayed.length > room) lane.isReturning = true;
+    if (relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
     for (const each of relayed) {
       lane.hold(each.offset, each.token);
@@ -466,19 +466,22 @@ export class NodeConsumer implements Consumer, LaneOwner {
     let isReturning = false;
     for (const lane of this.#lanes) {
       granted += lane.granted;
-      lane.isReturning &&= lane.granted + lane.settling.size > 0;
-      isReturning ||= lane.isReturning;
+      lane.isReturning &&= lane.granted + (lane.isGrouped ? lane.settling.size : 0) > 0;
+      isReturning ||= lane.isReturning && lane.isGrouped;
       if (!lane.isActive && lane.isUnused) this.#closeLane(lane, true);
     }
     const active = this.#active();
     const phase = this.#isolation.phase(active);
-    const isHeldBack = isReturning || phase === 'clearing' || phase === 'alone';
+    const isIsolating = phase === 'clearing' || phase === 'alone';
+    const isHeldBack = isReturning || isIsolating || (active.length === 1 && active[0]?.isReturning === true);
     const room = isHeldBack ? 0 : this.#room();
     const grantedMax = this.#grantedMax();
     const free = Math.min(room, grantedMax) - granted;
     const pushes = active.length === 1 && this.#draining === null && !isHeldBack;
-    const waitingRoom = this.#draining === null && !isHeldBack ? this.#room(this.#wantedCredit()) : 0;
+    const waitingRoom = this.#draining === null && !isIsolating ? this.#room(this.#wantedCredit()) : 0;
     this.#noteRoom(waitingRoom);
+    // Before the status, so that the leader sees the consumer wait without a break.
+    if (pushes && free > 0 && active[0]?.isOpen === true) active[0].addCredit(free);
     this.#report(waitingRoom > (pushes ? Math.min(room, grantedMax) : 0), phase === 'skipping');
     if (phase === 'clearing' && this.#room() > granted)
       this.#isolation.request(active, this.unacknowledged + granted === 0);
@@ -491,7 +494,6 @@ export class NodeConsumer implements Consumer, LaneOwner {
     if (!pushes) return this.#pull(active, free);
     this.#probe?.cancel();
     this.#probe = null;
-    if (free > 0 && active[0]?.isOpen === true) active[0].addCredit(free);
   };
 
   #pull(active: readonly ConsumerLane[], free: number): void {

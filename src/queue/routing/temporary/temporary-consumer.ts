@@ -66,6 +66,10 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
     return Math.min(this.#credit, this.prefetch - this.#held.size);
   }
 
+  get waitsForMemory(): boolean {
+    return this.#waitsForMemory && this.#held.size < this.prefetch;
+  }
+
   accepts(message: Kept): boolean {
     return this.#filter?.matches(filterHeaders(message)) ?? true;
   }
@@ -124,7 +128,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   setCredit(credit: number, congestion: Congestion = 'none'): void {
     this.#returnTaken();
     this.#credit = creditUnder(congestion, credit, true);
-    this.#waitsForMemory = congestion === 'others';
+    this.#waitsForMemory = congestion === 'others' && credit > 0;
     this.#queue.schedule();
   }
 

@@ -30,6 +30,9 @@ import type { DiscardReason, TemporaryTotals } from './temporary-totals.ts';
 
 export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as const;
 
+/** For so long, nothing expires or overflows while a consumer waits for response memory. */
+const SPARE_MS = 5000;
+
 export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'value' | 'headers' | 'priority'> {
   /** 0 once its content is dropped. */
   readonly bytes: number;
@@ -53,6 +56,8 @@ export interface Recipient {
   readonly priority: number;
   /** How many more messages it takes now. */
   readonly room: number;
+  /** It would have room, if other clients did not fill the response memory. */
+  readonly waitsForMemory: boolean;
   accepts(message: Kept): boolean;
   /** It has no room for a message of this size, and then takes no later one either. */
   stopsAt(message: Kept): boolean;
@@ -134,6 +139,8 @@ export class TemporaryQueue {
   #usedAt: number;
   #timer: Timer | null = null;
   #timerAt = Infinity;
+  /** Since when ready messages have waited for such a consumer. */
+  #sparedSince = Infinity;
   #scheduled = false;
   #ended = false;
 
@@ -210,8 +217,7 @@ export class TemporaryQueue {
     this.#add(kept);
     // A waiting consumer gets it however short its TTL is.
     if (expiresAt !== null || this.#settings?.ttlMs != null) this.#share(this.#able(), timestamp);
-    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
-      this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
+    this.#dropOverflow();
     return OK;
   }
 
@@ -354,6 +360,21 @@ export class TemporaryQueue {
     return this.#bytes + bytes <= queueBytes;
   }
 
+  #dropOverflow(): void {
+    if (this.#settings?.overflow === 'reject' || !this.#exceedsLimit(0, 0)) return;
+    if (!this.#spares(this.#host.clock.wallNow())) this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
+  }
+
+  #hasWaitingConsumer(): boolean {
+    for (const { waitsForMemory } of this.#consumers) if (waitsForMemory) return true;
+    return false;
+  }
+
+  #spares(now: number): boolean {
+    if (this.#hasWaitingConsumer()) this.#sparedSince = Math.min(this.#sparedSince, now);
+    return this.#sparedSince <= now && now < this.#sparedSince + SPARE_MS;
+  }
+
   /** A message that a consumer can take does not count against the limit. */
   #makeRoom(isNeeded: () => boolean, counted: DiscardReason): void {
     this.#share(this.#able());
@@ -404,9 +425,10 @@ export class TemporaryQueue {
 
   #share(able: Recipient[], now = this.#host.clock.wallNow()): void {
     const skipped: Kept[] = [];
+    const expiredBy = this.#spares(now) ? this.#sparedSince : now;
     let seen = 0;
     for (const message of this.#ready) {
-      const isExpired = message.expiresAt <= now;
+      const isExpired = message.expiresAt <= expiredBy;
       if (!isExpired && able.length === 0) break;
       seen += 1;
       if (!isExpired && !this.#give(message, able)) skipped.push(message);
@@ -453,12 +475,14 @@ export class TemporaryQueue {
       this.#add(Object.assign(due, { dueAt: 0 }));
     this.#scheduled = false;
     this.#share(this.#able());
+    if (this.#ready.length === 0 || !this.#hasWaitingConsumer()) this.#sparedSince = Infinity;
     // Requeued messages count against the limit too.
-    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
-      this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
+    this.#dropOverflow();
     const unusedAt = this.#consumers.size > 0 ? Infinity : this.#usedAt + (this.#settings?.expiresMs ?? Infinity);
     if (unusedAt <= now) return void this.#host.onUnused();
-    this.#wakeAt(Math.min(unusedAt, this.#ready[0]?.expiresAt ?? Infinity, this.#delayed[0]?.dueAt ?? Infinity), now);
+    const [head] = this.#ready;
+    const expiresAt = head !== undefined && this.#spares(now) ? this.#sparedSince + SPARE_MS : head?.expiresAt;
+    this.#wakeAt(Math.min(unusedAt, expiresAt ?? Infinity, this.#delayed[0]?.dueAt ?? Infinity), now);
     for (const consumer of this.#consumers) consumer.deliver();
   }
 
