@@ -7,6 +7,8 @@ import { BatchTable } from './batch-table.ts';
 
 /** One list entry outweighs all headers. */
 const LISTED_SUPPORT = 2 ** 24;
+/** A header that is out of order loses a tie, but any confirmation outweighs that. */
+const OUT_OF_ORDER_SUPPORT = -0.5;
 
 interface Run {
   readonly replica: number;
@@ -22,7 +24,11 @@ interface Member extends Sighting {
 }
 
 /** For the first header of a file, `gapFrom` says from where that file has no earlier batch. */
-type Found = Sighting & { readonly gapFrom?: number };
+type Found = Sighting & {
+  readonly gapFrom?: number;
+  /** It begins or ends where its hole does, in bytes and in offsets. */
+  readonly isAtEdge?: boolean;
+};
 
 /** @param found the headers of each replica in the order of its file, this replica's first */
 export function chooseHeaders(
@@ -57,7 +63,7 @@ export function chooseHeaders(
   const gaps = standing.filter(({ run, gapFrom, base }) => gapFrom < base && run.support > 0 && !beaten.has(run));
   // It is another log's, or compaction has made it needless.
   const isInGap = ({ run, base, end }: Member): boolean =>
-    run.support === 0 && gaps.some((next) => next.gapFrom <= base && end <= next.base);
+    run.support <= 0 && gaps.some((next) => next.gapFrom <= base && end <= next.base);
   const isRefused = (batch: Member): boolean =>
     batch.run.isContradicted || beaten.has(batch.run) || (hasGaps && losesTo(batch, rivals.twinsOf(batch)));
   const own = all.filter(({ run, isIntact }) => run.replica === 0 && isIntact);
@@ -78,21 +84,33 @@ function agree(one: ReportedBatch, other: ReportedBatch): boolean {
   );
 }
 
-/** A damaged batch ends its run, because a misplaced block may begin or end inside it. */
+/** Whether a rotted offset in this batch would explain why it does not fit between the batches that it touches. */
+function isOutOfOrder(before: Found | undefined, batch: Found, after: Found | undefined, hasGaps: boolean): boolean {
+  const from = before?.isIntact === true && before.to === batch.from ? before.end : null;
+  const to = after?.isIntact === true && batch.to === after.from ? after.base : null;
+  if (batch.isAtEdge === true || from === batch.base || to === batch.end) return false;
+  if (!hasGaps) return from !== null || to !== null;
+  const [least, most] = [from ?? 0, to ?? Infinity];
+  return least < most && (batch.base < least || most < batch.end);
+}
+
+/** A damaged batch ends its run, because a misplaced block may begin or end inside it. One that is out of order stands alone. */
 function inRuns(found: readonly Found[], replica: number, hasGaps: boolean): readonly Member[] {
   const members: Member[] = [];
-  for (const batch of found) {
+  for (const [at, batch] of found.entries()) {
     const last = members.at(-1);
+    const support = isOutOfOrder(last, batch, found[at + 1], hasGaps) ? OUT_OF_ORDER_SUPPORT : 0;
     if (
       last?.isIntact === true &&
       last.to === batch.from &&
+      last.run.support + support === 0 &&
       (hasGaps ? last.end <= batch.base : last.end === batch.base)
     )
       members.push({ ...batch, run: last.run, gapFrom: last.end });
     else
       members.push({
         ...batch,
-        run: { replica, support: 0, isContradicted: false },
+        run: { replica, support, isContradicted: false },
         gapFrom: batch.gapFrom ?? batch.base,
       });
   }

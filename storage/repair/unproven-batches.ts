@@ -37,7 +37,12 @@ export async function findUnproven(
   const listed = new BatchTable([...reports.flatMap((each) => each.listed), ...last]);
   const headersOf = ({ base, found }: RangeReport): readonly Sighting[] =>
     found.map((batch) => (hasGaps && batch.from === 0 ? { ...batch, gapFrom: base } : batch));
-  const found = [own, ...byDonor.map((each) => each.flatMap(headersOf))];
+  const isAtEdge = ({ from, to, base, end }: Sighting): boolean =>
+    segment.holes.some((hole) => (hole.from === from && hole.base === base) || (hole.to === to && hole.end === end));
+  const found = [
+    own.map((batch) => ({ ...batch, isAtEdge: isAtEdge(batch) })),
+    ...byDonor.map((each) => each.flatMap(headersOf)),
+  ];
   const { chosen, hasRefused } = chooseHeaders(found, listed, { hasGaps, needsList: segment.isDoubted });
   const isSuspect = !hasRefused && isDisprovedByHash(segment, own);
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));

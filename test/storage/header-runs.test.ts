@@ -28,3 +28,21 @@ it('refuses an unconfirmed run in the compaction gap of a confirmed one', () => 
   expect(chosen(run(1, 8, 9), run(4, 0, 16), run(4, 16))).toEqual([]);
   expect(chosen(run(1, 8, 9), run(4, 16))).toEqual([8, 9]);
 });
+
+it.each([false, true])('one flipped bit in any offset costs no other batch (gaps: %s)', (hasGaps) => {
+  const whole = run(2, 22, 24, 26, 28, 30, 32);
+  for (const [at, victim] of whole.entries())
+    for (let bit = 0; bit < 7; bit += 1) {
+      const base = victim.base ^ (1 << bit);
+      const found = whole
+        .with(at, { ...victim, base, end: base + 2 })
+        .map((each) => ({
+          ...each,
+          isAtEdge: (each.from === 0 && each.base === 22) || (each.to === 600 && each.end === 34),
+        }));
+      const inHole = chooseHeaders([found], new BatchTable([]), { hasGaps, needsList: false }).chosen.filter(
+        (each) => each.base >= 22 && each.end <= 34,
+      );
+      expect(inHole, `${victim.base} as ${base}`).toMatchObject(whole.toSpliced(at, 1));
+    }
+});
