@@ -41,7 +41,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   D10: 'a compacted log keeps the latest record of each key, and deleted keys do not reappear',
   D11: 'one wrong clock does not move the time by which nodes stamp and expire',
   D12: 'a node never removes the last good copy of a committed record that nothing has released',
-  D13: 'every replica becomes whole while each batch has one good copy, and needs an operator only if no list names that copy',
+  D13: 'every replica becomes whole without an operator while each batch has one good copy',
   D14: 'an accepted loss is exactly the batches without a good copy, and their offsets are not reused',
   D15: 'what is sent after all clocks have stepped is accepted, and neither expires nor becomes due early',
   E1: 'each record of an idempotent producer is in the log once',

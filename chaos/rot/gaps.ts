@@ -11,7 +11,6 @@ import { History, RecordWriter, violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { holesOf } from './markers.ts';
 import type { Reach } from './markers.ts';
-import { holderOfUnproven } from './unproven-copies.ts';
 
 export const GAP_TOPICS = { 'gap-isr': {}, 'gap-quorum': { replication: 'quorum' } } as const;
 
@@ -41,9 +40,10 @@ export class Gaps {
     }
   }
 
-  /** Runs `partition recover --accept-loss` wherever a node reports a hole that no copy can fill, or only one that no list proves. */
+  /** Runs `partition recover --accept-loss` wherever a node reports a hole that no copy can fill. */
   async acceptLosses(): Promise<void> {
-    for (const partition of this.#copies.ledger.partitions()) await this.#accept(partition);
+    for (const partition of this.#copies.ledger.partitions())
+      if (partition.id.topic in GAP_TOPICS) await this.#accept(partition);
   }
 
   async #accept(partition: PartitionLedger): Promise<void> {
@@ -51,32 +51,23 @@ export class Gaps {
     const { topic, index } = partition.id;
     const record = cluster.record(topic, index);
     if (record === null) return;
-    const holder = holderOfUnproven(cluster, partition, record.replicas);
-    if (holder === undefined && !(topic in GAP_TOPICS)) return;
     const records = partition.committed.flatMap((batch) => batch.records);
-    const doomed = topic in GAP_TOPICS ? this.#copies.withoutCopy(partition, records) : [];
+    const doomed = this.#copies.withoutCopy(partition, records);
     // Such a hole must not hold up a move, unless it has a change of voters, which a new replica must not miss.
     const hasVoters = doomed.some(
       ({ batch }) => batch.header.control && readControlBatch(batch.bytes)?.[0]?.type === 'voters',
     );
-    // A move also waits for unproven batches, because no node can tell that they are not the lost ones.
-    const hasUnproven = record.replicas.some(
-      (node) => cluster.replica(node, topic, index)?.replica.log.integrity.hasUnproven === true,
+    if (record.reassignment !== undefined && !hasVoters) return;
+    const reporter = record.replicas.find((node) =>
+      holesOf(cluster.replica(node, topic, index)).some(({ base, end }) =>
+        doomed.some(({ offset }) => base <= offset && offset < end),
+      ),
     );
-    if (record.reassignment !== undefined && !hasVoters && !hasUnproven) return;
-    const reporter =
-      holder ??
-      record.replicas.find((node) =>
-        holesOf(cluster.replica(node, topic, index)).some(({ base, end }) =>
-          doomed.some(({ offset }) => base <= offset && offset < end),
-        ),
-      );
     const node = reporter === undefined ? undefined : cluster.node(record.leader ?? reporter)?.node;
     if (node === undefined || !cluster.numbers().every((number) => cluster.isReady(number))) return;
     // Retention may take a first segment that has nothing but a gap.
     const firstKept = records.find((each) => !each.isReleased && !doomed.includes(each));
-    if (holder !== undefined) this.#reach('unproven-copy');
-    if (doomed.length > 0) this.#stage.history.starts.ask(topic, index, firstKept?.offset ?? Infinity);
+    this.#stage.history.starts.ask(topic, index, firstKept?.offset ?? Infinity);
     // A replica that cannot be asked, such as one that has yet to retry a denied file, may have a copy.
     const outcome = await cluster.wait(node.losses.accept(topic, index, { unasked: [] }), 120_000);
     this.refusal = outcome.kind === 'refused' ? `${partition.name}: ${outcome.error}` : null;

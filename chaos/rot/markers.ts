@@ -12,7 +12,6 @@ export const ROT_MARKERS = {
   'hole-in-internal-log': 'an internal topic had a hole',
   'hole-in-queue': 'a queue had a hole',
   'loss-accepted': 'the operator accepted the loss of batches without a good copy',
-  'unproven-copy': 'the operator recovered good copies whose list entries were lost',
 } as const;
 
 export type Reach = (marker: keyof typeof ROT_MARKERS) => void;

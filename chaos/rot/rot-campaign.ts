@@ -45,8 +45,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
   const reach: Reach = (marker) => void markers.add(marker);
   watchHoles(cluster, reach);
   const copies = new LastCopies(cluster).watch();
-  const gaps = new Gaps(stage, copies, reach);
-  const hasGapTopics = shape.faults.includes('every-copy');
+  const gaps = shape.faults.includes('every-copy') ? new Gaps(stage, copies, reach) : null;
   const schedule = new Schedule(cluster);
   const budget = new CopyBudget(cluster, copies.ledger, { ...shape, fragile: history.fragile });
   const nemesis = new Nemesis({ cluster, shape, faults: ROT_FAULTS, random: random.fork('faults'), budget, schedule });
@@ -54,7 +53,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
   let failure: Failure | null = null;
   try {
     await stage.open();
-    if (hasGapTopics) await gaps.start();
+    await gaps?.start();
     const workload = await startWorkload(stage, shape.workload, shape.storms);
     if (decisions === undefined) nemesis.begin();
     else schedule.replay(decisions);
@@ -73,7 +72,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     await replicasBecomeWhole(cluster, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
     const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));
     await stage.end({ patience: shape.timeouts, topics });
-    if (hasGapTopics) await gaps.audit();
+    await gaps?.audit();
   } catch (error) {
     const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
     failure = failureOf(error, world.now(), `${schedule.lines().join('\n')}\n${what}\n${describeCluster(cluster)}`);

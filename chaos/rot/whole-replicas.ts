@@ -48,7 +48,7 @@ function describeCopies(cluster: SimCluster, partition: PartitionLedger): string
 export async function replicasBecomeWhole(
   cluster: SimCluster,
   ledger: RecordLedger,
-  gaps: Gaps,
+  gaps: Gaps | null,
   milliseconds: number,
 ): Promise<void> {
   const deadline = cluster.world.now() + milliseconds;
@@ -60,13 +60,13 @@ export async function replicasBecomeWhole(
     const damaged = ledger.partitions().find((partition) => damageOf(partition) !== null);
     if (damaged === undefined) return;
     if (cluster.world.now() > deadline) {
-      const refusal = gaps.refusal ? `; partition recover was refused for ${gaps.refusal}` : '';
+      const refusal = gaps?.refusal ? `; partition recover was refused for ${gaps.refusal}` : '';
       violated(
         'D13',
         `${milliseconds} ms after faults ended, ${damageOf(damaged)}${refusal}${describeCopies(cluster, damaged)}`,
       );
     }
     await cluster.run(POLL_MS);
-    await gaps.acceptLosses();
+    await gaps?.acceptLosses();
   }
 }

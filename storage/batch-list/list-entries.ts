@@ -8,13 +8,15 @@
  * the file can be checked without the rest.
  */
 import type { BatchHeader } from '../segment/batch-header.ts';
-import { mix } from '../segment/mix.ts';
+import { mix, unmix } from '../segment/mix.ts';
 
 export const LIST_ENTRY_BYTES = 24;
 /** In place of a term: a hole mark. */
 export const MARK_TERM = -1;
 /** In place of a term: bytes whose batches are not known. */
 export const UNKNOWN_TERM = -2;
+
+const HASH_SEED = 0x464c_424c;
 
 /** Ties a list to one segment. */
 export interface ListKey {
@@ -46,11 +48,15 @@ export function unknownEntry(previous: ListPrefix, { count, to, end, hash }: Lis
 }
 
 function hashOf(key: ListKey, previous: ListPrefix, { base, end, bytes, term, crc }: ListedBatch): number {
-  const place = mix(
-    mix(mix(mix(mix(0x464c_424c, key.salt), previous.hash), previous.count), previous.to),
-    previous.end,
-  );
+  const place = mix(mix(mix(mix(mix(HASH_SEED, key.salt), previous.hash), previous.count), previous.to), previous.end);
   return mix(mix(mix(mix(mix(place, base), end), bytes), term), crc) >>> 0;
+}
+
+/** The hash of `previous`, if `batch` extends it to `hash`. */
+export function hashBefore(key: ListKey, previous: Omit<ListPrefix, 'hash'>, batch: ListedBatch, hash: number): number {
+  const { base, end, bytes, term, crc } = batch;
+  const mixed = [mix(HASH_SEED, key.salt), previous.count, previous.to, previous.end, base, end, bytes, term, crc];
+  return mixed.reduceRight(unmix, hash) >>> 0;
 }
 
 export function extended(key: ListKey, prefix: ListPrefix, batch: ListedBatch): ListPrefix {

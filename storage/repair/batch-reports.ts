@@ -17,14 +17,12 @@ import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { segmentFor } from '../segment/segment-read.ts';
 import { reportOf } from './batch-table.ts';
 import { donate, firstTermOf } from './donations.ts';
-import { searchBytes } from './hole-search.ts';
+import { searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
-/** Of each kind, in one response. */
+/** Of each kind, in one response. Overlapping headers may double it. */
 const REPORTED_MAX = 8192;
-/** Searched for one response. */
-const SEARCH_BYTES_MAX = 64 * 1024 * 1024;
 
 /** `LogIntegrity.copy` with `wantsReport`. */
 export async function reportBatches(target: RepairedLog, request: CopyRequest): Promise<CopyResponse> {
@@ -41,7 +39,6 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   const listed: ReportedBatch[] = [];
   const found: Sighting[] = [];
   const isWanted = ({ base, end }: ListedBatch | Sighting): boolean => request.base < end && base < response.end;
-  let bytesLeft = segment.isDoubted ? 0 : SEARCH_BYTES_MAX;
   for (
     let entry = await cursor.seek(request.base);
     entry && isWanted(entry) && listed.length <= REPORTED_MAX;
@@ -49,11 +46,9 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   ) {
     const { base, end, crc, bytes, previous } = entry;
     if (entry.term >= 0) listed.push({ base, end, crc, bytes, isOriginal: !log.set.hasGaps, isDistinctive: true });
-    else if (bytesLeft > 0) {
-      for (const each of await searchBytes(log, segment, previous.to, previous.to + Math.min(bytes, bytesLeft)))
-        if (isWanted(each)) found.push(each);
-      bytesLeft -= bytes;
-    }
+    else if (!segment.isDoubted)
+      for (const each of await searchHoles(log, segment))
+        if (previous.to <= each.from && each.from < entry.to && isWanted(each)) found.push(each);
   }
   // An empty report would let the other replica guess.
   if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
@@ -61,9 +56,14 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
 }
 
 function limited({ end, isServed, listed, found }: BatchReport & { readonly end: Offset }): CopyResponse {
-  const [someListed, someFound] = [listed.slice(0, REPORTED_MAX), found.slice(0, REPORTED_MAX)];
-  const reached = offset(Math.min(end, listed[REPORTED_MAX]?.base ?? end));
+  const foundEnd = found.map((each) => each.end).sort((left, right) => left - right)[REPORTED_MAX - 1] ?? end;
+  const reached = offset(Math.min(end, listed[REPORTED_MAX]?.base ?? end, foundEnd));
+  const [someListed, someFound] = [page(listed, reached), page(found, reached)];
   return { kind: 'missing', end: reached, report: { isServed, listed: someListed, found: someFound } };
+}
+
+function page<Batch extends ReportedBatch>(batches: readonly Batch[], end: number): readonly Batch[] {
+  return batches.filter(({ base }) => base < end).slice(0, 2 * REPORTED_MAX);
 }
 
 export type RangeReport = BatchReport & OffsetRange;

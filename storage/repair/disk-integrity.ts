@@ -29,7 +29,7 @@ import { fillInPlace } from './fill-in-place.ts';
 import { candidatesIn, isUnproven } from './hole-search.ts';
 import type { Candidate } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
-import { repairList } from './list-from-peers.ts';
+import { repairList } from './list-repair.ts';
 import { ListedCopies } from './listed-copies.ts';
 import type { SurveyRequest } from './log-holes.ts';
 import { LogVerifier } from './log-verifier.ts';
@@ -54,6 +54,8 @@ export class DiskIntegrity implements LogIntegrity {
   #isLossNear = false;
   /** As of the last attempt. */
   readonly #hasUnproven = new WeakMap<Segment, boolean>();
+  /** The segments whose unproven batches this attempt has used or refused, by their base. */
+  readonly #judged = new Set<number>();
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -131,6 +133,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
+    this.#judged.clear();
     const reached = new Set<Donor>();
     const missed = new Set<Donor>();
     const donors = given.map((ask) => {
@@ -156,14 +159,18 @@ export class DiskIntegrity implements LogIntegrity {
     if (reached.size > 0) {
       await this.#narrow();
       await this.#fillUnlisted(donors);
-      for (const { base } of this.#damagedSegments()) await this.#useLastCopies(base, donors, this.#isLossNear);
+      for (const { base } of this.#damagedSegments())
+        await this.#useLastCopies(base, donors, this.#isLossNear, mayGuess());
       await this.#fillPartly(donors, 'partial');
       const answering = donors.filter((donor) => !missed.has(donor));
       if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort');
     }
     this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of this.#damagedSegments())
-      this.#hasUnproven.set(segment, (await candidatesIn(log, segment)).some(isUnproven));
+      this.#hasUnproven.set(
+        segment,
+        !this.#judged.has(segment.base) && (await candidatesIn(log, segment)).some(isUnproven),
+      );
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
         await rebuildIndex(log.set.ports, segment, log.set.shape.indexIntervalBytes);
@@ -173,8 +180,7 @@ export class DiskIntegrity implements LogIntegrity {
     const { list } = segment;
     if (list === null) return segment.checksums.dropCache();
     list.retry();
-    if (list.isDamaged && donors.length > 0 && (await repairList(this.#target, segment, list, donors)))
-      await this.#recheck();
+    if (list.isDamaged && (await repairList(this.#target, segment, list, donors))) await this.#recheck();
   }
 
   async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
@@ -187,29 +193,34 @@ export class DiskIntegrity implements LogIntegrity {
       batch.to !== entry.to &&
       (batch.crc === entry.crc || log.set.hasGaps);
     if ((await candidatesIn(log, segment)).some(isDisplaced)) return;
-    await unlessAbandoned(fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.list, donors)));
+    await unlessAbandoned(
+      fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.path, segment.list, donors)),
+    );
   }
 
-  /** Rewrites a listed segment with the batches that could not be written in place, and before a loss with the unproven ones. */
-  async #useLastCopies(base: number, donors: readonly Donor[], isLossNear: boolean): Promise<void> {
+  /** Rewrites a listed segment with the batches that could not be written in place, and as a last resort with the unproven ones. */
+  async #useLastCopies(base: number, donors: readonly Donor[], isLossNear: boolean, mayGuess = true): Promise<void> {
     const target = this.#target;
     const rewrite = async (
       find: (segment: Segment, list: BatchList) => PieceSource | Promise<PieceSource>,
       isFinal: boolean,
-    ): Promise<void> => {
+    ): Promise<boolean> => {
       const segment = this.#damagedSegments().find((each) => each.base === base);
-      if (segment?.list == null) return;
+      if (segment?.list == null) return false;
       const { holes, list } = segment;
-      await unlessAbandoned(
-        new RewritingFill(target, segment, await find(segment, list), 'partial').run(holes, isFinal),
-      );
+      const fill = (source: PieceSource): Promise<void> =>
+        new RewritingFill(target, segment, source, 'partial').run(holes, isFinal);
+      return unlessAbandoned(Promise.resolve(find(segment, list)).then(fill));
     };
-    const listed = (_segment: Segment, list: BatchList): PieceSource => new ListedCopies(target, list, donors);
+    const listed = ({ path }: Segment, list: BatchList): PieceSource => new ListedCopies(target, path, list, donors);
     // A rewrite drops the entries of the holes that stay, so these are used first.
     await rewrite(listed, false);
-    if (!isLossNear) return;
-    await rewrite((segment) => findUnproven(target, segment, donors), true);
-    await rewrite(listed, true);
+    const left = this.#damagedSegments().find((each) => each.base === base);
+    if (!mayGuess || left === undefined) return;
+    if (!isLossNear && !(await candidatesIn(target.log, left)).some(isUnproven)) return;
+    const asked = isLossNear ? donors : donors.map(mustAnswer);
+    if (await rewrite((segment) => findUnproven(target, segment, asked, isLossNear), true)) this.#judged.add(base);
+    if (isLossNear || this.#judged.has(base)) await rewrite(listed, true);
   }
 
   /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */
@@ -270,7 +281,10 @@ export class DiskIntegrity implements LogIntegrity {
     const segment = this.#damagedSegments().find((each) => each.base === base);
     if (segment !== undefined)
       await unlessAbandoned(
-        new RewritingFill(this.#target, segment, source, effort, fallback).run(searched, this.#isLossNear),
+        new RewritingFill(this.#target, segment, source, effort, fallback).run(
+          searched,
+          this.#isLossNear || this.#judged.has(base),
+        ),
       );
   }
 

@@ -16,7 +16,7 @@ import type { RepairedLog } from './repaired-log.ts';
 const SIGHTINGS_MAX = 1 << 20;
 
 /** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
-export async function searchBytes(
+async function searchBytes(
   log: RepairedLog['log'],
   segment: Segment,
   from: number,

@@ -1,17 +1,21 @@
 /**
  * Finds the batches that a segment's list names in its holes. The entry proves a copy, so it may come from anywhere: from what a
- * donor serves, or from the damaged bytes of any replica, this one included.
+ * donor serves, or from the damaged bytes of any replica, this one included. It also restores the part of a header that no
+ * CRC covers.
  */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { BatchList } from '../batch-list/batch-list.ts';
 import { ListCursor, listFault } from '../batch-list/list-cursor.ts';
 import type { ListEntry } from '../batch-list/list-entries.ts';
-import { asBuffer } from '../int64.ts';
+import { BATCH_LENGTH_END, BATCH_MAGIC } from '../batch/index.ts';
+import { asBuffer, writeInt64 } from '../int64.ts';
 import type { Donor, OffsetRange } from '../log-integrity.ts';
+import { checksum, CRC_AT, UNCOVERED_BYTES } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
+import { FileWindow } from '../segment/file-window.ts';
 import { donate, firstTermOf } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -22,12 +26,14 @@ export class ListedCopies implements PieceSource {
   readonly compactedEnd: Offset = offset(0);
   readonly isOwn = true;
   readonly #log: RepairedLog['log'];
+  readonly #path: string;
   readonly #list: BatchList;
   readonly #requireUncut: () => void;
   readonly #sources: readonly Donor[];
 
-  constructor(target: RepairedLog, list: BatchList, donors: readonly Donor[]) {
+  constructor(target: RepairedLog, path: string, list: BatchList, donors: readonly Donor[]) {
     this.#log = target.log;
+    this.#path = path;
     this.#list = list;
     const { cuts } = target.holes;
     this.#requireUncut = () => {
@@ -44,7 +50,17 @@ export class ListedCopies implements PieceSource {
 
   /** Each piece has the bytes of its entries as `within`. A missing one includes the gaps around it. */
   async *read(range: OffsetRange): AsyncGenerator<Required<Piece>> {
+    const window = await FileWindow.open(this.#log.set.ports, this.#path);
+    try {
+      yield* this.#pieces(range, window);
+    } finally {
+      await window.close();
+    }
+  }
+
+  async *#pieces(range: OffsetRange, window: FileWindow): AsyncGenerator<Required<Piece>> {
     const finders = this.#sources.map((source) => this.#finder(source, range.end));
+    finders.push((entry) => withListedHeader(window, entry));
     const cursor = new ListCursor(this.#list);
     let base = offset(Math.max(range.base, this.#log.facts.logStart));
     let missing = null as Required<Piece>['within'] | null;
@@ -91,4 +107,20 @@ export class ListedCopies implements PieceSource {
         : null;
     };
   }
+}
+
+/** The batch in its own place, if all that its CRC covers is intact. */
+async function withListedHeader(
+  window: FileWindow,
+  { previous, base, bytes, term, crc }: ListEntry,
+): Promise<Buffer | null> {
+  const covered = await window.read(previous.to + UNCOVERED_BYTES, bytes - UNCOVERED_BYTES);
+  if (typeof covered === 'string' || checksum(covered) !== crc) return null;
+  const head = Buffer.alloc(UNCOVERED_BYTES);
+  writeInt64(head, base, 0);
+  head.writeInt32BE(bytes - BATCH_LENGTH_END, 8);
+  head.writeInt32BE(term, BATCH_LENGTH_END);
+  head.writeInt8(BATCH_MAGIC, CRC_AT - 1);
+  head.writeUInt32BE(crc, CRC_AT);
+  return Buffer.concat([head, covered]);
 }

@@ -1,6 +1,6 @@
 /**
- * For an accepted loss only: takes the headers of the intact batches in a segment's holes on trust, where their entries are lost.
- * The alternative is to give them up.
+ * The last resort where no replica has a list or can rebuild one: takes the headers of the intact batches in a segment's holes on
+ * trust. The alternative is to give them up.
  */
 import { offset } from '../../raft/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
@@ -18,11 +18,12 @@ import type { RepairedLog } from './repaired-log.ts';
 
 type Span = Pick<Sighting, 'base' | 'end'>;
 
-/** The source is valid until the holes of the segment change. */
+/** The source is valid until the holes of the segment change. Unless a loss is near, a certain mistake abandons the repair. */
 export async function findUnproven(
   target: RepairedLog,
   segment: Segment,
   donors: readonly Donor[],
+  isLossNear: boolean,
 ): Promise<PieceSource> {
   const { log } = target;
   const { hasGaps } = log.set;
@@ -45,6 +46,7 @@ export async function findUnproven(
   ];
   const { chosen, hasRefused } = chooseHeaders(found, listed, { hasGaps, needsList: segment.isDoubted });
   const isSuspect = !hasRefused && isDisprovedByHash(segment, own);
+  if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
   const trusted = chosen.filter((batch) => open.has(batch.from) && (!isSuspect || listed.has(batch)));
   // What a replica serves needs no trust.

@@ -12,3 +12,8 @@ export function mix(sum: number, value: number): number {
   const product = Math.imul(sum ^ value, 0x9e37_79b1);
   return product ^ (product >>> 15);
 }
+
+/** The other argument of a {@link mix} with this result. */
+export function unmix(result: number, known: number): number {
+  return Math.imul(result ^ (result >>> 15) ^ (result >>> 30), 0x0e8b_2f51) ^ known;
+}

@@ -32,12 +32,6 @@ function overwrite(copy: Copy, index: number, bytes: Uint8Array = Buffer.alloc(B
   overwriteAtRest(copy.disk, path, at, bytes);
 }
 
-/** What `partition recover --accept-loss` does before it gives anything up. */
-async function recover(copies: readonly Copy[]): Promise<void> {
-  for (const copy of copies) await copy.run(copy.log.integrity.narrow());
-  await healAll(copies);
-}
-
 describe("with a zeroed list and a flipped bit, offset 3's record is not served at offset 1", () => {
   it.each([false, true])('beside two peers (scrubbed in between: %s)', async (isScrubbed) => {
     const copies = await ListedCopy.many(3, BATCHES, COMPACTED);
@@ -59,7 +53,7 @@ describe("with a zeroed list and a flipped bit, offset 3's record is not served 
     await compact(copy);
     await copy.restart(() => (zeroList(copy), copy.flip(BATCHES[3], 7, 1)));
     await healAll([copy, behind]);
-    await expect(readAt(copy, 1)).rejects.toMatchObject({ hole: { path: copy.segments[0] } });
+    expect((await readAt(copy, 1)).positions).toMatchObject([{ base: 3 }]);
   });
 
   it('by the only replica, also when its loss is accepted', async () => {
@@ -211,13 +205,13 @@ describe.each([PLAIN, COMPACTED])('a last copy whose list is beyond repair (comp
     for (const each of [copy, peer]) expect([each.holes, await each.contents(1)]).toEqual([[], hex(BATCHES.slice(1))]);
   });
 
-  it('stays as it is without one, until an operator recovers it', async () => {
+  it('stays as it is without one, until every replica has answered several times', async () => {
     const [copy, peer] = await damaged();
     await peer.restart(() => (zeroList(peer), overwrite(peer, 0), overwrite(peer, 4)));
     const before = bytesOf(copy, copy.segments[0]);
-    await healAll([copy, peer]);
+    await copy.heal([peer]);
     expect([copy.log.integrity.hasUnproven, bytesOf(copy, copy.segments[0])]).toEqual([true, before]);
-    await recover([peer, copy]);
+    await healAll([peer, copy]);
     for (const each of [copy, peer]) expect([each.holes, await each.contents(1)]).toEqual([[], hex(BATCHES.slice(1))]);
   });
 });
@@ -245,11 +239,15 @@ it('a compaction gap that only the lost entries recorded is recovered', async ()
   const [copy, peer] = await ListedCopy.many(2, all, { ...COMPACTED, segmentBytesMax });
   await compact(copy);
   const [expected, kept] = [await records(copy, copy.log), await copy.readAll(copy.log)];
-  await copy.restart(() => (zeroList(copy), copy.flip(kept[2], 16)));
+  await copy.restart(
+    () => (
+      zeroList(copy),
+      copy.flip(kept[2], 16),
+      overwriteAtRest(copy.disk, copy.segments[0], kept[0].bytes.length + kept[1].bytes.length, Buffer.alloc(30))
+    ),
+  );
   await peer.restart(() => peer.flip(all[1]));
   await healAll([copy, peer]);
-  expect(peer.holes).toEqual([[2, 3]]);
-  await recover([copy, peer]);
   expect([copy.holes, peer.holes]).toEqual([[], []]);
   expect(await records(peer, peer.log)).toEqual(expect.arrayContaining(expected));
 });
@@ -420,4 +418,32 @@ describe('a segment of format 5', () => {
     await copy.restart(() => (zeroList(copy), damage(copy)));
     expect(await list(copy, copy.donors([peer]))).toEqual(['checksums', 'batches']);
   });
+});
+
+describe.each([PLAIN, COMPACTED])('the only replica restores a rotted header (compact: $compact)', (settings) => {
+  it.each([false, true])('(list lost: %s)', async (isListLost) => {
+    const [copy] = await ListedCopy.many(1, BATCHES, settings);
+    if (settings === COMPACTED) await compact(copy);
+    const written = await copy.contents();
+    const last = copy.log.closedSegmentEnds()[0] - 1;
+    for (const index of [0, 3, last])
+      for (const byte of [0, 6, 7, 8, 11, 15, 16, 18]) {
+        await copy.restart(() => (isListLost && zeroList(copy), copy.flip(BATCHES[index], byte, 1)));
+        await healAll([copy]);
+        expect([index, byte, copy.holes]).toEqual([index, byte, []]);
+        expect(await copy.contents()).toEqual(written);
+      }
+  });
+});
+
+it('the headers of a long hole are reported in pages', async () => {
+  const many = Array.from({ length: 9000 }, (_, index) => makeBatch(index, 1, { records: 1, bytes: 80 }));
+  const copies = await ListedCopy.many(2, many, { segmentBytesMax: 1e6 });
+  for (const [at, copy] of copies.entries())
+    await copy.restart(
+      () => (zeroList(copy), overwriteAtRest(copy.disk, copy.segments[0], 80 * (8500 + 9 * at), Buffer.alloc(80))),
+    );
+  for (const copy of copies) await copy.verify();
+  await copies[0].heal([copies[1]]);
+  expect(copies[0].holes).toEqual([]);
 });

@@ -45,7 +45,7 @@ export interface RepairOutcome {
   readonly unasked: readonly NodeId[];
   /** The nodes that have never received a part of the remaining holes. */
   readonly lacking: readonly NodeId[];
-  /** The nodes with intact batches in their holes, which only `partition recover` uses. */
+  /** The nodes with intact batches in their holes, which no repair has used or refused yet. */
   readonly unproven?: readonly NodeId[];
   /** What this node's disk refused. */
   readonly error: string | null;

@@ -1,6 +1,7 @@
-/** Repairs a list that its own segment cannot rebuild, with the headers that the other replicas have. */
+/** Repairs a list that its own segment cannot rebuild, by correcting a header or with the other replicas' headers. */
 import { offset } from '../../raft/index.ts';
 import type { BatchList } from '../batch-list/batch-list.ts';
+import { correctOneHeader } from '../batch-list/header-correction.ts';
 import { ListCursor } from '../batch-list/list-cursor.ts';
 import { UNKNOWN_TERM } from '../batch-list/list-entries.ts';
 import type { ListedBatch, ListEntry } from '../batch-list/list-entries.ts';
@@ -28,18 +29,32 @@ export async function repairList(
   const found = new Map<number, ListedBatch>();
   const cursor = new ListCursor(list, true);
   for (let entry = await cursor.at(0); entry !== undefined; entry = await cursor.at(entry.to)) {
-    if (entry.term !== UNKNOWN_TERM || entry.count - entry.previous.count > LOST_MAX) continue;
-    const sources = [await ownHeaders(target, segment, entry)];
-    for (const donor of donors) {
-      const reports = (await askForReports(target, donor, { base: offset(entry.base), end: offset(entry.end) })) ?? [];
-      const batches = reports.flatMap((report) => [...report.listed, ...report.found]);
-      sources.push(batches.map((batch) => ({ ...batch, term: termBefore(log.facts, batch.end) })));
-    }
-    for (const [at, batch] of findLostEntries(segment, entry, sources, log.set.hasGaps)?.entries() ?? [])
-      found.set(entry.previous.count + at, batch);
+    if (entry.term !== UNKNOWN_TERM) continue;
+    const [lost, window] = [entry, await FileWindow.open(log.set.ports, segment.path)];
+    const batches =
+      (await window.use(() => correctOneHeader(window, segment, lost, log.facts))) ??
+      (await searchWithPeers(target, segment, lost, donors));
+    for (const [at, batch] of batches?.entries() ?? []) found.set(entry.previous.count + at, batch);
   }
   if (found.size > 0) await list.rebuildWith(found);
   return !list.isDamaged;
+}
+
+async function searchWithPeers(
+  target: RepairedLog,
+  segment: Segment,
+  entry: ListEntry,
+  donors: readonly Donor[],
+): Promise<readonly ListedBatch[] | null> {
+  const { log } = target;
+  if (donors.length === 0 || entry.count - entry.previous.count > LOST_MAX) return null;
+  const sources = [await ownHeaders(target, segment, entry)];
+  for (const donor of donors) {
+    const reports = (await askForReports(target, donor, { base: offset(entry.base), end: offset(entry.end) })) ?? [];
+    const batches = reports.flatMap((report) => [...report.listed, ...report.found]);
+    sources.push(batches.map((batch) => ({ ...batch, term: termBefore(log.facts, batch.end) })));
+  }
+  return findLostEntries(segment, entry, sources, log.set.hasGaps);
 }
 
 async function ownHeaders(
