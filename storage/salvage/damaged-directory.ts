@@ -13,6 +13,7 @@ import { segmentBaseOf } from '../segment/segment-name.ts';
 import { positionOf } from '../segment/segment-run.ts';
 import { RELATIVE_MAX } from '../segment/segment.ts';
 import { readJournalBatches, readRemains } from './journal-batches.ts';
+import type { JournaledLog } from './journal-batches.ts';
 import { segmentBatches } from './segment-batches.ts';
 import type { IntactBatch } from './segment-batches.ts';
 
@@ -22,9 +23,9 @@ const BUFFER_BYTES = 1 << 20;
 export class DamagedDirectory {
   readonly #ports: ReadPorts;
   readonly #logs: string;
-  readonly #journal: ReadonlyMap<GroupId, readonly Buffer[]>;
+  readonly #journal: ReadonlyMap<GroupId, JournaledLog>;
 
-  private constructor(ports: ReadPorts, logs: string, journal: ReadonlyMap<GroupId, readonly Buffer[]>) {
+  private constructor(ports: ReadPorts, logs: string, journal: ReadonlyMap<GroupId, JournaledLog>) {
     this.#ports = ports;
     this.#logs = logs;
     this.#journal = journal;
@@ -51,25 +52,30 @@ export class DamagedDirectory {
     return null;
   }
 
-  /** The batches of the segments and the journal, ascending, with hole marks for the offsets that are missing between them. */
+  /** The batches of the segments and the journal, ascending, with hole marks for the offsets that are known to be missing. */
   async *batches(group: GroupId, log: string, onSkipped: (bytes: number) => void): AsyncGenerator<StoredBatch> {
     const bases = await this.#bases(log);
     const path = `${this.#logs}/${log}`;
-    const stored = segmentBatches(this.#ports, path, bases, onSkipped);
+    const journal = this.#journal.get(group);
+    const lostEnds = new Map<number, number>();
+    const stored = segmentBatches(this.#ports, path, bases, onSkipped, (lost) => lostEnds.set(lost.term, lost.end));
     const storedTerm = (): Promise<number> => lastTerm(segmentBatches(this.#ports, path, bases, () => undefined));
     let end: number | undefined = bases[0];
-    let term = 0;
-    for await (const { header, bytes, from } of withJournal(stored, this.#journal.get(group) ?? [], storedTerm)) {
+    let [term, timestamp] = [0, -1];
+    for await (const { header, bytes, from } of withJournal(stored, journal?.batches ?? [], storedTerm)) {
       end ??= header.base;
       if (header.base < end || header.term < term) continue;
       term = header.term;
       // Only a gap that compaction left is too wide for a batch.
-      if (from > end && header.base - end <= RELATIVE_MAX) {
-        const mark = holeMark({ base: end, end: header.base }, term, header.maxTimestamp);
-        yield { position: positionOf(readBatchHeader(mark, 0)), bytes: mark };
-      }
+      if (from > end && header.base - end <= RELATIVE_MAX) yield hole(end, header.base, term, header.maxTimestamp);
       yield { position: positionOf(header), bytes };
-      end = header.end;
+      [end, timestamp] = [header.end, header.maxTimestamp];
+    }
+    if (end === undefined || end === journal?.truncatedEnd) return;
+    for (const [lostTerm, lostEnd] of lostEnds) {
+      if (lostEnd <= end || lostTerm < term) continue;
+      yield hole(Math.max(end, lostEnd - RELATIVE_MAX), lostEnd, lostTerm, timestamp);
+      [end, term] = [lostEnd, lostTerm];
     }
   }
 
@@ -78,6 +84,11 @@ export class DamagedDirectory {
     const names = (await this.names(log)).map((name) => name.replace(/\.(checksums|batches)$/, '.log'));
     return [...new Set(names)].flatMap((name) => segmentBaseOf(name) ?? []);
   }
+}
+
+function hole(base: number, end: number, term: number, timestamp: number): StoredBatch {
+  const bytes = holeMark({ base, end }, term, timestamp);
+  return { position: positionOf(readBatchHeader(bytes, 0)), bytes };
 }
 
 async function lastTerm(batches: AsyncIterable<IntactBatch>): Promise<number> {

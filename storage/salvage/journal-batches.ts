@@ -11,6 +11,12 @@ import type { ReadPorts } from '../segment/file-window.ts';
 
 type JournalStep = Pick<JournalRecord, 'log' | 'sequence' | 'operation' | 'bytes'> & { readonly life: number };
 
+export interface JournaledLog {
+  readonly batches: readonly Buffer[];
+  /** The log end, if the journal has a truncation. A list may still have the removed entries. */
+  readonly truncatedEnd: number | null;
+}
+
 /** The whole file, with zeros for unreadable sectors. A missing one is empty. */
 export async function readRemains(ports: ReadPorts, path: string): Promise<Buffer> {
   return (await FileWindow.open(ports, path)).use((file) => file.salvage(0, file.size));
@@ -20,7 +26,7 @@ export async function readRemains(ports: ReadPorts, path: string): Promise<Buffe
 export async function readJournalBatches(
   ports: ReadPorts,
   directory: string,
-): Promise<ReadonlyMap<GroupId, readonly Buffer[]>> {
+): Promise<ReadonlyMap<GroupId, JournaledLog>> {
   const root = journalPath(directory);
   const files: { readonly path: string; readonly bytes: Buffer; readonly isRescued: boolean }[] = [];
   for (const { name } of (await ports.disk.exists(root)) ? await ports.disk.list(root) : []) {
@@ -41,7 +47,7 @@ export async function readJournalBatches(
   return new Map([...steps].map(([group, known]) => [group, remainingBatches(known)]));
 }
 
-function remainingBatches(steps: JournalStep[]): readonly Buffer[] {
+function remainingBatches(steps: JournalStep[]): JournaledLog {
   steps.sort((left, right) => left.log - right.log || left.life - right.life || left.sequence - right.sequence);
   const newest = steps.at(-1)?.log;
   const kept: { readonly end: number; readonly bytes: Buffer }[] = [];
@@ -49,13 +55,15 @@ function remainingBatches(steps: JournalStep[]): readonly Buffer[] {
     while ((kept.at(-1)?.end ?? 0) > to) kept.pop();
   };
   let start = 0;
+  let truncatedEnd: number | null = null;
   for (const { operation, bytes } of steps.filter(({ log }) => log === newest)) {
     if (operation.kind === 'log-start') start = operation.to;
-    if (operation.kind === 'truncate') truncate(operation.to);
+    if (operation.kind === 'truncate') truncate((truncatedEnd = operation.to));
     if (operation.kind === 'reset') truncate((start = 0));
     if (operation.kind !== 'append') continue;
     truncate(operation.position.base);
+    if (truncatedEnd !== null) truncatedEnd = operation.position.end;
     if (bytes !== null) kept.push({ end: operation.position.end, bytes });
   }
-  return kept.filter(({ end }) => end > start).map(({ bytes }) => bytes);
+  return { batches: kept.filter(({ end }) => end > start).map(({ bytes }) => bytes), truncatedEnd };
 }

@@ -1,27 +1,19 @@
 /**
  * The intact batches in a log's directory, without its group record.
  *
- * A batch's CRC covers neither its offset nor its term. So it must also agree with `.batches` or `.checksums`, where
- * that lists it, and with its
- * neighbours.
+ * A batch's CRC covers neither its offset nor its term. Where `.batches` covers its bytes, the entry decides. Any other batch must
+ * agree with its neighbours.
  */
 import { present } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { LIST_ENTRY_BYTES } from '../batch-list/list-entries.ts';
-import { listPath } from '../batch-list/list-file.ts';
-import type { ReadPorts } from '../segment/file-window.ts';
-import { checksumsPath } from '../unlisted/batch-checksums.ts';
-import { isDistinctive } from '../segment/batch-header.ts';
+import type { ListEntry } from '../batch-list/list-entries.ts';
+import { readBatchHeader } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
-import { ENTRY_BYTES } from '../unlisted/checksum-entries.ts';
 import { FileWindow } from '../segment/file-window.ts';
+import type { ReadPorts } from '../segment/file-window.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
-import { RELATIVE_MAX } from '../segment/segment.ts';
-import { readRemains } from './journal-batches.ts';
-import { nextBatch } from './next-batch.ts';
-
-/** Several batches have this CRC, or none. */
-const AMBIGUOUS = -1;
+import { currentEntries, listedBytes } from './current-entries.ts';
+import { uncheckedEnds, unlistedBatches } from './unlisted-batches.ts';
 
 export interface IntactBatch {
   readonly header: BatchHeader;
@@ -31,25 +23,37 @@ export interface IntactBatch {
 }
 
 interface Candidate extends IntactBatch {
-  /** Null: the list says nothing about it. */
-  readonly isListed: boolean | null;
+  readonly isProven?: true;
+  /** According to an entry that cannot be checked. */
+  readonly listedEnd?: number | undefined;
 }
 
-/** @param onSkipped gets the number of bytes that are left out */
+/**
+ * @param onSkipped gets the number of bytes that are left out
+ * @param onLost gets the entries whose batches are missing
+ */
 export async function* segmentBatches(
   ports: ReadPorts,
   directory: string,
   bases: readonly Offset[],
   onSkipped: (bytes: number) => void,
+  onLost?: (entry: ListEntry) => void,
 ): AsyncGenerator<IntactBatch> {
   let [term, hasGaps, isAfterSkipped] = [0, false, false];
   const ahead: Candidate[] = [];
-  const fits = ({ header, from, isListed }: Candidate): boolean => {
+  const fits = ({ header, from, isProven, listedEnd }: Candidate): boolean => {
+    if (isProven) return true;
     const next = ahead[0]?.header;
     const isAboveLater =
       next !== undefined && next.term >= term && ahead.every((each) => each.header.term < header.term);
     if (header.term < term || isAboveLater) return false;
-    if (isListed !== null || header.base === from) return isListed ?? true;
+    if (listedEnd === header.end) return true;
+    // It outweighs an unchecked entry only if it continues its predecessor, and the entry's offsets have no room.
+    if (listedEnd !== undefined)
+      return (
+        header.base === from && (listedEnd < header.end || (next === undefined ? !hasGaps : listedEnd > next.base))
+      );
+    if (header.base === from) return true;
     return header.base > from && (next === undefined ? hasGaps : header.end <= next.base);
   };
   function* judge(keptAhead: number): Generator<IntactBatch> {
@@ -65,8 +69,10 @@ export async function* segmentBatches(
       }
     }
   }
-  for (const base of bases)
-    for await (const batch of fileBatches(ports, directory, base, onSkipped)) {
+  for (const [at, base] of bases.entries())
+    for await (const batch of fileBatches(ports, directory, base, onSkipped, (entry) => {
+      if (entry.end <= (bases[at + 1] ?? Infinity)) onLost?.(entry);
+    })) {
       ahead.push(batch);
       // With one, a term that has risen looks like a next one that has fallen.
       yield* judge(2);
@@ -74,46 +80,29 @@ export async function* segmentBatches(
   yield* judge(0);
 }
 
-/** The end offsets of the listed batches, by CRC. The entries' own checks need the salt in the lost group record. */
-async function listedEnds(ports: ReadPorts, directory: string, base: Offset): Promise<ReadonlyMap<number, number>> {
-  const list = await readRemains(ports, listPath(directory, base));
-  const bytes = list.length > 0 ? list : await readRemains(ports, checksumsPath(directory, base));
-  const [size, endAt, crcAt] = list.length > 0 ? [LIST_ENTRY_BYTES, 8, 16] : [ENTRY_BYTES, 4, 8];
-  const ends = new Map<number, number>();
-  for (let at = 0; at + size <= bytes.length; at += size) {
-    const [end, crc] = [base + bytes.readUInt32BE(at + endAt), bytes.readUInt32BE(at + crcAt)];
-    ends.set(crc, (ends.get(crc) ?? end) === end ? end : AMBIGUOUS);
-  }
-  return ends;
-}
-
 async function* fileBatches(
   ports: ReadPorts,
   directory: string,
   base: Offset,
   onSkipped: (bytes: number) => void,
+  onLost: (entry: ListEntry) => void,
 ): AsyncGenerator<Candidate> {
-  const ends = await listedEnds(ports, directory, base);
-  const facts = {
-    mayHold: ({ end }: BatchHeader): boolean => end > base && end - 1 - base <= RELATIVE_MAX,
-    isListed: ({ crc, end }: BatchHeader): boolean => ends.get(crc) === end,
-  };
   const file = await FileWindow.open(ports, `${directory}/${segmentFileName(base, 'log')}`);
   try {
-    for (let position = 0, from: number | null = base; position < file.size;) {
-      const header = await file.batchAt(position, file.size);
-      if (typeof header === 'string' || !facts.mayHold(header)) {
-        const next = await nextBatch(file, position, facts);
-        onSkipped(next - position);
-        [position, from] = [next, null];
-        continue;
-      }
-      const listed = isDistinctive(header) ? (ends.get(header.crc) ?? AMBIGUOUS) : AMBIGUOUS;
-      // One that continues its predecessor outweighs an entry that cannot be checked.
-      const isListed = listed === AMBIGUOUS || header.base === from ? null : listed === header.end;
-      yield { header, bytes: Buffer.from(file.view(position, header.bytes)), from: from ?? header.base, isListed };
-      [position, from] = [position + header.bytes, header.end];
+    const segment = { file, base, ends: await uncheckedEnds(ports, directory, base) };
+    let position = 0;
+    let from: number = base;
+    for (const entry of await currentEntries(ports, directory, segment)) {
+      const { previous } = entry;
+      if (position < previous.to) yield* unlistedBatches(segment, { position, from, to: previous.to }, onSkipped);
+      const bytes = await listedBytes(file, entry);
+      if (bytes === null) {
+        onSkipped(Math.max(0, Math.min(entry.to, file.size) - previous.to));
+        onLost(entry);
+      } else yield { header: readBatchHeader(bytes, 0), bytes, from: previous.end, isProven: true };
+      [position, from] = [entry.to, entry.end];
     }
+    yield* unlistedBatches(segment, { position, from, to: file.size }, onSkipped);
   } finally {
     await file.close();
   }

@@ -62,12 +62,14 @@ it.each([4, 5, 6])('at level %i, batches in the payload of a damaged one are not
   bytes.writeUInt32BE(crc32c(bytes.subarray(21)), 17);
   // Offset, length, magic, CRC, last offset and payload. Only a list helps when both the length and the CRC are lost.
   for (const damaged of [[100], [109], [116], [118], [126], [170], ...(level > 4 ? [[109, 118]] : [])])
-    expect(await keptAfter(level, append, damaged), damaged.join()).toEqual([0, 2, 3]);
+    expect(await keptAfter(level, append, damaged), damaged.join()).toEqual(
+      level === 6 && damaged[0] < 121 ? [0, 1, 2, 3] : [0, 2, 3],
+    );
 });
 
 it.each([4, 5, 6])('at level %i, a batch between two damaged ones is kept', async (level) => {
   const append = [0, 1, 2, 3, 4].map((base) => makeBatch(base, 1));
-  expect(await keptAfter(level, append, [170, 316])).toEqual([0, 2, 4]);
+  expect(await keptAfter(level, append, [170, 316])).toEqual(level === 6 ? [0, 2, 3, 4] : [0, 2, 4]);
 });
 
 it.each([
