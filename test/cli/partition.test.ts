@@ -174,7 +174,7 @@ describe('partition recover', () => {
     },
   );
 
-  it('succeeds if it restores all that the assessment counted as lost', async () => {
+  it('does not claim that the assessed offsets are back if nothing is left to give up', async () => {
     const { context, output } = rig({ leader: 3, failed: [] });
     const loss = { topic: 'orders', partition: 0, node: 3, leader: 3, logEnd: 9, damage: null, aside: [], unasked: [] };
     context.access.post = async (_admin, path) => {
@@ -182,7 +182,9 @@ describe('partition recover', () => {
       throw new CliError(65, 'node 3 leads it: there is no loss to accept');
     };
     await recoverPartition(context, 'orders', 0, yes);
-    expect(JSON.parse(output())).toMatchObject({ lost: { from: 9, to: 9 }, gaps: [] });
+    expect(JSON.parse(output())).toMatchObject({ lost: { from: 9, to: 9 }, gaps: [], unconfirmed: { from: 2, to: 5 } });
+    await recoverPartition({ ...context, format: 'table' }, 'orders', 0, yes);
+    expect(output()).toMatch(/none in this run\nunconfirmed +2 to 4: restored, or given up by another recovery/);
   });
 
   it('is refused while a leader has lost nothing', async () => {

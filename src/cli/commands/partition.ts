@@ -56,7 +56,11 @@ interface Found {
 }
 
 /** A node of an older release sends only `lost`. */
-type Loss = Omit<LossAccepted, 'gaps' | 'withheld' | 'unasked'> & Partial<LossAccepted>;
+type Loss = Omit<LossAccepted, 'gaps' | 'withheld' | 'unasked'> &
+  Partial<LossAccepted> & {
+    /** Assessed as lost, but no longer damaged when the loss was to be accepted. */
+    readonly unconfirmed?: LossAccepted['lost'];
+  };
 
 const rows = (label: string, cells: readonly string[]): (readonly [string, Cell])[] =>
   cells.map((cell, at) => [at === 0 ? label : '', cell]);
@@ -66,7 +70,9 @@ function lossTable(loss: Loss): string {
   const range = (from: number, to: number): string =>
     from === to ? 'none known' : `${from} to ${to - 1} (${counted(to - from, 'record')} at most)`;
   const offsets = gaps.map(({ firstOffset, endOffset }) => range(firstOffset, endOffset));
-  if (gaps.length === 0) offsets.push(lost === null ? 'already truncated' : range(lost.from, lost.to));
+  const { unconfirmed } = loss;
+  if (unconfirmed) offsets.push('none in this run');
+  else if (gaps.length === 0) offsets.push(lost === null ? 'already truncated' : range(lost.from, lost.to));
   const aborted = withheld.map(
     (each) =>
       `${each.firstOffset} to ${each.endOffset - 1} (${counted(each.records, 'record')} of producer ${each.producerId})`,
@@ -76,6 +82,10 @@ function lossTable(loss: Loss): string {
     ['leader', leader],
     ['log end', logEnd],
     ...rows('lost offsets', offsets),
+    ...rows(
+      'unconfirmed',
+      unconfirmed ? [`${unconfirmed.from} to ${unconfirmed.to - 1}: restored, or given up by another recovery`] : [],
+    ),
     ...rows('aborted', aborted),
     ...rows('schedules at risk', loss.schedules ?? []),
     ...rows(
@@ -122,10 +132,17 @@ export async function recoverPartition(
   }
   const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}`;
   const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch((error: unknown) => {
-    // Unlike the assessment, this restores unproven batches, which may leave nothing to give up.
+    // Unlike the assessment, this restores unproven batches, which may leave nothing to give up. So may a concurrent recovery.
     if (loss === null || !(error instanceof CliError) || !error.message.includes('no loss to accept'))
       return withHint(error);
-    return { ...loss, lost: { from: loss.logEnd, to: loss.logEnd }, gaps: [], withheld: [], schedules: [] };
+    return {
+      ...loss,
+      lost: { from: loss.logEnd, to: loss.logEnd },
+      gaps: [],
+      withheld: [],
+      schedules: [],
+      unconfirmed: loss.lost,
+    };
   })) as Loss;
   await show(context, { value: accepted, table: () => lossTable(accepted) });
 }
