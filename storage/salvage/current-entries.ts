@@ -17,6 +17,7 @@ import { unlistedBatches } from './unlisted-batches.ts';
 import type { FoundSegment } from './unlisted-batches.ts';
 import { validEntries } from './valid-entries.ts';
 
+/** Ascending. Damaged entries and holes leave bytes uncovered. */
 export async function currentEntries(
   ports: ReadPorts,
   directory: string,
