@@ -90,9 +90,23 @@ export class Load {
       figures.add('client CPU', (ownCpu / seconds) * 100, '% of a core');
       figures.add('other work on the machine', otherCores * 100, '% of a core');
     } finally {
-      this.#isRunning = false;
-      await Promise.all(this.#loops);
+      await this.stop();
     }
+  }
+
+  /** Waits for at least `count` more messages, and resolves to their number. */
+  async receive(count: number): Promise<number> {
+    this.#delays = [];
+    while (this.#delays.length < count) {
+      await sleep(20);
+      if (this.#errors.length > 0) throw this.#errors[0];
+    }
+    return this.#delays.length;
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    await Promise.all(this.#loops);
   }
 
   async #window(): Promise<readonly number[]> {
