@@ -68,6 +68,7 @@ export { DeferredWork } from './deferred-work.ts';
 export { WorkBudget } from './work-budget.ts';
 export { LATENCY_BOUNDS_MS, LatencyHistogram } from './latency-histogram.ts';
 export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.ts';
-export { batchesOf } from './batches-of.ts';
+export { batchesOf, headerOf, storedBatchesOf } from './batches-of.ts';
 export type { FilePages, FileRegion, RegionLoss, Sendable, SocketSink } from './zero-copy.ts';
 export { DamagedDirectory } from './salvage/damaged-directory.ts';
+export { asBuffer, getInt64, setInt64, viewOf } from './int64.ts';

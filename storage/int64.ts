@@ -25,3 +25,22 @@ export function readInt64(source: Buffer, at: number): number {
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
+
+/** For several fields of one structure: a `Buffer` validates its arguments again for each. */
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** {@link readInt64} for a view. A small value takes no arithmetic, after which V8 would keep it on the heap. */
+export function getInt64(view: DataView, at: number): number {
+  const high = view.getInt32(at);
+  const low = view.getInt32(at + 4);
+  return high === low >> 31 ? low : high * HIGH + (low >>> 0);
+}
+
+/** {@link writeInt64} for a view. */
+export function setInt64(view: DataView, at: number, value: number): void {
+  assert(Number.isSafeInteger(value), 'an int64 field must be a safe integer');
+  view.setInt32(at, Math.floor(value / HIGH));
+  view.setUint32(at + 4, value);
+}

@@ -23,6 +23,7 @@ import type {
   TermStart,
   ByteCount,
 } from '../raft/index.ts';
+import type { BatchHeader } from './batch/index.ts';
 import type { LogIntegrity } from './log-integrity.ts';
 
 /**
@@ -135,6 +136,8 @@ export interface CompactionNeed {
 export interface StoredBatch {
   readonly position: BatchPosition;
   readonly bytes: Uint8Array;
+  /** Read it with `headerOf`. */
+  header?: BatchHeader | undefined;
   readonly isFromLeader?: boolean;
 }
 
@@ -155,6 +158,8 @@ export interface LogChange {
 export interface BatchRun {
   readonly positions: readonly BatchPosition[];
   readonly buffers: readonly Uint8Array[];
+  /** If it was read from the tail. Read them with `storedBatchesOf`. */
+  readonly batches?: readonly StoredBatch[];
   readonly bytes: ByteCount;
   /** The buffers may be reused by the log after this call. Optional to call; never use them afterwards. */
   release(): void;

@@ -19,7 +19,8 @@ class Script {
     this.#shift = /-[\da-f]{12}\.js$/.test(path) ? WRAPPER_LENGTH : 0;
     if (!existsSync(`${path}.map`)) return;
     this.#map = new SourceMap(JSON.parse(readFileSync(`${path}.map`, 'utf8')) as SourceMapPayload);
-    for (const { index } of readFileSync(path, 'latin1').matchAll(/\n/g)) this.#lineStarts.push(this.#shift + index + 1);
+    for (const { index } of readFileSync(path, 'latin1').matchAll(/\n/g))
+      this.#lineStarts.push(this.#shift + index + 1);
   }
 
   atOffset(offset: number): string {

@@ -15,7 +15,7 @@ import { offset, term } from '../../raft/index.ts';
 import type { Offset, Term } from '../../raft/index.ts';
 import { compressionCode, compressionOf } from '../compression/compression.ts';
 import type { Compression } from '../compression/compression.ts';
-import { asBuffer, readInt64 } from '../int64.ts';
+import { asBuffer, getInt64, readInt64, viewOf } from '../int64.ts';
 import { crc32c } from './crc32c.ts';
 
 /** Bytes before the records. */
@@ -75,10 +75,6 @@ export interface BatchHeader {
   readonly recordCount: number;
 }
 
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
 function writeInt64(view: DataView, at: number, value: number): void {
   const high = Math.floor(value / TWO_32);
   view.setInt32(at, high);
@@ -87,27 +83,27 @@ function writeInt64(view: DataView, at: number, value: number): void {
 
 /** Reads the header that begins at `at`; all 61 bytes must be there. */
 export function readBatchHeader(bytes: Uint8Array, at = 0): BatchHeader {
-  const buffer = asBuffer(bytes);
-  const attributes = buffer.readInt16BE(at + ATTRIBUTES_AT);
+  const view = viewOf(bytes);
+  const attributes = view.getInt16(at + ATTRIBUTES_AT);
   return {
-    baseOffset: readInt64(buffer, at),
-    size: buffer.readInt32BE(at + LENGTH_AT) + BATCH_LENGTH_END,
-    term: buffer.readInt32BE(at + TERM_AT),
-    magic: buffer.readInt8(at + MAGIC_AT),
-    crc: buffer.readUInt32BE(at + CRC_AT),
+    baseOffset: getInt64(view, at),
+    size: view.getInt32(at + LENGTH_AT) + BATCH_LENGTH_END,
+    term: view.getInt32(at + TERM_AT),
+    magic: view.getInt8(at + MAGIC_AT),
+    crc: view.getUint32(at + CRC_AT),
     attributes,
     compression: compressionOf(attributes & 0x07),
     timestampType: (attributes & APPEND_TIME_BIT) === 0 ? 'create' : 'append',
     transactional: (attributes & TRANSACTIONAL_BIT) !== 0,
     control: (attributes & CONTROL_BIT) !== 0,
     hasDeleteHorizon: (attributes & DELETE_HORIZON_BIT) !== 0,
-    lastOffsetDelta: buffer.readInt32BE(at + LAST_OFFSET_DELTA_AT),
-    baseTimestamp: readInt64(buffer, at + BASE_TIMESTAMP_AT),
-    maxTimestamp: readInt64(buffer, at + MAX_TIMESTAMP_AT),
-    producerId: readInt64(buffer, at + PRODUCER_ID_AT),
-    producerEpoch: buffer.readInt16BE(at + PRODUCER_EPOCH_AT),
-    baseSequence: buffer.readInt32BE(at + BASE_SEQUENCE_AT),
-    recordCount: buffer.readInt32BE(at + RECORD_COUNT_AT),
+    lastOffsetDelta: view.getInt32(at + LAST_OFFSET_DELTA_AT),
+    baseTimestamp: getInt64(view, at + BASE_TIMESTAMP_AT),
+    maxTimestamp: getInt64(view, at + MAX_TIMESTAMP_AT),
+    producerId: getInt64(view, at + PRODUCER_ID_AT),
+    producerEpoch: view.getInt16(at + PRODUCER_EPOCH_AT),
+    baseSequence: view.getInt32(at + BASE_SEQUENCE_AT),
+    recordCount: view.getInt32(at + RECORD_COUNT_AT),
   };
 }
 
@@ -192,11 +188,11 @@ export const isUnverified = ({ attributes }: BatchHeader): boolean => (attribute
  * readers take `maxTimestamp` for every record; their deltas stay as they were sent, and a base timestamp beyond 2^53 goes.
  */
 export function stampTimestamp(batch: Uint8Array, type: TimestampType, maxTimestamp: number): void {
-  const attributes = asBuffer(batch).readInt16BE(ATTRIBUTES_AT);
-  const wanted = type === 'append' ? attributes | APPEND_TIME_BIT : attributes & ~APPEND_TIME_BIT;
-  const isBaseFar = !Number.isSafeInteger(readInt64(asBuffer(batch), BASE_TIMESTAMP_AT));
-  if (attributes === wanted && readInt64(asBuffer(batch), MAX_TIMESTAMP_AT) === maxTimestamp && !isBaseFar) return;
   const view = viewOf(batch);
+  const attributes = view.getInt16(ATTRIBUTES_AT);
+  const wanted = type === 'append' ? attributes | APPEND_TIME_BIT : attributes & ~APPEND_TIME_BIT;
+  const isBaseFar = !Number.isSafeInteger(getInt64(view, BASE_TIMESTAMP_AT));
+  if (attributes === wanted && getInt64(view, MAX_TIMESTAMP_AT) === maxTimestamp && !isBaseFar) return;
   view.setInt16(ATTRIBUTES_AT, wanted);
   writeInt64(view, MAX_TIMESTAMP_AT, maxTimestamp);
   if (isBaseFar) writeInt64(view, BASE_TIMESTAMP_AT, maxTimestamp);

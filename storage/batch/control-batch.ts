@@ -11,6 +11,7 @@ import { Buffer } from 'node:buffer';
 import { buildBatch } from './batch-builder.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader } from './batch-header.ts';
 import { readRecords, refuseCompressed } from './records.ts';
+import { VarintCursor } from './varint.ts';
 
 export type ControlType =
   | 'abort'
@@ -72,8 +73,25 @@ export function isControlBatch(batch: Uint8Array): boolean {
   return batch.length >= BATCH_HEADER_SIZE && readBatchHeader(batch).control;
 }
 
+/** The version and type in the key of the control record at the cursor, which moves to its value. Null if it has no such key. */
+export function controlCode(cursor: VarintCursor): number | null {
+  cursor.varint();
+  cursor.skip(1);
+  cursor.varlong();
+  cursor.varint();
+  const size = cursor.varint();
+  if (size < 4) return null;
+  const { bytes, position } = cursor;
+  cursor.skip(size);
+  let code = 0;
+  for (let at = position; at < position + 4; at += 1) code = (code << 8) | (bytes[at] ?? 0);
+  return cursor.failed ? null : code;
+}
+
 /** The control records of a batch that passed `intactHeader`; null when they are none or of no known type. */
 export function readControlBatch(batch: Uint8Array): readonly ControlRecord[] | null {
+  const code = controlCode(new VarintCursor(batch, BATCH_HEADER_SIZE, batch.length));
+  if (code !== null && (code & 0xffff) >= TYPES.length) return null;
   const read = readRecords(batch, refuseCompressed, batch.length);
   if (read.kind === 'refused' || !read.header.control) return null;
   const controls: ControlRecord[] = [];

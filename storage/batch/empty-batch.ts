@@ -29,9 +29,11 @@ export function holeMark(range: Offsets, term: number, timestamp: number, remain
 
 /** Looks only at the header at `at`, which must be whole. */
 export function isHoleMark(bytes: Uint8Array, at = 0): boolean {
-  if (asBuffer(bytes).readInt32BE(at + BASE_SEQUENCE_AT) !== HOLE_SEQUENCE) return false;
-  const { control, recordCount } = readBatchHeader(bytes, at);
-  return control && recordCount === 0;
+  return asBuffer(bytes).readInt32BE(at + BASE_SEQUENCE_AT) === HOLE_SEQUENCE && marksHole(readBatchHeader(bytes, at));
+}
+
+export function marksHole({ baseSequence, control, recordCount }: BatchHeader): boolean {
+  return baseSequence === HOLE_SEQUENCE && control && recordCount === 0;
 }
 
 /** Whether the batch stands for records whose loss was accepted. */

@@ -25,6 +25,7 @@ export type { BatchHeader, TimestampType } from './batch-header.ts';
 export { compressedBatch, compressedBatchSteps } from './compressed-batch.ts';
 export {
   buildControlBatch,
+  controlCode,
   isControlBatch,
   isTransactionMarker,
   markerBody,
@@ -47,6 +48,7 @@ export {
   isGapBatch,
   isGapMark,
   isHoleMark,
+  marksHole,
 } from './empty-batch.ts';
 export { ERASURE_MARK, isErasureMark } from './erasure-mark.ts';
 export { isSyncBarrier, SYNC_BARRIER } from './sync-barrier.ts';

@@ -118,8 +118,12 @@ export function readRecord(cursor: VarintCursor, header: BatchHeader, keys: Deco
  *   {@link refuseCompressed}
  * @param maxBytes most that a batch may decompress to
  */
-export function readRecords(batch: Uint8Array, decompress: Decompress, maxBytes: number): ReadRecords {
-  const header = readBatchHeader(batch);
+export function readRecords(
+  batch: Uint8Array,
+  decompress: Decompress,
+  maxBytes: number,
+  header: BatchHeader = readBatchHeader(batch),
+): ReadRecords {
   const stored = batch.subarray(BATCH_HEADER_SIZE);
   const bytes =
     header.compression === 'none' || header.recordCount === 0

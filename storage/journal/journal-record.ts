@@ -19,7 +19,7 @@
  */
 import { assert, byteCount, groupId, offset, term } from '../../raft/index.ts';
 import type { BatchPosition, GroupId } from '../../raft/index.ts';
-import { readInt64, writeInt64 } from '../int64.ts';
+import { readInt64, setInt64, viewOf } from '../int64.ts';
 import { isVoter, isVoters, isWhole, readJson } from '../json.ts';
 import type { LogOperation } from '../log/log-state.ts';
 import {
@@ -141,21 +141,22 @@ export function encodeRecordHead(
 ): void {
   const { entry, group, payload } = prepared;
   const fields = fieldsOf(entry);
-  target.writeUInt32BE(RECORD_MAGIC, at);
-  target.writeUInt32BE(place.generation.life, at + 8);
-  target.writeUInt32BE(place.generation.file, at + 12);
-  writeInt64(target, place.sequence, at + 16);
-  writeInt64(target, place.synced, at + 24);
-  target.writeUInt8(KINDS.indexOf(kindOf(entry)), at + 32);
-  target.writeUInt8(group.length, at + 33);
-  target.writeUInt16BE(0, at + 34);
-  target.writeUInt32BE(entry.log, at + 36);
-  writeInt64(target, fields.offset, at + 40);
-  writeInt64(target, fields.term, at + 48);
-  target.writeUInt32BE(payload.length, at + 56);
+  const view = viewOf(target);
+  view.setUint32(at, RECORD_MAGIC);
+  view.setUint32(at + 8, place.generation.life);
+  view.setUint32(at + 12, place.generation.file);
+  setInt64(view, at + 16, place.sequence);
+  setInt64(view, at + 24, place.synced);
+  view.setUint8(at + 32, KINDS.indexOf(kindOf(entry)));
+  view.setUint8(at + 33, group.length);
+  view.setUint16(at + 34, 0);
+  view.setUint32(at + 36, entry.log);
+  setInt64(view, at + 40, fields.offset);
+  setInt64(view, at + 48, fields.term);
+  view.setUint32(at + 56, payload.length);
   target.set(group, at + RECORD_HEADER_BYTES);
   const head = checksum(target.subarray(at + 8, at + RECORD_HEADER_BYTES + group.length), place.salt);
-  target.writeUInt32BE(checksum(coveredPart(kindOf(entry), payload), head), at + 4);
+  view.setUint32(at + 4, checksum(coveredPart(kindOf(entry), payload), head));
 }
 
 function coveredPart(kind: Kind, payload: Uint8Array): Uint8Array {

@@ -8,7 +8,8 @@
  */
 import { assert, byteCount, METADATA_GROUP, offset } from '../../raft/index.ts';
 import type { ByteCount, GroupId, LogPosition, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
-import { isHoleMark } from '../batch/index.ts';
+import { marksHole } from '../batch/index.ts';
+import { headerOf } from '../batches-of.ts';
 import type { LogIntegrity } from '../log-integrity.ts';
 import { holdAll } from '../receive-buffers.ts';
 import { DiskIntegrity } from '../repair/disk-integrity.ts';
@@ -588,7 +589,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.#tail.push(batch);
     // The journal may have to grow too.
     this.#environment.charge(position.bytes * (this.#settings.flush === 'always' ? 2 : 1));
-    if (isHoleMark(batch.bytes)) this.holes.onMark(batch);
+    if (marksHole(headerOf(batch))) this.holes.onMark(batch);
     this.#environment.tails.grew(this.#tail, memoryOf(batch));
   }
 

@@ -17,10 +17,10 @@ import { MARK_TERM } from '../batch-list/list-entries.ts';
 import { listPath } from '../batch-list/list-file.ts';
 import { findListedCut } from '../batch-list/listed-cut.ts';
 import type { ListedCut } from '../batch-list/listed-cut.ts';
-import { isErasureMark, isHoleMark } from '../batch/index.ts';
+import { isErasureMark, marksHole } from '../batch/index.ts';
+import { headerOf } from '../batches-of.ts';
 import { datasyncFailed, DiskError, syncFault } from '../disk.ts';
 import type { Pending } from '../disk.ts';
-import { asBuffer, readInt64 } from '../int64.ts';
 import type { StoredBatch } from '../replica-log.ts';
 import { checksumsPath } from '../unlisted/batch-checksums.ts';
 import { ANY_TERM } from '../unlisted/checksum-entries.ts';
@@ -326,8 +326,9 @@ export class SegmentSet {
     if (active.wasClosed && active.bytes > 0) return 0;
     let bytes = active.bytes;
     let count = 0;
-    for (const { position, bytes: batch } of batches) {
-      if (bytes > 0 && isErasureMark(batch)) break;
+    for (const batch of batches) {
+      const { position } = batch;
+      if (bytes > 0 && isErasureMark(headerOf(batch))) break;
       const full = bytes > 0 && bytes + position.bytes > this.shape.segmentBytesMax;
       if (full || position.end - 1 - active.base > RELATIVE_MAX) break;
       if (count >= WRITE_BUFFERS_MAX || bytes - active.bytes > WRITE_BYTES_MAX) break;
@@ -375,11 +376,11 @@ export class SegmentSet {
       segment.dirty = true;
       for (const batch of batches) {
         const { base, end, term, bytes } = batch.position;
-        const source = asBuffer(batch.bytes);
+        const header = headerOf(batch);
         const previousEnd = segment.end;
         this.hasGaps ||= base > segment.end;
-        const isMark = isHoleMark(source);
-        const noted = { base, end, term, bytes, crc: source.readUInt32BE(17), maxTimestamp: readInt64(source, 35) };
+        const isMark = marksHole(header);
+        const noted = { base, end, term, bytes, crc: header.crc, maxTimestamp: header.maxTimestamp };
         this.note(segment, noted, isMark);
         if (isMark) segment.noteHoleMark(previousEnd);
         open.boundaries?.add(end, segment.bytes);

@@ -38,8 +38,7 @@ export function sequencedOf(header: BatchHeader): SequencedBatch | null {
 }
 
 /** Null: the batch says nothing of producers. `batch` is of a log: it has offsets. */
-export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
-  const header = readBatchHeader(batch);
+export function producerEntryOf(batch: Uint8Array, header: BatchHeader = readBatchHeader(batch)): ProducerEntry | null {
   if (isGapMark(header)) return { kind: 'gap', marker: header.control ? markerOf(batch, header) : null };
   if (header.producerId < 0) return null;
   const marker = header.control ? markerOf(batch, header) : null;
@@ -48,7 +47,8 @@ export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
   const sequenced = sequencedOf(header);
   if (sequenced === null) return forwardOf(batch, header);
   const { producerId, producerEpoch, firstSequence, lastSequence, timestamp, transactional } = sequenced;
-  const [base, end] = [header.baseOffset, batchEndOffset(batch)];
+  const base = header.baseOffset;
+  const end = base + header.lastOffsetDelta + 1;
   const its: ProducerBatch = {
     producerId,
     producerEpoch,

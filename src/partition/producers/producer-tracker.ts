@@ -14,7 +14,8 @@
  */
 import { offset } from '../../../raft/index.ts';
 import type { LogPosition, Offset } from '../../../raft/index.ts';
-import { isHoleMark } from '../../../storage/batch/index.ts';
+import { marksHole } from '../../../storage/batch/index.ts';
+import { headerOf } from '../../../storage/index.ts';
 import type { OffsetRange, PrefixState, StoredBatch } from '../../../storage/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -112,11 +113,12 @@ export class ProducerTracker {
   grew(batches: readonly StoredBatch[]): void {
     if (this.#phase !== 'ready') return this.#replay?.onAppended();
     const now = this.#options.now();
-    for (const { bytes, position } of batches) {
-      if (isHoleMark(bytes)) return this.rebuild();
+    for (const batch of batches) {
+      const { bytes, position } = batch;
+      if (marksHole(headerOf(batch))) return this.rebuild();
       if (this.#unsavedOutcomesEnd !== null || this.state.transactions.oldestOpen !== null)
         this.#unsavedOutcomesEnd = position.end;
-      this.#apply(bytes, now);
+      this.#apply(batch, now);
       this.#bytesSinceSave += bytes.length;
     }
     this.#expiry.onAppended(now);
@@ -274,8 +276,8 @@ export class ProducerTracker {
     this.#options.replica().log.saveState(STATE_NAME, end, this.state.encode(this.#options.featureLevel?.()));
   }
 
-  #apply(bytes: Uint8Array, now: number): void {
-    const entry = producerEntryOf(bytes);
+  #apply(batch: StoredBatch, now: number): void {
+    const entry = producerEntryOf(batch.bytes, headerOf(batch));
     if (entry !== null) this.state.apply(entry, now, this.#options.replica().log.logStart);
   }
 

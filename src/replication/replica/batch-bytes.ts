@@ -1,5 +1,5 @@
 /**
- * The replication core's view of batch bytes: checking what a peer sent against its header, and the core's own control
+ * The replication core's view of batch bytes: the copies that the log may keep, and the core's own control
  * batches (no-op of a new leader, voters), whose size must be known before their offsets are.
  */
 import { byteCount, directoryId, nodeId } from '../../../raft/index.ts';
@@ -9,13 +9,12 @@ import {
   batchEndOffset,
   batchTerm,
   buildControlBatch,
-  intactHeader,
-  isControlBatch,
-  isHoleMark,
+  marksHole,
   readBatchHeader,
   readControlBatch,
   stampBatch as stamp,
 } from '../../../storage/batch/index.ts';
+import type { BatchHeader } from '../../../storage/batch/index.ts';
 import type { ReceiveBuffers } from '../../../storage/index.ts';
 
 /** Chunks up to this size are not worth a copy. */
@@ -52,28 +51,6 @@ export function keepable(batch: Buffer, pool: ReceiveBuffers | null): Buffer {
 /** Puts base offset and term into a batch, in place; its CRC stays right. */
 export const stampBatch = stamp;
 
-/**
- * Why `bytes` are not exactly the batches that `positions` describe, or null. The CRC of each batch is checked here, once
- * on this node; base offset, length and term, which it leaves uncovered, are compared with the frame's header, which
- * has a CRC of its own.
- */
-export function invalidBatches(positions: readonly BatchPosition[], bytes: Buffer): string | null {
-  let at = 0;
-  for (const position of positions) {
-    if (position.bytes > bytes.length - at)
-      return `batch at ${position.base} is truncated after ${bytes.length - at} of ${position.bytes} bytes`;
-    const batch = bytes.subarray(at, at + position.bytes);
-    const header = intactHeader(batch);
-    if (typeof header === 'string') return `batch at ${position.base}: ${header}`;
-    const { baseOffset, lastOffsetDelta, term } = header;
-    if (baseOffset !== position.base || baseOffset + lastOffsetDelta + 1 !== position.end || term !== position.term) {
-      return `batch at ${position.base} (term ${position.term}) has a different offset or term in its header`;
-    }
-    at += position.bytes;
-  }
-  return at === bytes.length ? null : `${bytes.length - at} trailing bytes after the batches`;
-}
-
 export function encodeVoters(voters: readonly Voter[]): Buffer {
   return Buffer.from(JSON.stringify(voters.map(({ node, directory }) => ({ node, directory }))));
 }
@@ -87,9 +64,9 @@ function decodeVoters(body: Uint8Array): readonly Voter[] {
 }
 
 /** What a batch says to the core: null unless it is one of the core's own. `batch` has been checked. */
-export function controlOf(batch: Uint8Array): Control | null {
-  if (!isControlBatch(batch)) return null;
-  if (isHoleMark(batch) && batch.length > BATCH_HEADER_SIZE)
+export function controlOf(batch: Uint8Array, header: BatchHeader = readBatchHeader(batch)): Control | null {
+  if (!header.control) return null;
+  if (marksHole(header) && batch.length > BATCH_HEADER_SIZE)
     return { kind: 'voters', voters: decodeVoters(batch.subarray(BATCH_HEADER_SIZE)) };
   const record = readControlBatch(batch)?.[0];
   if (record?.type === 'leader-change') return { kind: 'no-op' };

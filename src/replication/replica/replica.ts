@@ -466,7 +466,7 @@ export class Replica {
       next += 1;
       assert(proposal.bytes.length === position.bytes, 'a proposal has other bytes than its position');
       stampBatch(proposal.bytes, position.base, position.term);
-      return { position, bytes: keepable(proposal.bytes, this.#buffers) };
+      return { position, bytes: keepable(proposal.bytes, this.#buffers), header: undefined, isFromLeader: false };
     });
   }
 

@@ -79,7 +79,7 @@ export class LogReader {
     const end = offset(Math.min(limit.end, hole?.base ?? this.#view.logEnd));
     if (start >= end) return EMPTY_RUN;
     if (start >= this.#tail.begin) {
-      const run = this.#tail.read(start, { ...limit, end });
+      const run = this.#tail.read(start, end === limit.end ? limit : { ...limit, end });
       // Only a gap lies before the hole.
       return run === EMPTY_RUN && end === hole?.base && limit.atLeastOne ? this.read(end, limit) : run;
     }

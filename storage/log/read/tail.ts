@@ -15,13 +15,17 @@ import { EMPTY_RUN } from '../../segment/segment-run.ts';
 /** Entries forgotten at the front before the array is made anew. */
 const HOLES_MAX = 256;
 
-/** The objects around a batch's bytes: its position, its Buffer and that Buffer's backing store. They outweigh a small batch. */
-const BATCH_OVERHEAD_BYTES = 640;
+/** The objects around a batch's bytes: its position and header, its Buffer and its backing store. They outweigh a small batch. */
+const BATCH_OVERHEAD_BYTES = 896;
 
 /** The memory that a batch takes in the tail. All byte counts of {@link Tail} but `unwrittenBytes` are sums of it. */
 export function memoryOf(batch: StoredBatch): number {
   return batch.bytes.length + BATCH_OVERHEAD_BYTES;
 }
+
+const bytesOf = ({ bytes }: StoredBatch): Uint8Array => bytes;
+const positionOf = ({ position }: StoredBatch): BatchPosition => position;
+const keepNothing = (): void => undefined;
 
 /** One per log. */
 export class Tail {
@@ -128,21 +132,20 @@ export class Tail {
   /** Batches from the one that contains or follows `from` (≥ `begin`). */
   read(from: Offset, limit: ReadLimit): BatchRun {
     assert(from >= this.#begin, () => `the tail begins at ${this.#begin}, not at ${from}`);
-    const positions: BatchPosition[] = [];
-    const buffers: Uint8Array[] = [];
+    const first = this.#search(from);
+    let end = first;
     let bytes = 0;
-    for (let index = this.#search(from); index < this.#batches.length; index += 1) {
-      const batch = this.#at(index);
-      const { position } = batch;
+    for (; end < this.#batches.length; end += 1) {
+      const { position } = this.#at(end);
       if (position.end > limit.end) break;
-      const first = positions.length === 0 && limit.atLeastOne;
-      if (bytes + position.bytes > limit.bytesMax && !first) break;
-      positions.push(position);
-      buffers.push(batch.bytes);
+      if (bytes + position.bytes > limit.bytesMax && !(end === first && limit.atLeastOne)) break;
       bytes += position.bytes;
     }
-    if (positions.length === 0) return EMPTY_RUN;
-    return { positions, buffers, bytes: byteCount(bytes), release: holdAll(buffers) ?? (() => undefined) };
+    if (end === first) return EMPTY_RUN;
+    const batches = this.#batches.slice(first, end) as StoredBatch[];
+    const buffers = batches.map(bytesOf);
+    const positions = batches.map(positionOf);
+    return { positions, buffers, batches, bytes: byteCount(bytes), release: holdAll(buffers) ?? keepNothing };
   }
 
   /** The batches in memory from the one that contains or follows `from`, for searches. */
@@ -156,8 +159,9 @@ export class Tail {
   #search(from: Offset): number {
     let low = this.#first;
     let high = this.#batches.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
+    // Most readers want the last few batches, so the steps back from the end start small.
+    for (let step = 1; low < high; step *= 2) {
+      const middle = Math.max(high - step, (low + high) >>> 1);
       if (this.#at(middle).position.end <= from) low = middle + 1;
       else high = middle;
     }

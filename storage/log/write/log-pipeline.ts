@@ -16,6 +16,7 @@
 import { METADATA_GROUP } from '../../../raft/index.ts';
 import type { GroupId, Offset } from '../../../raft/index.ts';
 import { isErasureMark, isSyncBarrier } from '../../batch/index.ts';
+import { headerOf } from '../../batches-of.ts';
 import type { JournalMark, JournalOperation } from '../../journal/journal-record.ts';
 import type { FlushPolicy, StoredBatch } from '../../replica-log.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
@@ -123,7 +124,7 @@ export class LogPipeline {
       }
       this.#pushWork(step, sequence, isJournaled);
       if (step.batch !== null) memoryBytes += memoryOf(step.batch);
-      if (step.batch === null ? step.operation.kind === 'reset' : isErasureMark(step.batch.bytes))
+      if (step.batch === null ? step.operation.kind === 'reset' : isErasureMark(headerOf(step.batch)))
         this.#options.environment.wipeJournal();
     }
     if (!isJournaled && this.#isSyncDue(steps))

@@ -1,5 +1,6 @@
 /** Varint encoding for index pages and control records. Every number is a safe integer. */
 import { VarintCursor, writeVarint } from '../../../../storage/batch/index.ts';
+import { asBuffer } from '../../../../storage/index.ts';
 import { CELL_BYTES_MAX, readCells, writeCells } from './cells.ts';
 
 const VARINT_BYTES_MAX = 10;
@@ -91,8 +92,8 @@ export class Encoder {
 export class Decoder {
   readonly #cursor: VarintCursor;
 
-  constructor(bytes: Uint8Array) {
-    this.#cursor = new VarintCursor(bytes, 0, bytes.length);
+  constructor(bytes: Uint8Array, from = 0, end = bytes.length) {
+    this.#cursor = new VarintCursor(bytes, from, end);
   }
 
   get done(): boolean {
@@ -127,6 +128,9 @@ export class Decoder {
   }
 
   text(): string {
-    return Buffer.from(this.bytes()).toString();
+    const size = this.number();
+    const from = this.#cursor.position;
+    this.#cursor.skip(size);
+    return asBuffer(this.#cursor.bytes).toString('utf8', from, from + size);
   }
 }

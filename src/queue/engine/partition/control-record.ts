@@ -4,12 +4,14 @@
  */
 import { assert, present } from '../../../../raft/index.ts';
 import {
+  BATCH_HEADER_SIZE,
   buildBatch,
+  controlCode,
   ERASURE_MARK,
-  readRecords,
-  refuseCompressed,
   SYNC_BARRIER,
+  VarintCursor,
 } from '../../../../storage/batch/index.ts';
+import { asBuffer } from '../../../../storage/index.ts';
 import { readDedupeEvent, writeDedupeEvent } from '../dedupe/index.ts';
 import type { DedupeEntry } from '../dedupe/index.ts';
 import { Decoder, Encoder } from '../index-store/index.ts';
@@ -29,6 +31,7 @@ import type { Report } from './report-record.ts';
 
 /** Version 0 and type 1000. Kafka's own types are below 10, and its clients skip those that they do not know. */
 const KEY = Buffer.from([0, 0, 0x03, 0xe8]);
+const CODE = KEY.readInt32BE();
 
 /** In the place of a subscription's id: the entry belongs to the partition. Needs feature level 3. */
 export const PARTITION_ID = -1;
@@ -187,16 +190,17 @@ export function buildQueueControl(
     ...(isErasureMark && { producer: ERASURE_MARK }),
     ...(producer && { producer: { ...producer, baseSequence: -1 }, transactional: true }),
   });
-  return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+  return asBuffer(batch);
 }
 
 /** The entries of a control batch; none if it is of another type. */
 export function readQueueControl(batch: Uint8Array): readonly ControlEntry[] {
-  const read = readRecords(batch, refuseCompressed, batch.length);
-  assert(read.kind === 'records', 'a stored control batch cannot be read');
-  const [record] = read.records;
-  if (record === undefined || record.key === null || record.value === null || !KEY.equals(record.key)) return [];
-  const decoder = new Decoder(record.value);
+  const cursor = new VarintCursor(batch, BATCH_HEADER_SIZE, batch.length);
+  const size = controlCode(cursor) === CODE ? cursor.varint() : 0;
+  const from = cursor.position;
+  cursor.skip(size);
+  assert(!cursor.failed || batch.length === BATCH_HEADER_SIZE, 'a stored control batch cannot be read');
+  const decoder = new Decoder(batch, from, from + size);
   const entries: ControlEntry[] = [];
   while (!decoder.done) entries.push(readEntry(decoder));
   return entries;

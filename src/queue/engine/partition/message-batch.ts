@@ -1,6 +1,7 @@
-/** A batch of messages as the engine reads it: decompressed once, and decoded only if a record has headers or is needed. */
+/** A batch of messages as the engine reads it: decompressed once, and decoded only if a record has options or is needed. */
 import { assert, present } from '../../../../raft/index.ts';
 import {
+  BATCH_HEADER_SIZE,
   compressedBatch,
   isUnverified,
   readBatchHeader,
@@ -12,7 +13,7 @@ import {
 } from '../../../../storage/batch/index.ts';
 import type { BatchHeader, LogRecord } from '../../../../storage/batch/index.ts';
 import { finish } from '../../../../storage/index.ts';
-import { isForwardedBatch, needsVerdict, withoutAsserted } from '../../../message/index.ts';
+import { HEADER_PREFIX, isForwardedBatch, needsVerdict, withoutAsserted } from '../../../message/index.ts';
 import { idUseOf } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
 import { hashOf, packBackoff, plainRun, UNDECIDED_OWNER } from '../machine/index.ts';
@@ -49,6 +50,12 @@ function undecided(run: Run): Run {
   return run;
 }
 
+function startsOption({ bytes, position }: VarintCursor): boolean {
+  for (let at = 0; at < HEADER_PREFIX.length; at += 1)
+    if (bytes[position + at] !== HEADER_PREFIX.charCodeAt(at)) return false;
+  return true;
+}
+
 function recordPositions(cursor: VarintCursor, count: number): Uint32Array {
   const positions = new Uint32Array(count);
   for (let index = 0; index < count; index += 1) {
@@ -78,6 +85,7 @@ export class MessageBatch {
   readonly header: BatchHeader;
   #body: Uint8Array | null = null;
   #isPlain: boolean | null = null;
+  #hasHeaders = false;
   #records: readonly LogRecord[] | null = null;
   /** Where each record starts in the body. */
   #positions: Uint32Array | null = null;
@@ -90,13 +98,14 @@ export class MessageBatch {
 
   /** The decompressed records. */
   get body(): Uint8Array {
+    if (this.header.compression === 'none') this.#body ??= this.bytes.subarray(BATCH_HEADER_SIZE);
     this.#body ??= present(finish(storedRecords(this.bytes, this.header)), 'the records of an accepted batch');
     return this.#body;
   }
 
   get records(): readonly LogRecord[] {
     if (this.#records !== null) return this.#records;
-    const read = readRecords(this.bytes, () => this.body, Infinity);
+    const read = readRecords(this.bytes, () => this.body, Infinity, this.header);
     assert(read.kind === 'records', 'an accepted batch cannot be decoded');
     this.#records = isUnverified(this.header) ? read.records.map(unasserted) : read.records;
     return this.#records;
@@ -105,13 +114,18 @@ export class MessageBatch {
   /** Decodes only this record, since timers and priorities take single messages from many batches. */
   record(index: number): LogRecord {
     const { body } = this;
+    if (index === 0) return recordAt(body, 0, this.header);
     this.#positions ??= recordPositions(new VarintCursor(body, 0, body.length), this.header.recordCount);
     return recordAt(body, present(this.#positions[index], 'a record of the batch'), this.header);
   }
 
-  /** Whether the records have no headers and fill the batch's offsets in order. Allocates nothing per record. */
+  /** Whether the records have no `flotilla-` headers and fill the batch's offsets in order. Allocates nothing per record. */
   isPlain(): boolean {
     return (this.#isPlain ??= this.#scanPlain());
+  }
+
+  mayHaveHeaders(): boolean {
+    return !this.isPlain() || this.#hasHeaders;
   }
 
   idUse(): IdUse {
@@ -127,7 +141,14 @@ export class MessageBatch {
       if (cursor.varint() !== index) return false;
       cursor.skip(Math.max(cursor.varint(), 0));
       cursor.skip(Math.max(cursor.varint(), 0));
-      if (cursor.varint() !== 0 || cursor.failed) return false;
+      for (let headers = cursor.varint(); headers > 0 && !cursor.failed; headers -= 1) {
+        const size = cursor.varint();
+        if (startsOption(cursor)) return false;
+        this.#hasHeaders = true;
+        cursor.skip(size);
+        cursor.skip(Math.max(cursor.varint(), 0));
+      }
+      if (cursor.failed) return false;
     }
     return true;
   }

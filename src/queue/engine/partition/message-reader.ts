@@ -4,8 +4,9 @@
  */
 import { byteCount, offset as toOffset, present } from '../../../../raft/index.ts';
 import { isGapMark, readBatchHeader } from '../../../../storage/batch/index.ts';
-import { batchesOf, failureOf } from '../../../../storage/index.ts';
-import type { BatchRun, OffsetRange, ReplicaLog } from '../../../../storage/index.ts';
+import type { BatchHeader } from '../../../../storage/batch/index.ts';
+import { failureOf, headerOf, storedBatchesOf } from '../../../../storage/index.ts';
+import type { BatchRun, OffsetRange, ReplicaLog, StoredBatch } from '../../../../storage/index.ts';
 import { spendDedupeId } from '../../../message/index.ts';
 import { storedBytesOf } from '../machine/index.ts';
 import { BatchMap } from './batch-map.ts';
@@ -64,6 +65,7 @@ const isNear = (gap: number): boolean => gap >= 0 && gap <= SEQUENTIAL_GAP;
 /** One batch of the log: published messages, or a control record with copies or reports. */
 export class Location {
   readonly #bytes: Uint8Array;
+  readonly #header: BatchHeader;
   #published: MessageBatch | null = null;
   #batches: readonly MessageBatch[] | null = null;
   #copies: Map<number, WholeMessage> | null = null;
@@ -71,7 +73,13 @@ export class Location {
   readonly #onDecoded: (bytes: number) => void;
   readonly #spendsIds: boolean;
 
-  constructor(bytes: Uint8Array, spendsIds: boolean, onDecoded: (bytes: number) => void) {
+  constructor(
+    bytes: Uint8Array,
+    spendsIds: boolean,
+    onDecoded: (bytes: number) => void,
+    header = readBatchHeader(bytes),
+  ) {
+    this.#header = header;
     this.#spendsIds = spendsIds;
     this.#bytes = bytes;
     this.#onDecoded = onDecoded;
@@ -111,7 +119,7 @@ export class Location {
   }
 
   #decode(): readonly MessageBatch[] {
-    const header = readBatchHeader(this.#bytes);
+    const header = this.#header;
     const batches = header.control
       ? readQueueControl(this.#bytes).flatMap((entry) => (entry.kind === 'copy' ? [new MessageBatch(entry.batch)] : []))
       : [new MessageBatch(this.#bytes, header)];
@@ -418,11 +426,11 @@ export class MessageReader {
 
   /** `pooled`: the run's buffers go back to the log. */
   #keep(wanted: number, run: BatchRun, pooled: boolean): Location | null {
-    const batches = batchesOf(pooled ? { ...run, buffers: [Buffer.concat(run.buffers)] } : run);
+    const batches = storedBatchesOf(pooled ? { positions: run.positions, buffers: [Buffer.concat(run.buffers)] } : run);
     let found: Location | null = null;
-    for (const [index, { base, end }] of run.positions.entries()) {
-      const batch = present(batches[index], 'a batch');
-      if (isGapMark(readBatchHeader(batch))) {
+    for (const batch of batches) {
+      const { base, end } = batch.position;
+      if (isGapMark(headerOf(batch))) {
         if (base <= wanted) this.#onGap();
         continue;
       }
@@ -434,10 +442,11 @@ export class MessageReader {
     return found;
   }
 
-  #add(key: number, bytes: Uint8Array): Cached<Location> {
+  #add(key: number, batch: StoredBatch): Cached<Location> {
+    const { bytes } = batch;
     const { messages } = this.#caches;
-    const value = new Location(bytes, this.#spendsIds, (decoded) => messages.grow(entry, decoded));
-    const entry: Cached<Location> = { owner: this.#cached, key, value, bytes: bytes.length + OBJECT_BYTES };
+    const value = new Location(bytes, this.#spendsIds, (decoded) => messages.grow(entry, decoded), headerOf(batch));
+    const entry: Cached<Location> = { owner: this.#cached, key, value, bytes: bytes.length + 2 * OBJECT_BYTES };
     messages.add(entry);
     return entry;
   }

@@ -317,8 +317,12 @@ export class PartitionState {
    * Applies the batch at `applied`, or the one at the cursor of a lagging subscription.
    * @param mustPause may stop it within a batch, whose bytes must then stay valid until `resume` has finished it
    */
-  apply(bytes: Uint8Array, lagging: StoredSubscription | null, mustPause = NEVER): void {
-    const header = readBatchHeader(bytes);
+  apply(
+    bytes: Uint8Array,
+    lagging: StoredSubscription | null,
+    mustPause = NEVER,
+    header = readBatchHeader(bytes),
+  ): void {
     const { baseOffset } = header;
     const targets = lagging === null ? this.#caughtUp() : [lagging];
     if (!header.control) {

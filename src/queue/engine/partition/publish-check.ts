@@ -56,7 +56,7 @@ export function refuseMessages(
     const reason = `a message of ${oversized} bytes (uncompressed) exceeds the limit of queues (${MESSAGE_BYTES_MAX})`;
     return { kind: 'too-large', reason };
   }
-  if (batch.isPlain()) return null;
+  if (marksAsserted ? !batch.mayHaveHeaders() : batch.isPlain()) return null;
   const ids = batch.idUse();
   if (ids !== 'none' && batch.header.transactional && !isQueueCommit)
     return {

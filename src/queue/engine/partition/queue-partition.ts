@@ -7,7 +7,7 @@
  */
 import { byteCount, offset as toOffset, termBefore } from '../../../../raft/index.ts';
 import { readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
-import { batchesOf, failureOf, RangeDamaged, WorkBudget } from '../../../../storage/index.ts';
+import { failureOf, headerOf, RangeDamaged, storedBatchesOf, WorkBudget } from '../../../../storage/index.ts';
 import type { BatchRun, Clock, StoredBatch } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
@@ -692,8 +692,13 @@ export class QueuePartition implements QueueHooks {
       if (from < replica.log.logStart) return this.#reload(null);
       if (lagging === null && from >= end) return;
       if (reads === READS_MAX) return this.#schedule();
-      const limit = { end: toOffset(lagging === null ? end : state.applied), bytesMax: READ_BYTES, atLeastOne: true };
-      const read = replica.log.read(toOffset(from), { ...limit, failsAtHole: lagging !== null });
+      const limit = {
+        end: toOffset(lagging === null ? end : state.applied),
+        bytesMax: READ_BYTES,
+        atLeastOne: true,
+        failsAtHole: lagging !== null,
+      };
+      const read = replica.log.read(toOffset(from), limit);
       if (read instanceof Promise) this.#applyLater(loaded, read, from, lagging);
       else this.#apply(loaded, read, lagging, mustPause);
     }
@@ -763,8 +768,9 @@ export class QueuePartition implements QueueHooks {
     };
     loaded.appliedAt = this.#options.clock.now();
     loaded.changedAt ??= loaded.appliedAt;
-    for (const batch of batchesOf(run)) {
-      state.apply(batch, lagging, this.#isUrgent() ? undefined : mustPause);
+    for (const stored of storedBatchesOf(run)) {
+      const batch = stored.bytes;
+      state.apply(batch, lagging, this.#isUrgent() ? undefined : mustPause, headerOf(stored));
       if (state.isWithinBatch) {
         loaded.afterBatch = () => {
           report(batch);
