@@ -71,4 +71,4 @@ export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.t
 export { batchesOf, headerOf, storedBatchesOf } from './batches-of.ts';
 export type { FilePages, FileRegion, RegionLoss, Sendable, SocketSink } from './zero-copy.ts';
 export { DamagedDirectory } from './salvage/damaged-directory.ts';
-export { asBuffer, getInt64, setInt64, viewOf } from './int64.ts';
+export { asBuffer, viewOf } from './int64.ts';

@@ -7,6 +7,8 @@
  */
 import { Buffer } from 'node:buffer';
 
+export { ByteWriter } from './byte-writer.ts';
+
 const EMPTY: Buffer = Buffer.alloc(0);
 /** Smaller chunks are merged, because each costs some hundred bytes besides its content. */
 const SMALL_BYTES = 1024;

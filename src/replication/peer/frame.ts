@@ -1,10 +1,10 @@
 /**
- * One frame: items in a protobuf header, and behind it the raw bytes that belong to them.
+ * One frame: items in a header, and behind it the raw bytes that belong to them.
  *
  * ```
  *  u32 length        bytes after this field
  *  u32 header length
- *  header            protobuf Frame: items, each with how many attachment bytes are its own
+ *  header            the items: a protobuf Frame, or the layout of `fixed-items.ts`
  *  u32 CRC32C        of all the above
  *  attachment        batches and snapshot chunks, in the order of the items
  * ```
@@ -14,8 +14,12 @@
  * and each snapshot as a whole have CRCs that the storage verifies, and no payload is summed twice on one node.
  */
 import protobuf from 'protobufjs/minimal.js';
+import { AssertionError } from '../../../raft/index.ts';
 import { crc32c } from '../../../storage/index.ts';
-import { FrameError, whole } from './frame-error.ts';
+import { ByteWriter } from '../../platform/bytes/index.ts';
+import { FIXED_LAYOUT, FixedItemReader, writeFixedItem } from './fixed-items.ts';
+import { attachmentBytes } from './message-encoder.ts';
+import { FrameError } from './frame-error.ts';
 import { decodeItem, encodeItem } from './frame-item.ts';
 import type { FrameItem } from './frame-item.ts';
 import { flotilla } from '../../generated/peer.js';
@@ -38,14 +42,18 @@ function writeUint32(bytes: Uint8Array, at: number, value: number): void {
 
 /** A frame that is being filled. Items are encoded as they come; attachments are only remembered, never copied. */
 export class FrameBuilder {
-  readonly #writer = protobuf.Writer.create().fixed32(0).fixed32(0);
+  /** Bytes that the frame takes as it is now. */
+  bytes: number;
+  readonly #writer: ByteWriter | protobuf.Writer;
   readonly #attachments: Uint8Array[] = [];
   #attachmentBytes = 0;
   #items = 0;
 
-  /** Bytes that the frame takes as it is now. */
-  get bytes(): number {
-    return this.#writer.len + CRC_BYTES + this.#attachmentBytes;
+  /** @param isFixed needs feature level 6 */
+  constructor(isFixed = false) {
+    this.#writer = isFixed ? ByteWriter.create() : protobuf.Writer.create().fixed32(0).fixed32(0);
+    if (this.#writer instanceof ByteWriter) this.#writer.extend(HEADER_AT + 1).setUint8(HEADER_AT, FIXED_LAYOUT);
+    this.bytes = FRAME_OVERHEAD_BYTES + Number(isFixed);
   }
 
   get items(): number {
@@ -54,18 +62,23 @@ export class FrameBuilder {
 
   /** `attachment` must not change until the frame is written; its bytes must be as many as the item says. */
   add(item: FrameItem, attachment: readonly Uint8Array[]): void {
-    flotilla.peer.Item.encode(encodeItem(item), this.#writer.uint32(ITEM_TAG).fork()).ldelim();
+    const writer = this.#writer;
+    if (writer instanceof ByteWriter) writeFixedItem(writer, item);
+    else flotilla.peer.Item.encode(encodeItem(item), writer.uint32(ITEM_TAG).fork()).ldelim();
     this.#items += 1;
     for (const each of attachment) {
       if (each.length === 0) continue;
       this.#attachments.push(each);
       this.#attachmentBytes += each.length;
     }
+    this.bytes = (writer instanceof ByteWriter ? writer.length : writer.len) + CRC_BYTES + this.#attachmentBytes;
   }
 
   /** The whole frame as buffers to be written in order. The builder is used up. */
   seal(): readonly Uint8Array[] {
-    const head = this.#writer.fixed32(0).finish();
+    if (this.#writer instanceof ByteWriter) this.#writer.extend(CRC_BYTES);
+    else this.#writer.fixed32(0);
+    const head = this.#writer.finish();
     const crcAt = head.length - CRC_BYTES;
     writeUint32(head, 0, head.length - LENGTH_BYTES + this.#attachmentBytes);
     writeUint32(head, LENGTH_BYTES, crcAt - HEADER_AT);
@@ -95,12 +108,16 @@ export function decodeFrame(frame: Buffer): readonly ReceivedItem[] {
     throw new FrameError(`a frame of ${frame.length} bytes declares length ${length}`);
   const crcAt = checkedHead(frame, frame.length);
   if (crcAt === null) throw new FrameError(`a frame of ${frame.length} bytes without its header`);
+  let position = crcAt + CRC_BYTES;
+  const items = itemsOf(frame.subarray(HEADER_AT, crcAt)).map((item) => {
+    const bytes = item.kind === 'message' ? attachmentBytes(item.message) : 0;
+    position += bytes;
+    // Most items bring nothing more, and each view costs as much as the message.
+    return { item, attachment: bytes === 0 ? NOTHING : frame.subarray(position - bytes, position) };
+  });
+  if (position === frame.length) return items;
   const attached = crcAt + CRC_BYTES;
-  // Most frames bring nothing more, and each view costs as much as the message.
-  return itemsOf(
-    headerOf(frame.subarray(HEADER_AT, crcAt)),
-    attached === frame.length ? NOTHING : frame.subarray(attached),
-  );
+  throw new FrameError(`items declare ${position - attached} attached bytes, the frame has ${frame.length - attached}`);
 }
 
 /**
@@ -120,27 +137,13 @@ export function checkedHead(frame: Buffer, filled: number): number | null {
   return crcAt;
 }
 
-function headerOf(bytes: Buffer): flotilla.peer.Frame.$Properties {
+function itemsOf(header: Buffer): readonly FrameItem[] {
   try {
-    return flotilla.peer.Frame.decode(bytes);
+    if (header[0] === FIXED_LAYOUT) return new FixedItemReader(header).all();
+    return flotilla.peer.Frame.decode(header).items.map(decodeItem);
   } catch (error) {
-    // Only generated code runs in there, and it throws only because of the bytes.
-    throw new FrameError(`the header is not valid protobuf: ${String(error)}`, { cause: error });
+    if (error instanceof FrameError || error instanceof AssertionError) throw error;
+    // The readers throw only because of the bytes.
+    throw new FrameError(`the header is malformed: ${String(error)}`, { cause: error });
   }
-}
-
-function itemsOf(header: flotilla.peer.Frame.$Properties, attachment: Buffer): readonly ReceivedItem[] {
-  const items: ReceivedItem[] = [];
-  let position = 0;
-  for (const wire of header.items ?? []) {
-    const end = position + whole(wire.attachment, 'attachment');
-    if (end > attachment.length)
-      throw new FrameError(`items declare ${end} attached bytes, the frame has ${attachment.length}`);
-    const isAll = end - position === attachment.length;
-    items.push({ item: decodeItem(wire), attachment: isAll ? attachment : attachment.subarray(position, end) });
-    position = end;
-  }
-  if (position !== attachment.length)
-    throw new FrameError(`items declare ${position} attached bytes, the frame has ${attachment.length}`);
-  return items;
 }

@@ -63,7 +63,7 @@ function messageOf(item: WireItem): Message | null {
 function decodeAppend(wire: flotilla.peer.Append.$Properties): Append {
   const prevOffset = offset(whole(wire.prevOffset, 'prevOffset'));
   const logStart = offset(whole(wire.logStart, 'logStart'));
-  return {
+  return checkBatches({
     kind: 'append',
     term: term(whole(wire.term, 'term')),
     progressId: whole(wire.progressId, 'progressId'),
@@ -73,9 +73,9 @@ function decodeAppend(wire: flotilla.peer.Append.$Properties): Append {
     highWatermark: offset(whole(wire.highWatermark, 'highWatermark')),
     logStart,
     round: whole(wire.round, 'round'),
-    batches: decodeBatches(prevOffset, prevOffset === logStart, wire.batches ?? []),
+    batches: (wire.batches ?? []).map(decodeBatch),
     terms: wire.terms?.length ? decodeTerms(prevOffset, wire.terms) : NO_TERMS,
-  };
+  });
 }
 
 function decodeTerms(prevOffset: number, wire: readonly flotilla.peer.TermStart.$Properties[]): readonly TermStart[] {
@@ -91,32 +91,31 @@ function decodeTerms(prevOffset: number, wire: readonly flotilla.peer.TermStart.
   return terms;
 }
 
-/** `isStart`: what comes before is no batch, but where the log begins, and that may lie inside the first one (DeleteRecords). */
-function decodeBatches(
-  prevOffset: number,
-  isStart: boolean,
-  wire: readonly flotilla.peer.Batch.$Properties[],
-): readonly BatchPosition[] {
-  const batches: BatchPosition[] = [];
+function decodeBatch(wire: flotilla.peer.Batch.$Properties): BatchPosition {
+  return {
+    base: offset(whole(wire.base, 'base')),
+    end: offset(whole(wire.end, 'end')),
+    term: term(whole(wire.term, 'term')),
+    bytes: byteCount(whole(wire.bytes, 'bytes')),
+    control: null,
+  };
+}
+
+/** Returns `append` if its batches ascend. The log start may lie inside the first one (DeleteRecords). Throws {@link FrameError}. */
+export function checkBatches(append: Append): Append {
+  const { prevOffset, logStart, batches } = append;
   let previousEnd = prevOffset;
-  for (const each of wire) {
-    const base = whole(each.base, 'base');
-    const end = whole(each.end, 'end');
-    const bytes = whole(each.bytes, 'bytes');
-    const isAround = isStart && batches.length === 0 && end > prevOffset;
+  let total = 0;
+  for (const { base, end, bytes } of batches) {
+    const isAround = prevOffset === logStart && total === 0 && end > prevOffset;
     if (base < previousEnd && !isAround) throw new FrameError(`a batch begins at ${base}, below ${previousEnd}`);
     if (end <= base) throw new FrameError(`a batch ends at ${end}, not above its base ${base}`);
     if (bytes === 0) throw new FrameError(`the batch at ${base} has no bytes`);
-    batches.push({
-      base: offset(base),
-      end: offset(end),
-      term: term(whole(each.term, 'term')),
-      bytes: byteCount(bytes),
-      control: null,
-    });
     previousEnd = end;
+    total += bytes;
   }
-  return batches;
+  whole(total, 'the size of the batches');
+  return append;
 }
 
 function decodeAppendReply(wire: flotilla.peer.AppendReply.$Properties): AppendReply {

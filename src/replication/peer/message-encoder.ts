@@ -10,10 +10,12 @@ import type { flotilla } from '../../generated/peer.js';
 
 export type WireItem = flotilla.peer.Item.$Properties;
 
+const NO_BYTES = byteCount(0);
+
 /** How many bytes of attachment belong to `message`: all its batches, or its chunk. */
 export function attachmentBytes(message: Message): ByteCount {
   if (message.kind === 'snapshot') return message.bytes;
-  if (message.kind !== 'append') return byteCount(0);
+  if (message.kind !== 'append' || message.batches.length === 0) return NO_BYTES;
   let bytes = 0;
   for (const batch of message.batches) bytes += batch.bytes;
   return byteCount(bytes);

@@ -10,6 +10,7 @@
  */
 import { assert } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Connection } from '../../platform/ports/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import type { FrameItem } from './frame-item.ts';
@@ -20,6 +21,7 @@ import type { AttachmentOwner } from './peer-transport.ts';
 export interface LaneOptions {
   readonly clock: Clock;
   readonly turn: LaneTurn;
+  readonly featureLevel: () => number;
   readonly keepAlive: Millis;
   /** A frame of this size takes no further item. */
   readonly frameBytesTarget: number;
@@ -81,7 +83,7 @@ export class OutgoingLane {
     if (this.#closed) return false;
     if (!this.#hasPlace(bytes)) return false;
     if (this.#frame !== null && this.#frame.bytes + bytes > this.#options.frameBytesTarget) this.#seal();
-    this.#frame ??= new FrameBuilder();
+    this.#frame ??= new FrameBuilder(this.#options.featureLevel() >= FeatureLevel.V6);
     this.#frame.add(item, attachment);
     if (owner !== undefined) this.#owners.push(owner);
     if (this.room === 0) this.#wasFull = true;

@@ -138,6 +138,7 @@ export class OutgoingLink {
     const queue = new OutgoingLane({
       clock,
       turn,
+      featureLevel: () => this.#context.featureLevel(),
       keepAlive: data ? timings.dataKeepAlive : timings.keepAlive,
       frameBytesTarget: limits.frameBytesTarget,
       queueBytesMax: data ? limits.dataQueueBytesMax : limits.controlQueueBytesMax,

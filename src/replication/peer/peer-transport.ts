@@ -141,6 +141,8 @@ export interface PeerTransport {
   updateIdentity(change: { readonly clusterId?: string; readonly empty?: boolean }): void;
   /** Disconnects peers that do not support the cluster feature level, and refuses their handshakes from now on. */
   requireFeatureLevel(level: number): void;
+  /** The level that was last required. */
+  readonly featureLevel: number;
   /** Sends what is queued, then closes everything; no event comes after the call. */
   stop(): Promise<void>;
 }

@@ -91,6 +91,10 @@ class Transport implements PeerTransport {
     checkPeerSettings(this.#context.limits, this.#context.timings);
   }
 
+  get featureLevel(): number {
+    return this.#featureLevel;
+  }
+
   get port(): number {
     return this.#listener === null ? this.#options.listen.port : this.#listener.port;
   }

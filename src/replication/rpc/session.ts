@@ -6,6 +6,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { DEFAULT_PEER_LIMITS } from '../peer/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import { Phase } from './end-of-turn.ts';
@@ -26,7 +27,7 @@ const LATE_ITEMS_MAX = 64;
 
 export interface SessionContext {
   readonly self: NodeId;
-  readonly transport: Pick<PeerTransport, 'post' | 'room' | 'sendLater' | 'status'>;
+  readonly transport: Pick<PeerTransport, 'featureLevel' | 'post' | 'room' | 'sendLater' | 'status'>;
   readonly turn: EndOfTurn;
   /** Receives the envelopes for the own node, which are not encoded. */
   readonly loopback: (header: EnvelopeHeader, items: readonly WireItem[]) => void;
@@ -140,7 +141,7 @@ export class Session {
   #nextEnvelope(): Uint8Array {
     const header = this.#nextHeader();
     for (let countMax = this.#outbox[0]?.kind === 'fragment' ? 1 : Infinity; ;) {
-      const writer = new ValueWriter();
+      const writer = new ValueWriter(this.#context.transport.featureLevel >= FeatureLevel.V6);
       writer.write(header);
       let count = 0;
       for (; count < Math.min(this.#outbox.length, countMax) && writer.bytes < ENVELOPE_BYTES; count += 1)

@@ -5,65 +5,91 @@
  * byte. Properties that are undefined are left out. Decoded bytes are views of the input.
  */
 import protobuf from 'protobufjs/minimal.js';
+import { ByteWriter } from '../../platform/bytes/index.ts';
+import { KNOWN_STRINGS } from './known-strings.ts';
 
 const Tag = { Null: 0, False: 1, True: 2, Uint32: 3, Double: 4, String: 5, Bytes: 6, Array: 7, Object: 8 } as const;
+/** As the first byte: the strings are numbered from the end of {@link KNOWN_STRINGS}. */
+const USES_KNOWN = 9;
 const END_OF_OBJECT = 0;
 const NEW_STRING = 1;
 const FIRST_STRING = 2;
 
+const KNOWN_INDEXES: ReadonlyMap<string, number> = new Map(KNOWN_STRINGS.map((text, index) => [text, index]));
+const NO_INDEXES: ReadonlyMap<string, number> = new Map();
+
 export class ValueWriter {
-  readonly #writer = protobuf.Writer.create();
+  readonly #writer = ByteWriter.create();
+  readonly #known: ReadonlyMap<string, number>;
   readonly #strings = new Map<string, number>();
 
+  /** @param usesKnown needs feature level 6 */
+  constructor(usesKnown = false) {
+    this.#known = usesKnown ? KNOWN_INDEXES : NO_INDEXES;
+    if (usesKnown) this.#writer.varint(USES_KNOWN);
+  }
+
   get bytes(): number {
-    return this.#writer.len;
+    return this.#writer.length;
   }
 
   write(value: unknown): void {
     const writer = this.#writer;
     if (typeof value === 'number') {
-      if (value >>> 0 === value) writer.uint32(Tag.Uint32).uint32(value);
-      else writer.uint32(Tag.Double).double(value);
+      const isSmall = value >>> 0 === value;
+      writer.varint(isSmall ? Tag.Uint32 : Tag.Double);
+      if (isSmall) writer.varint(value);
+      else writer.extend(8).setFloat64(writer.length - 8, value, true);
     } else if (typeof value === 'string') {
-      writer.uint32(Tag.String);
+      writer.varint(Tag.String);
       this.#string(value);
-    } else if (typeof value === 'boolean') writer.uint32(value ? Tag.True : Tag.False);
-    else if (value === null || value === undefined) writer.uint32(Tag.Null);
-    else if (value instanceof Uint8Array) writer.uint32(Tag.Bytes).bytes(value);
-    else if (Array.isArray(value)) {
-      writer.uint32(Tag.Array).uint32(value.length);
+    } else if (typeof value === 'boolean') writer.varint(value ? Tag.True : Tag.False);
+    else if (value === null || value === undefined) writer.varint(Tag.Null);
+    else if (value instanceof Uint8Array) {
+      writer.varint(Tag.Bytes);
+      writer.bytes(value);
+    } else if (Array.isArray(value)) {
+      writer.varint(Tag.Array);
+      writer.varint(value.length);
       for (const item of value) this.write(item);
     } else this.#object(value as Readonly<Record<string, unknown>>);
   }
 
+  /** The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#writer.finish();
   }
 
   #object(value: Readonly<Record<string, unknown>>): void {
-    this.#writer.uint32(Tag.Object);
+    this.#writer.varint(Tag.Object);
     for (const key of Object.keys(value)) {
-      if (value[key] === undefined) continue;
+      const field = value[key];
+      if (field === undefined) continue;
       this.#string(key);
-      this.write(value[key]);
+      this.write(field);
     }
-    this.#writer.uint32(END_OF_OBJECT);
+    this.#writer.varint(END_OF_OBJECT);
   }
 
   #string(text: string): void {
-    const index = this.#strings.get(text);
-    if (index !== undefined) return void this.#writer.uint32(FIRST_STRING + index);
-    this.#strings.set(text, this.#strings.size);
-    this.#writer.uint32(NEW_STRING).string(text);
+    const index = this.#known.get(text) ?? this.#strings.get(text);
+    if (index !== undefined) return this.#writer.varint(FIRST_STRING + index);
+    this.#strings.set(text, this.#known.size + this.#strings.size);
+    this.#writer.varint(NEW_STRING);
+    this.#writer.text(text);
   }
 }
 
 class ValueReader {
   readonly #reader: protobuf.Reader;
+  readonly #known: readonly string[] = [];
   readonly #strings: string[] = [];
 
   constructor(bytes: Uint8Array) {
     this.#reader = protobuf.Reader.create(bytes);
+    if (bytes[0] !== USES_KNOWN) return;
+    this.#known = KNOWN_STRINGS;
+    this.#reader.pos = 1;
   }
 
   all(): unknown[] {
@@ -113,7 +139,9 @@ class ValueReader {
 
   #string(code: number): string {
     if (code === NEW_STRING) this.#strings.push(this.#reader.string());
-    const text = this.#strings.at(code === NEW_STRING ? -1 : code - FIRST_STRING);
+    const { length } = this.#known;
+    const index = code === NEW_STRING ? length + this.#strings.length - 1 : code - FIRST_STRING;
+    const text = index < length ? this.#known[index] : this.#strings[index - length];
     if (text === undefined) throw new RangeError(`unknown string ${code}`);
     return text;
   }

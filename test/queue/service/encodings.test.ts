@@ -5,13 +5,14 @@ import { invalidTopicName } from '../../../src/cluster/metadata/index.ts';
 import { queueNameOfTopic, topicOfQueueName } from '../../../src/cluster/metadata/queue-name.ts';
 import { decodeValues, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
 
-it('values survive the relay, and truncated input is rejected', () => {
+it.each([false, true])('values survive the relay, and truncated input is rejected (known strings: %s)', (usesKnown) => {
   const value = {
     a: [0, -1, 2 ** 53 - 1, 0.5, Infinity, null, true, false],
     b: { a: 'a', '': 'é' },
     c: Buffer.from('x'),
+    kind: ['from', 'report', 'Ā', '😀'.repeat(3000), 'x'.repeat(5000), 2 ** 32 - 1],
   };
-  const writer = new ValueWriter();
+  const writer = new ValueWriter(usesKnown);
   writer.write({ ...value, absent: undefined });
   writer.write(value);
   const bytes = Buffer.from(writer.finish());

@@ -67,8 +67,8 @@ function attach(item: FrameItem): Sent {
 
 const frames = fc.array(fc.array(items.map(attach), { maxLength: 4 }), { maxLength: 3 });
 
-function build(sent: readonly Sent[]): Buffer {
-  const builder = new FrameBuilder();
+function buildFrame(sent: readonly Sent[], isFixed: boolean): Buffer {
+  const builder = new FrameBuilder(isFixed);
   for (const each of sent) builder.add(each.item, each.attachment);
   const built = Buffer.concat(builder.seal());
   expect(built.length).toBe(new DataView(built.buffer, built.byteOffset).getUint32(0) + 4);
@@ -81,7 +81,9 @@ function plain(item: FrameItem): unknown {
   return item;
 }
 
-describe('frames', () => {
+describe.each([false, true])('frames (fixed layout: %s)', (isFixed) => {
+  const build = (sent) => buildFrame(sent, isFixed);
+
   it('come out of any chunking of the stream as they went in', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 90 })), (sent, cuts) => {
@@ -112,7 +114,7 @@ describe('frames', () => {
   it('take no more header bytes than the bound that queues rely on', () => {
     fc.assert(
       fc.property(groups, messages, (group, message) => {
-        const builder = new FrameBuilder();
+        const builder = new FrameBuilder(isFixed);
         const before = builder.bytes;
         builder.add({ kind: 'message', group, message }, []);
         expect(builder.bytes - before).toBeLessThanOrEqual(headerBytesMax(group, message));
