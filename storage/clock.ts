@@ -11,7 +11,11 @@ export interface Timer {
   cancel(): void;
 }
 
+export type TimeSource = Pick<Clock, 'now' | 'wallNow'>;
+
 export interface Clock {
+  /** Read it with `eventTime`. */
+  readonly event?: TimeSource;
   /** Monotonic time since an arbitrary start; never steps back. For every duration and deadline. */
   now(): Millis;
   /** Wall clock in milliseconds since 1970, for record timestamps and for people; may jump either way. */

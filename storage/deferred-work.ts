@@ -1,5 +1,6 @@
 /** Work that nobody waits for. It shares one timer, so that it costs a node one wake-up however many partitions have some. */
 import { millis } from '../raft/index.ts';
+import { eventTime } from './event-time.ts';
 import type { Clock, Timer } from './clock.ts';
 
 /** All waiting items are processed together, when the oldest is due. */
@@ -27,7 +28,7 @@ export class DeferredWork<Item> {
   /** It is processed within the delay. Adding it again meanwhile does nothing. */
   add(item: Item): void {
     if (this.#closed || this.#waiting.has(item)) return;
-    this.#waiting.set(item, this.#clock.now());
+    this.#waiting.set(item, eventTime(this.#clock).now());
     this.#timer ??= this.#clock.setTimer(millis(this.#delayMs), this.#onTimer);
   }
 

@@ -72,3 +72,4 @@ export { batchesOf, headerOf, storedBatchesOf } from './batches-of.ts';
 export type { FilePages, FileRegion, RegionLoss, Sendable, SocketSink } from './zero-copy.ts';
 export { DamagedDirectory } from './salvage/damaged-directory.ts';
 export { asBuffer, viewOf } from './int64.ts';
+export { EventTime, eventTime } from './event-time.ts';

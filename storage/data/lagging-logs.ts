@@ -3,6 +3,7 @@
  * much as a write of one, so they wait until the node is quiet, they take too much memory, or two seconds have passed.
  */
 import { millis } from '../../raft/index.ts';
+import { eventTime } from '../event-time.ts';
 import type { Clock, Timer } from '../clock.ts';
 import { DeferredWork } from '../deferred-work.ts';
 import type { HostedLog } from '../log/log-environment.ts';
@@ -38,7 +39,7 @@ export class LaggingLogs {
 
   add(log: HostedLog, memoryBytes: number): void {
     this.#logs.add(log);
-    this.#addedAt = this.#clock.now();
+    this.#addedAt = eventTime(this.#clock).now();
     this.#timer ??= this.#clock.setTimer(millis(this.#quietMs), this.#flushIfQuiet);
     this.#bytes += memoryBytes;
     if (this.#bytes <= this.#bytesMax) return;

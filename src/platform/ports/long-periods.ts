@@ -3,8 +3,8 @@ import { millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 
 /** Monotonic milliseconds, as `long` timers count them. */
-export function longNow(clock: Pick<Clock, 'now' | 'advancedMs'>): number {
-  return clock.now() + (clock.advancedMs ?? 0);
+export function longNow(clock: Pick<Clock, 'now' | 'advancedMs' | 'event'>): number {
+  return (clock.event ?? clock).now() + (clock.advancedMs ?? 0);
 }
 
 /** Calls `check` after `firstMs`, and then every `intervalMs`. */

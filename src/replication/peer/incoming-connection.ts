@@ -9,7 +9,7 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId } from '../../../raft/index.ts';
-import { hold, ReceiveBuffers } from '../../../storage/index.ts';
+import { eventTime, hold, ReceiveBuffers } from '../../../storage/index.ts';
 import type { SharedBuffer, Timer } from '../../../storage/index.ts';
 import type { CloseReason, Connection, ConnectionHandler } from '../../platform/ports/index.ts';
 import { FrameError } from './frame-error.ts';
@@ -98,7 +98,7 @@ export class IncomingConnection implements ConnectionHandler {
 
   onData(chunk: Buffer): void {
     if (this.#closed) return;
-    this.heardAt = this.#context.clock.now();
+    this.heardAt = eventTime(this.#context.clock).now();
     this.hasNews = this.known;
     if (chunk.length > LAST_CHUNK_BYTES) this.#read(chunk);
     else this.#context.turn.together(() => this.#read(chunk));

@@ -12,6 +12,7 @@ import { assert } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Connection } from '../../platform/ports/index.ts';
+import { eventTime } from '../../../storage/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import type { FrameItem } from './frame-item.ts';
 import { FrameBuilder } from './frame.ts';
@@ -114,7 +115,7 @@ export class OutgoingLane {
     const bytes = this.#sealedBytes;
     this.#sealedBytes = 0;
     this.#writingBytes += bytes;
-    this.#wroteAt = this.#options.clock.now();
+    this.#wroteAt = eventTime(this.#options.clock).now();
     const owners = this.#owners.splice(0);
     connection.writeThen(buffers, (isGone) => {
       if (!isGone) for (const owner of owners) owner.release();

@@ -13,6 +13,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId } from '../../../raft/index.ts';
+import { eventTime } from '../../../storage/index.ts';
 import type { Timer } from '../../../storage/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import { LANES } from './frame-item.ts';
@@ -149,7 +150,7 @@ export class Peer {
 
   /** A frame came in. */
   heard(): void {
-    this.#lastFrameAt = this.#context.clock.now();
+    this.#lastFrameAt = eventTime(this.#context.clock).now();
   }
 
   /** The peer's cluster id or emptiness changed, or it lacks connections of ours. */

@@ -44,7 +44,7 @@ import type {
   Term,
 } from '../../../raft/index.ts';
 import { buildControl, keepable, stampBatch } from './batch-bytes.ts';
-import { lastingFailure, RangeDamaged, ReceiveBuffers } from '../../../storage/index.ts';
+import { eventTime, lastingFailure, RangeDamaged, ReceiveBuffers } from '../../../storage/index.ts';
 import type { BatchRun, OffsetRange, Clock, ReplicaLog, SpaceUse, StoredBatch } from '../../../storage/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -324,7 +324,7 @@ export class Replica {
 
   /** One step of the core; its effects are carried out, what they have to tell waits for {@link #settle}. */
   #step(input: Input): void {
-    const now = this.#options.clock.now();
+    const now = eventTime(this.#options.clock).now();
     this.#elections?.beforeStep(this.#core, input, now);
     const effects = step(this.#core, input, now);
     this.#elections?.afterStep(this.#core, input);

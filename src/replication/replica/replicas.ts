@@ -13,6 +13,7 @@
  */
 import { METADATA_GROUP, millis } from '../../../raft/index.ts';
 import type { GroupId, Message, Millis, NodeId } from '../../../raft/index.ts';
+import { eventTime } from '../../../storage/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { PeerIdentity } from '../peer/index.ts';
 import type { Replica } from './replica.ts';
@@ -55,7 +56,7 @@ export class Replicas {
       if (!this.#closed) this.#tick(false);
     };
     turns.onRound(() => {
-      if (clock.now() >= this.#announceFrom) turns.add({ flushSends: announce, hasSends: false });
+      if (eventTime(clock).now() >= this.#announceFrom) turns.add({ flushSends: announce, hasSends: false });
     });
   }
 

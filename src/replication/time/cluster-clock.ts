@@ -5,6 +5,7 @@
  * clock shows against the monotonic clock, and has no effect until the peers have confirmed it. New requests wait for that: see `settling`.
  */
 import { millis } from '../../../raft/index.ts';
+import { EventTime } from '../../../storage/index.ts';
 import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock, LogSink, Timer } from '../../platform/ports/index.ts';
 import { defineMethod } from '../rpc/index.ts';
@@ -66,6 +67,7 @@ interface Sample {
 export class ClusterClock implements Clock {
   /** The machine's own clock. */
   readonly local: Clock;
+  readonly event: EventTime = new EventTime(this);
   readonly utilization?: () => number;
   /** For each connected peer, its clock minus the cluster time; null until it has answered. */
   readonly #skews = new Map<NodeId, number | null>();
@@ -95,11 +97,11 @@ export class ClusterClock implements Clock {
   }
 
   now(): Millis {
-    return this.local.now();
+    return this.event.onNow(this.local.now());
   }
 
   wallNow(): number {
-    return this.#clusterTime() + (this.local.advancedMs ?? 0);
+    return this.event.onWallNow(this.#clusterTime() + (this.local.advancedMs ?? 0));
   }
 
   get advancedMs(): number {

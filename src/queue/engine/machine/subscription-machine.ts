@@ -147,7 +147,7 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   override get pausedMs(): number {
-    return Math.max(0, this.#pausedUntil - this.#longNow());
+    return this.#pausedUntil === -Infinity ? 0 : Math.max(0, this.#pausedUntil - this.#longNow());
   }
 
   #longNow(): number {

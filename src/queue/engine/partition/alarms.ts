@@ -5,6 +5,7 @@
  * wall clock. After a step in either direction an alarm may be early, and its partition then sets it again.
  */
 import { millis } from '../../../../raft/index.ts';
+import { eventTime } from '../../../../storage/index.ts';
 import type { Clock, Timer } from '../../../../storage/index.ts';
 import { TimeHeap, UNLISTED } from '../machine/index.ts';
 import type { Timed } from '../machine/index.ts';
@@ -43,7 +44,7 @@ export class Alarms {
 
   /** An alarm that is set for an earlier time keeps that time. */
   set(alarm: Alarm, delayMs: number): void {
-    if (alarm.slot !== UNLISTED && alarm.at <= this.#clock.now() + this.#skippedMs + delayMs + 1) return;
+    if (alarm.slot !== UNLISTED && alarm.at <= eventTime(this.#clock).now() + this.#skippedMs + delayMs + 1) return;
     const now = this.#now();
     this.#heap.set(alarm, Math.min(now + delayMs, alarm.slot === UNLISTED ? Infinity : alarm.at));
     this.#arm(now);

@@ -3,7 +3,7 @@
  * committed. After `close` it runs on an empty machine, so late calls find nothing and change nothing.
  */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
-import { SMALL_WRITE_BYTES, WorkBudget } from '../../../../storage/index.ts';
+import { eventTime, SMALL_WRITE_BYTES, WorkBudget } from '../../../../storage/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
@@ -598,10 +598,11 @@ export class LedSubscription implements Subscription {
 
   #newMachine(state: SubscriptionState, policy: SubscriptionPolicy): SubscriptionMachine {
     const { clock, term, partition } = this.#host;
+    const time = eventTime(clock);
     return new SubscriptionMachine(state, policy, {
-      now: () => clock.now(),
+      now: () => time.now(),
       longNow: () => longNow(clock),
-      wallNow: () => clock.wallNow(),
+      wallNow: () => time.wallNow(),
       term,
       logEnd: () => partition.logEnd,
       reportsSends: true,

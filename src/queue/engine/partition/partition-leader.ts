@@ -5,7 +5,7 @@
  * callers wait for its commit. On a busy partition, decisions that nobody is waiting for join a later record instead.
  */
 import { assert, millis, offset as toOffset, present } from '../../../../raft/index.ts';
-import { SMALL_WRITE_BYTES } from '../../../../storage/index.ts';
+import { eventTime, SMALL_WRITE_BYTES } from '../../../../storage/index.ts';
 import type { Clock, SpaceUse } from '../../../../storage/index.ts';
 import { windowBatches } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
@@ -447,7 +447,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     const isSmall = this.#unwritten.length < LINGER_ENTRIES_MAX;
     if (this.#urgency === 'now') return isSmall && this.#options.gather() ? Infinity : 0;
     if (this.waitsForRound && isSmall) return Infinity;
-    return this.#appendedAt + LINGER_MS - this.clock.now();
+    return this.#appendedAt + LINGER_MS - eventTime(this.clock).now();
   }
 
   /** Appends everything decided so far. False if the log takes no writes; a later call tries again. */
@@ -495,14 +495,19 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     producer?: CommitProducer,
     followedBy: readonly ProposedBatch[] = [],
   ): boolean {
-    const bytes = buildQueueControl(entries, Math.max(this.clock.wallNow(), this.#decidedAt), isErasureMark, producer);
+    const bytes = buildQueueControl(
+      entries,
+      Math.max(eventTime(this.clock).wallNow(), this.#decidedAt),
+      isErasureMark,
+      producer,
+    );
     const use = followedBy.length > 0 ? 'records' : this.#useOf(entries, bytes.length);
     const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }, ...followedBy], use);
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;
     this.state.term = proposed.term;
     for (const entry of entries) this.state.trackSchedule(entry, proposed.base);
-    this.#appendedAt = this.clock.now();
+    this.#appendedAt = eventTime(this.clock).now();
     for (const { stored } of this.#served.values()) stored.writtenEnd = proposed.end;
     unlessDamaged(() => {
       for (const entry of entries) this.state.subscriptions.get(entry.id)?.reports.apply(entry, proposed.base);
@@ -548,7 +553,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   #drain(): void {
     for (const subscription of this.#served.values()) subscription.drainEntries(this.#unwritten);
-    if (this.#unwritten.length > 0) this.#decidedAt = Math.max(this.#decidedAt, this.clock.wallNow());
+    if (this.#unwritten.length > 0) this.#decidedAt = Math.max(this.#decidedAt, eventTime(this.clock).wallNow());
   }
 
   #serve(): void {

@@ -7,7 +7,14 @@
  */
 import { byteCount, offset as toOffset, termBefore } from '../../../../raft/index.ts';
 import { readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
-import { failureOf, headerOf, RangeDamaged, storedBatchesOf, WorkBudget } from '../../../../storage/index.ts';
+import {
+  eventTime,
+  failureOf,
+  headerOf,
+  RangeDamaged,
+  storedBatchesOf,
+  WorkBudget,
+} from '../../../../storage/index.ts';
 import type { BatchRun, Clock, StoredBatch } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
@@ -192,7 +199,7 @@ export class QueuePartition implements QueueHooks {
       this.#resumeBatch(loaded);
       const savesUpkeep = this.#options.featureLevel() >= FeatureLevel.V6;
       for (const stored of loaded.state.misshapen()) {
-        loaded.changedAt ??= this.#options.clock.now();
+        loaded.changedAt ??= eventTime(this.#options.clock).now();
         if (savesUpkeep) loaded.state.reshape(stored);
         else if (this.#leader?.flush() === false) return this.#reload(null);
         else {
@@ -223,7 +230,7 @@ export class QueuePartition implements QueueHooks {
   }
 
   refuse({ batch, offsets, producer }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
-    const wallNow = this.#options.clock.wallNow();
+    const wallNow = eventTime(this.#options.clock).wallNow();
     if (origin.internal || origin.isVerified !== true) this.onDirectUse();
     if (origin.internal) {
       stampTimestamp(batch, 'append', Math.floor(wallNow));
@@ -766,7 +773,7 @@ export class QueuePartition implements QueueHooks {
     const report = (batch: Uint8Array): void => {
       if (observers.length > 0) this.#report(observers, state, Buffer.from(batch));
     };
-    loaded.appliedAt = this.#options.clock.now();
+    loaded.appliedAt = eventTime(this.#options.clock).now();
     loaded.changedAt ??= loaded.appliedAt;
     for (const stored of storedBatchesOf(run)) {
       const batch = stored.bytes;
@@ -825,7 +832,7 @@ export class QueuePartition implements QueueHooks {
     const { dirtyPages, newPages } = state.pager;
     const isMostlyNew = Math.min(newPages, dirtyPages) >= Math.max(CHECKPOINT_NEW_PAGES, dirtyPages / 2);
     if (isMostlyNew || state.pager.hasDirty(CHECKPOINT_PAGES)) return true;
-    const now = this.#options.clock.now();
+    const now = eventTime(this.#options.clock).now();
     const isTrickle = state.applied - checkpointed < TRICKLE_OFFSETS && now - appliedAt < CHECKPOINT_MS;
     const leastMs = isTrickle ? TRICKLE_CHECKPOINT_MS : CHECKPOINT_MS;
     return now - changedAt >= Math.max(leastMs, Math.min(dirtyPages, CHECKPOINT_PAGES) * CHECKPOINT_MS_PER_PAGE);
@@ -856,7 +863,7 @@ export class QueuePartition implements QueueHooks {
       if (!written || loaded !== this.#loaded) return;
       state.pager.written(checkpoint.position);
       loaded.checkpoint = null;
-      if (state.pager.dirtyPages > 0) loaded.changedAt ??= this.#options.clock.now();
+      if (state.pager.dirtyPages > 0) loaded.changedAt ??= eventTime(this.#options.clock).now();
       this.#schedule();
     });
   }

@@ -6,6 +6,7 @@
  * subscriptions follows its retention settings instead, and counts the unfinished messages that it loses.
  */
 import { millis } from '../../../../raft/index.ts';
+import { eventTime } from '../../../../storage/index.ts';
 import type { DeferredWork, Timer } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
@@ -200,7 +201,7 @@ export class Reclaimer {
     const stored = this.#leader.subscriptions()[0]?.stored;
     if (stored === undefined) return null;
     // The commit spreads the work over turns.
-    if (stored.reports.expire(this.#leader.clock.wallNow(), log.logStart)) return this.#leader.commit();
+    if (stored.reports.expire(eventTime(this.#leader.clock).wallNow(), log.logStart)) return this.#leader.commit();
     const retainers = this.#retainers(stored);
     // The producer state gets past its hole once that is deleted.
     const erasedEnd = Math.min(this.#leader.history.erasedEnd, this.#leader.partition.producers.holeEnd ?? Infinity);
