@@ -29,8 +29,8 @@ class Script {
   }
 
   at(line: number, column: number): string {
-    const entry = this.#map?.findEntry(line, line === 0 ? column - this.#shift : column) ?? {};
-    const place = 'originalSource' in entry ? `${entry.originalSource}:${entry.originalLine + 1}` : this.#path;
+    const entry = this.#map?.findEntry(line, line === 0 ? column - this.#shift : column);
+    const place = entry && 'originalSource' in entry ? `${entry.originalSource}:${entry.originalLine + 1}` : this.#path;
     return place.replace(/^.*node_modules\/|^(\.\.\/)+/, '');
   }
 }

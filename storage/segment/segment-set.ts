@@ -11,7 +11,6 @@
  * an append goes on behind what was written whole, over the same bytes.
  */
 import { assert, offset } from '../../raft/index.ts';
-import { eventTime } from '../event-time.ts';
 import type { Offset } from '../../raft/index.ts';
 import { BatchList, EMPTY_LIST, LISTS_FORMAT } from '../batch-list/batch-list.ts';
 import { MARK_TERM } from '../batch-list/list-entries.ts';
@@ -387,7 +386,7 @@ export class SegmentSet {
         open.boundaries?.add(end, segment.bytes);
       }
       const { clock } = this.ports;
-      segment.writtenAt = clock.isProvisional === true ? null : eventTime(clock).wallNow();
+      segment.writtenAt = clock.isProvisional === true ? null : clock.wallNow();
     };
     let pending: Pending;
     try {

@@ -239,6 +239,11 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.locks.nextDeadline < nextDeadline;
   }
 
+  /** Until the first lock expires. */
+  get nextLockMs(): number {
+    return this.locks.nextDeadline - this.#environment.now();
+  }
+
   /** Makes a consumer the holder of messages that were acquired for another one. Returns the receipts that are not valid. */
   adopt(consumer: MachineConsumer, receipts: readonly Receipt[]): Receipt[] {
     if (!this.#consumers.has(consumer)) return [];

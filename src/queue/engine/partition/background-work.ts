@@ -8,7 +8,10 @@ import { Alarms } from './alarms.ts';
 const ACK_WAIT_MS = 40;
 /** A busy node has a round every millisecond. Its acks wait for a record of their own partition instead, which costs nothing. */
 const BUSY_UTILIZATION = 0.5;
-const APPLY_WAIT_MS = 100;
+const APPLY_WAIT_MS = 1000;
+/** Of all followers on a node. A failover has to apply them first. */
+const UNAPPLIED_BYTES_MAX = 256 << 10;
+const APPLIES_PER_TURN = 4;
 const CHECK_WAIT_MS = 250;
 const PARTITIONS_PER_TURN = 16;
 
@@ -23,19 +26,30 @@ export class BackgroundWork {
   readonly checks: DeferredWork<Task>;
   /** Leaders wait for their next delay, expiry or lock. */
   readonly alarms: Alarms;
+  readonly #clock: Clock;
+  #unappliedBytes = 0;
 
   constructor(clock: Clock, turns: Pick<TurnQueue, 'onRound' | 'startRound'>) {
+    this.#clock = clock;
     const run = (task: Task): void => task();
     this.acks = new DeferredWork(clock, ACK_WAIT_MS, (task) => {
       turns.startRound();
       task();
     });
-    this.applies = new DeferredWork(clock, APPLY_WAIT_MS, run, PARTITIONS_PER_TURN);
+    this.applies = new DeferredWork(clock, APPLY_WAIT_MS, run, APPLIES_PER_TURN);
     this.checks = new DeferredWork(clock, CHECK_WAIT_MS, run, PARTITIONS_PER_TURN);
     this.alarms = new Alarms(clock);
     turns.onRound(() => {
       if ((clock.utilization?.() ?? 0) < BUSY_UTILIZATION) this.acks.flush();
     });
+  }
+
+  /** A follower has appended so many bytes. */
+  onUnapplied(bytes: number): void {
+    this.#unappliedBytes += bytes;
+    if (this.#unappliedBytes < UNAPPLIED_BYTES_MAX) return;
+    this.#unappliedBytes = 0;
+    this.#clock.defer(() => this.applies.flush());
   }
 
   close(): void {

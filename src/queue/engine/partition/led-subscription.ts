@@ -59,6 +59,7 @@ export interface SubscriptionHost {
   readonly memory: DeliveryMemory;
   /** Asks for a turn. */
   schedule(): void;
+  wakeAfter(delayMs: number): void;
   /** Indexes now what waits for its slice. It may close the subscription. */
   catchUp(): void;
   /** Drops a batch below `end` that no replica has, and that so never gets the verdict on its ids. */
@@ -114,7 +115,7 @@ export class LedSubscription implements Subscription {
   /** A batch that is being read for a filter or selector. */
   #loading: Promise<unknown> | null = null;
   /** What watchers were last told about. */
-  #seen = '';
+  #seen: readonly unknown[] = [];
   #changed = false;
   /** No message was ready after the last pushes. */
   #wasDrained = false;
@@ -135,7 +136,7 @@ export class LedSubscription implements Subscription {
       holds: (offset, token) => this.#machine.holds(offset, token),
       locate: (offset) => this.#locate(offset),
       giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
-      onSent: (grants) => (this.#machine.onSent(grants) ? host.schedule() : undefined),
+      onSent: (grants) => (this.#machine.onSent(grants) ? host.wakeAfter(this.#machine.nextLockMs) : undefined),
     });
     this.flow = new SubscriptionFlow({
       partition: host.partition,
@@ -558,8 +559,8 @@ export class LedSubscription implements Subscription {
     const { state, pausedMs, consumerCount, takeTimeouts, backloggedPriority, interrupted } = machine;
     const published = state.totals.events[CAUSE_CODES.published];
     const uncommitted = state.count('uncommitted');
-    const seen = `${published} ${uncommitted} ${pausedMs > 0} ${consumerCount} ${takeTimeouts} ${backloggedPriority}`;
-    if (!this.#changed && !interrupted && seen === this.#seen) return;
+    const seen = [published, uncommitted, pausedMs > 0, consumerCount, takeTimeouts, backloggedPriority];
+    if (!this.#changed && !interrupted && seen.every((value, at) => value === this.#seen[at])) return;
     this.#changed = false;
     this.#seen = seen;
     this.#run((current) => this.#announcements.round(current));

@@ -57,10 +57,11 @@ export interface LeaderOptions {
   readonly lastingDamage: () => LastingDamage;
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly schedule: () => void;
+  readonly wakeAfter: (delayMs: number) => void;
   readonly catchUp: () => void;
-  /** Asks for a call of `expedite` and a turn, just before the node's next round. */
+  /** Asks for a call of `expedite` and `write`, just before the node's next round. */
   readonly joinRound: () => void;
-  /** True: the node holds its next round back, and starts it with a turn. */
+  /** True: the node holds its next round back, and starts it with a call of `write`. */
   readonly gather: () => boolean;
   readonly onDamage: (error: IndexDamaged) => void;
   readonly onSubscription: (subscription: Subscription) => void;
@@ -87,6 +88,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   readonly memory: DeliveryMemory;
   readonly history: LedHistory = new LedHistory(this);
   readonly schedule: () => void;
+  readonly wakeAfter: (delayMs: number) => void;
   readonly onDamage: (error: IndexDamaged) => void;
   readonly #options: LeaderOptions;
   /** By group. */
@@ -96,6 +98,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   /** The most urgent request for the next commit. */
   #urgency: 'none' | 'next-round' | 'soon' | 'now' = 'none';
   #writeFailed = false;
+  /** Set within a turn, whose end writes what has been decided. */
+  #isDeciding = false;
   #mayUseFloor = false;
   #appendedAt = -Infinity;
   /** The latest wall time of the unwritten changes. Their record is dated no earlier, even if the clock steps back meanwhile. */
@@ -115,6 +119,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.clock = options.clock;
     this.term = options.term;
     this.schedule = options.schedule;
+    this.wakeAfter = options.wakeAfter;
     this.onDamage = options.onDamage;
     this.reader = new MessageReader(
       options.partition.replica.log,
@@ -392,7 +397,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   commit(mayLinger = false): Promise<boolean> {
     if (this.#closed) return Promise.resolve(false);
     const urgency = mayLinger && this.#urgency !== 'now' ? 'soon' : 'now';
-    if (urgency !== this.#urgency) this.schedule();
+    if ((urgency !== this.#urgency || this.#nextCommit === null) && !this.#isDeciding) this.schedule();
     this.#urgency = urgency;
     return this.#whenCommitted();
   }
@@ -422,7 +427,6 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
         resolve = settle;
       });
       this.#nextCommit = { promise, resolve };
-      this.schedule();
     }
     return this.#nextCommit.promise;
   }
@@ -431,12 +435,28 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   turn(throttled: boolean): number {
     if (this.#writeFailed && !this.flush()) return RETRY_WRITE_MS;
     if (!this.isServingAll) this.#serve();
+    this.#isDeciding = true;
     let nextMs = throttled ? Infinity : (this.dedupe?.turn() ?? Infinity);
     if (!throttled) for (const subscription of this.#served.values()) nextMs = Math.min(nextMs, subscription.turn());
+    this.#isDeciding = false;
+    return Math.min(nextMs, this.write());
+  }
+
+  /** Whether applying a record of its own decisions can lead to no further one. */
+  get isSettled(): boolean {
+    if (!this.isServingAll || this.#waits.size > 0 || this.state.dedupe !== null) return false;
+    for (const { stored, policy } of this.#served.values())
+      if (stored.state.count('ready') > 0 || policy.limits !== undefined) return false;
+    return true;
+  }
+
+  /** The end of a turn: appends the decisions unless they may wait, and reports them. Returns when to try again. */
+  write(): number {
+    let nextMs = Infinity;
     const lingerMs = this.#lingerMs();
     if (lingerMs > 0) {
       this.#drain();
-      if (this.#unwritten.length > 0 || this.#nextCommit !== null) nextMs = Math.min(nextMs, lingerMs);
+      if (this.#unwritten.length > 0 || this.#nextCommit !== null) nextMs = lingerMs;
     } else if (!this.flush()) nextMs = RETRY_WRITE_MS;
     for (const subscription of this.#served.values()) subscription.notify();
     for (const { check } of this.#waits) check();

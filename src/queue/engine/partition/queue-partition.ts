@@ -61,8 +61,7 @@ const UNBUDGETED_CHANGES = 500;
 const URGENT_CHANGES = 50_000;
 /** Between two looks at that budget. */
 const CHANGES_PER_CHECK = 100;
-/** A follower applies so many bytes or offsets at once, and less in the background. */
-const UNAPPLIED_BYTES_MAX = 64 << 10;
+/** A follower applies so many offsets at once, and fewer in the background. */
 const UNAPPLIED_OFFSETS_MAX = 256;
 const CHECKPOINT_MS = 1000;
 /** While records keep coming and a restart would replay only a few, the checkpoint waits longer. */
@@ -151,8 +150,9 @@ export class QueuePartition implements QueueHooks {
   #deferred = false;
   #immediate = false;
   #awaitsSlice = false;
-  /** Appended since the last turn. */
-  #unappliedBytes = 0;
+  /** Something has happened since the last turn, other than the append of that turn's decisions. */
+  #isTurnDue = false;
+  #isWriting = false;
   #loads = 0;
   #overfillWarnAt = -Infinity;
   #truncations = 0;
@@ -254,23 +254,34 @@ export class QueuePartition implements QueueHooks {
   }
 
   onAppended(batches: readonly StoredBatch[]): void {
-    for (const { bytes } of batches) this.#unappliedBytes += bytes.length;
-    if (this.#partition.leading === null || this.#immediate) return;
+    const leads = this.#partition.leading !== null;
+    for (const batch of batches) {
+      const { control, transactional, size } = headerOf(batch);
+      if (!leads) this.#options.background.onUnapplied(size);
+      this.#isTurnDue ||= !control || transactional || !this.#isWriting;
+    }
+    if (!leads || this.#immediate) return;
     this.#immediate = true;
     // Before the replica sends at the end of this turn, so that acquisitions travel with their messages.
-    void Promise.resolve().then(() => {
-      this.#immediate = false;
-      this.#guardedTurn();
-    });
+    void Promise.resolve().then(this.#afterAppend);
   }
+
+  readonly #afterAppend = (): void => {
+    this.#immediate = false;
+    const loaded = this.#loaded;
+    if (this.#isTurnDue || loaded === null || this.#leader?.isSettled !== true) return this.#guardedTurn();
+    this.#guard(() => {
+      this.#follow();
+      if (loaded === this.#loaded) this.#checkpoint(loaded);
+    });
+  };
 
   onProgress(): void {
     if (this.#loaded?.checkpoint?.writing === false) return this.#schedule();
     if (this.#leader !== null) return;
     const { leading, highWatermark } = this.#partition;
     const offsets = highWatermark - (this.indexedEnd ?? -Infinity);
-    if (leading !== null || offsets >= UNAPPLIED_OFFSETS_MAX || this.#unappliedBytes >= UNAPPLIED_BYTES_MAX)
-      this.#schedule();
+    if (leading !== null || offsets >= UNAPPLIED_OFFSETS_MAX) this.#schedule();
     else this.#options.background.applies.add(this.#guardedTurn);
   }
 
@@ -593,15 +604,24 @@ export class QueuePartition implements QueueHooks {
   readonly #joinRound = (): void => {
     if (this.#leader?.waitsForRound !== true) return;
     this.#leader.expedite();
-    this.#guardedTurn();
+    this.#write();
+  };
+
+  /** At the start of a round, for decisions that have waited for it. */
+  readonly #write = (): void => {
+    if (this.#isTurnDue) return this.#guardedTurn();
+    this.#isWriting = true;
+    this.#guard(() => this.#wakeAfter(this.#leader?.write() ?? Infinity));
+    this.#isWriting = false;
   };
 
   #schedule(): void {
+    this.#isTurnDue = true;
     if (this.#deferred) return;
     this.#deferred = true;
     this.#options.clock.defer(() => {
       this.#deferred = false;
-      this.#guardedTurn();
+      if (this.#isTurnDue) this.#guardedTurn();
     });
   }
 
@@ -613,15 +633,18 @@ export class QueuePartition implements QueueHooks {
 
   #turn(): void {
     const loaded = this.#loaded;
-    this.#unappliedBytes = 0;
+    this.#isTurnDue = false;
     this.#follow();
     if (loaded === null || loaded !== this.#loaded) return;
+    this.#isTurnDue ||= loaded.state.applied < this.#partition.logEnd;
     const starting = this.#leader === null;
     if (starting) this.#lead(loaded);
     // Otherwise a move or a rebuild would delete their last copy with this index.
     if (this.#leader !== null && loaded.state.damagedSchedules(this.#partition.replica.log.integrity.holes).length > 0)
       this.#logSchedules();
+    this.#isWriting = true;
     const nextMs = this.#leader?.turn(loaded.state.pager.hasDirty(DIRTY_PAGES_MAX)) ?? Infinity;
+    this.#isWriting = false;
     if (loaded !== this.#loaded) return;
     if (starting && (this.#leader !== null || this.#waitsAtHole())) this.#resolveWaiting();
     this.#gate.check();
@@ -656,7 +679,8 @@ export class QueuePartition implements QueueHooks {
       onSubscription,
       schedule: () => this.#schedule(),
       catchUp: () => (this.#loaded?.isPaused === true ? this.#guard(() => this.#follow(true)) : undefined),
-      gather: () => this.#options.turns.gather(this.#guardedTurn),
+      gather: () => this.#options.turns.gather(this.#write),
+      wakeAfter: (delayMs) => this.#wakeAfter(delayMs),
       joinRound: () => background.acks.add(this.#joinRound),
       onDamage: (error) => (leader.closed ? undefined : this.#onDamage(error)),
     });
@@ -833,7 +857,8 @@ export class QueuePartition implements QueueHooks {
     const isMostlyNew = Math.min(newPages, dirtyPages) >= Math.max(CHECKPOINT_NEW_PAGES, dirtyPages / 2);
     if (isMostlyNew || state.pager.hasDirty(CHECKPOINT_PAGES)) return true;
     const now = eventTime(this.#options.clock).now();
-    const isTrickle = state.applied - checkpointed < TRICKLE_OFFSETS && now - appliedAt < CHECKPOINT_MS;
+    const isActive = now - appliedAt < CHECKPOINT_MS || state.applied < this.#partition.highWatermark;
+    const isTrickle = state.applied - checkpointed < TRICKLE_OFFSETS && isActive;
     const leastMs = isTrickle ? TRICKLE_CHECKPOINT_MS : CHECKPOINT_MS;
     return now - changedAt >= Math.max(leastMs, Math.min(dirtyPages, CHECKPOINT_PAGES) * CHECKPOINT_MS_PER_PAGE);
   }
