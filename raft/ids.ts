@@ -36,7 +36,8 @@ export type Millis = Branded<number, 'Millis'>;
 function wholeFrom(least: number, value: number, what: string): number {
   assert(Number.isSafeInteger(value), () => `${what} must be a safe integer, is ${value}`);
   assert(value >= least, () => `${what} must be at least ${least}, is ${value}`);
-  return value;
+  // The same value, as V8's small integer if it fits: see docs/internals/runtime.md.
+  return Math.trunc(value);
 }
 
 export function offset(value: number): Offset {

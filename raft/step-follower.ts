@@ -37,7 +37,12 @@ import { noteVerified } from './restart-guard.ts';
 import { diskSilentSince } from './state.ts';
 import type { CoreState, FollowerRole } from './state.ts';
 
-function replyOf(state: CoreState, request: Append | Reset, outcome: AppendOutcome): AppendReply {
+function replyOf(
+  state: CoreState,
+  request: Append | Reset,
+  outcome: AppendOutcome,
+  logStart = state.durableStart,
+): AppendReply {
   const round = request.kind === 'append' ? request.round : 0;
   return {
     kind: 'append-reply',
@@ -46,7 +51,7 @@ function replyOf(state: CoreState, request: Append | Reset, outcome: AppendOutco
     round,
     outcome,
     logEnd: state.log.end,
-    logStart: state.durableStart,
+    logStart,
   };
 }
 
@@ -236,8 +241,8 @@ function replyMatched(
 
 /** Leaves when everything up to now is durable, and says so. */
 function promiseMatched(state: CoreState, from: NodeId, request: Append | Reset, verifiedEnd: Offset): void {
-  const reply = replyOf(state, request, { kind: 'matched', verifiedEnd });
-  sendWhenDurable(state, from, { ...reply, logStart: state.log.start });
+  const reply = replyOf(state, request, { kind: 'matched', verifiedEnd }, state.log.start);
+  sendWhenDurable(state, from, reply);
 }
 
 function followHighWatermark(state: CoreState, leaders: Offset, verified: Offset): void {

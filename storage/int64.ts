@@ -18,7 +18,7 @@ export function writeInt64(target: Buffer, value: number, at: number): void {
 
 /** Reads a signed big-endian int64; not exact beyond 2^53, which `Number.isSafeInteger` of the answer tells. */
 export function readInt64(source: Buffer, at: number): number {
-  return source.readInt32BE(at) * HIGH + source.readUInt32BE(at + 4);
+  return Math.trunc(source.readInt32BE(at) * HIGH + source.readUInt32BE(at + 4));
 }
 
 /** A `Buffer` over the same memory. */
@@ -31,11 +31,9 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** {@link readInt64} for a view. A small value takes no arithmetic, after which V8 would keep it on the heap. */
+/** {@link readInt64} for a view. */
 export function getInt64(view: DataView, at: number): number {
-  const high = view.getInt32(at);
-  const low = view.getInt32(at + 4);
-  return high === low >> 31 ? low : high * HIGH + (low >>> 0);
+  return Math.trunc(view.getInt32(at) * HIGH + view.getUint32(at + 4));
 }
 
 /** {@link writeInt64} for a view. */

@@ -81,7 +81,7 @@ function unzigzag(low: number, high: number): number {
   const sign = -(low & 1);
   const halfLow = ((low >>> 1) | (high << 31)) ^ sign;
   const halfHigh = (high >>> 1) ^ sign;
-  return halfHigh * TWO_32 + (halfLow >>> 0);
+  return Math.trunc(halfHigh * TWO_32 + (halfLow >>> 0));
 }
 
 /** Bytes that `value`, a safe integer, takes. */

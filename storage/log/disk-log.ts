@@ -156,7 +156,11 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   get integrity(): LogIntegrity {
-    return (this.#integrity ??= new DiskIntegrity({
+    return (this.#integrity ??= this.#newIntegrity());
+  }
+
+  #newIntegrity(): DiskIntegrity {
+    return new DiskIntegrity({
       log: this,
       holes: this.holes,
       cleaner: this.#cleaner,
@@ -166,7 +170,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
         this.#record = rewrittenFrom(this.#record, from);
       },
       onFault: (error) => this.#onFault(error),
-    }));
+    });
   }
 
   unusable(): LogFailed | null {

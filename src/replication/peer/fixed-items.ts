@@ -147,6 +147,6 @@ export class FixedItemReader {
     const low = this.#view.getUint32(this.#reader.pos + 4);
     this.#reader.pos += 8;
     if (high > HIGH_MAX) throw new FrameError(`a number beyond 2^53: ${high * HIGH + low}`);
-    return high === 0 ? low : high * HIGH + low;
+    return Math.trunc(high * HIGH + low);
   }
 }

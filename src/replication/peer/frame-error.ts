@@ -12,7 +12,7 @@ export class FrameError extends Error {
 export function whole(value: number | null | undefined, what: string): number {
   const found = value ?? 0;
   if (!Number.isSafeInteger(found) || found < 0) throw new FrameError(`${what} is not an integer: ${found}`);
-  return found;
+  return Math.trunc(found);
 }
 
 /** The gate for names that must not be empty. */

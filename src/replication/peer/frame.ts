@@ -45,7 +45,8 @@ export class FrameBuilder {
   /** Bytes that the frame takes as it is now. */
   bytes: number;
   readonly #writer: ByteWriter | protobuf.Writer;
-  readonly #attachments: Uint8Array[] = [];
+  /** The head, once it is sealed, and the attachments. */
+  readonly #buffers: Uint8Array[] = [NOTHING];
   #attachmentBytes = 0;
   #items = 0;
 
@@ -68,14 +69,14 @@ export class FrameBuilder {
     this.#items += 1;
     for (const each of attachment) {
       if (each.length === 0) continue;
-      this.#attachments.push(each);
+      this.#buffers.push(each);
       this.#attachmentBytes += each.length;
     }
     this.bytes = (writer instanceof ByteWriter ? writer.length : writer.len) + CRC_BYTES + this.#attachmentBytes;
   }
 
   /** The whole frame as buffers to be written in order. The builder is used up. */
-  seal(): readonly Uint8Array[] {
+  seal(): Uint8Array[] {
     if (this.#writer instanceof ByteWriter) this.#writer.extend(CRC_BYTES);
     else this.#writer.fixed32(0);
     const head = this.#writer.finish();
@@ -83,7 +84,8 @@ export class FrameBuilder {
     writeUint32(head, 0, head.length - LENGTH_BYTES + this.#attachmentBytes);
     writeUint32(head, LENGTH_BYTES, crcAt - HEADER_AT);
     writeUint32(head, crcAt, crc32c(head.subarray(0, crcAt)));
-    return [head, ...this.#attachments];
+    this.#buffers[0] = head;
+    return this.#buffers;
   }
 }
 

@@ -41,8 +41,8 @@ export class OutgoingLane {
   #connection: Connection | null = null;
   #closed = false;
   #frame: FrameBuilder | null = null;
-  readonly #sealed: Uint8Array[] = [];
-  readonly #owners: AttachmentOwner[] = [];
+  #sealed: Uint8Array[] = [];
+  #owners: AttachmentOwner[] = [];
   #sealedBytes = 0;
   #writingBytes = 0;
   #flushDue = false;
@@ -111,12 +111,14 @@ export class OutgoingLane {
     if (this.#closed || connection === null) return;
     this.#seal();
     if (this.#sealedBytes === 0) return;
-    const buffers = this.#sealed.splice(0);
+    const buffers = this.#sealed;
+    this.#sealed = [];
     const bytes = this.#sealedBytes;
     this.#sealedBytes = 0;
     this.#writingBytes += bytes;
     this.#wroteAt = eventTime(this.#options.clock).now();
-    const owners = this.#owners.splice(0);
+    const owners = this.#owners;
+    this.#owners = [];
     connection.writeThen(buffers, (isGone) => {
       if (!isGone) for (const owner of owners) owner.release();
       this.#written(bytes);
@@ -139,7 +141,8 @@ export class OutgoingLane {
   #seal(): void {
     if (this.#frame === null) return;
     this.#sealedBytes += this.#frame.bytes;
-    for (const buffer of this.#frame.seal()) this.#sealed.push(buffer);
+    const buffers = this.#frame.seal();
+    this.#sealed = this.#sealed.length === 0 ? buffers : this.#sealed.concat(buffers);
     this.#frame = null;
   }
 

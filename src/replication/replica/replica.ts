@@ -269,7 +269,8 @@ export class Replica {
   /** Sends what waits for `peer`; called at the end of a turn, or when its queue has room again. */
   flushSends(): void {
     if (this.#closed) return;
-    for (const [peer, effect] of [...this.#sends]) {
+    for (const effect of [...this.#sends.values()]) {
+      const { peer } = effect;
       // Metadata has a lane of its own: all else needs it, and it must not wait behind a follower's catching up.
       if (this.group !== METADATA_GROUP && this.#options.transport.room(peer) <= 0) continue;
       const reservation = this.#reserve(effect);

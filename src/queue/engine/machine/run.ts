@@ -113,17 +113,18 @@ export function rowOf(run: Run): Row {
   ];
 }
 
+/** Cells are whole numbers. `Math.trunc` keeps the small ones off the heap. */
 export function runOf(row: Row): Run {
-  const last = row[0] ?? 0;
+  const last = Math.trunc(row[0] ?? 0);
   const codes = row[3] ?? 0;
-  const attempts = row[4] ?? 0;
+  const attempts = Math.trunc(row[4] ?? 0);
   const allowances = attempts < ATTEMPTS_BASE ? 0 : Math.floor(attempts / ATTEMPTS_BASE);
-  const sizes = row[14] ?? 0;
+  const sizes = Math.trunc(row[14] ?? 0);
   const valueSize = sizes < SIZE_BASE ? 0 : Math.floor(sizes / SIZE_BASE);
-  const priority = row[6] ?? 0;
+  const priority = Math.trunc(row[6] ?? 0);
   const attemptsMax = priority < PRIORITY_BASE ? 0 : Math.floor(priority / PRIORITY_BASE);
   return {
-    first: last - (row[2] ?? 0),
+    first: last - Math.trunc(row[2] ?? 0),
     last,
     state: MESSAGE_STATES[codes & 7] ?? 'ready',
     cause: CAUSES[(codes >> 3) & 63] ?? 'published',
@@ -134,17 +135,17 @@ export function runOf(row: Row): Run {
     closes: allowances >> 7,
     shutdowns: allowances & 7,
     doublings: (allowances >> 3) & DOUBLINGS_MAX,
-    key: row[5] ?? 0,
+    key: Math.trunc(row[5] ?? 0),
     priority: attemptsMax === 0 ? priority : priority % PRIORITY_BASE,
     mark: row[7] ?? 0,
     owner: row[8] ?? 0,
-    history: row[9] ?? 0,
+    history: Math.trunc(row[9] ?? 0),
     appendedAt: row[10] ?? 0,
-    expiresAt: row[11] ?? 0,
-    lockMs: row[12] ?? 0,
+    expiresAt: Math.trunc(row[11] ?? 0),
+    lockMs: Math.trunc(row[12] ?? 0),
     attemptsMax,
-    backoff: row[1] ?? 0,
-    location: row[13] ?? 0,
+    backoff: Math.trunc(row[1] ?? 0),
+    location: Math.trunc(row[13] ?? 0),
     size: sizes - valueSize * SIZE_BASE,
     valueSize,
   };

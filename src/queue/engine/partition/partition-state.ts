@@ -63,6 +63,7 @@ interface OpenBatch {
   mostRuns: number;
 }
 
+const isCaughtUp = ({ cursor }: StoredSubscription): boolean => cursor === null;
 const NEVER = (): boolean => false;
 
 export interface Checkpoint {
@@ -354,7 +355,8 @@ export class PartitionState {
   }
 
   #caughtUp(): readonly StoredSubscription[] {
-    return [...this.subscriptions.values()].filter(({ cursor }) => cursor === null);
+    const all = [...this.subscriptions.values()];
+    return all.every(isCaughtUp) ? all : all.filter(isCaughtUp);
   }
 
   #publish(
