@@ -64,7 +64,7 @@ describe('reading', () => {
 
   it('bounds the memory of all logs together: the one written least recently gives first', async () => {
     const rig = new StoreRig('budget');
-    const store = await rig.open({ tailBytesMax: 8200 });
+    const store = await rig.open({ tailBytesMax: 9500 });
     const first = await rig.openLog(store, {}, groupId('first:0'));
     const second = await rig.openLog(store, {}, groupId('second:0'));
     for (let index = 0; index < 4; index += 1)

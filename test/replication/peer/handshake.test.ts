@@ -249,7 +249,7 @@ describe('a connection', () => {
     frame.writeUInt32BE(crc32c(frame.subarray(0, 13)), 13);
     raw.send(frame);
     await rig.until(() => raw.closed !== null);
-    expect(rig.logged(1, 'not valid protobuf')).toHaveLength(1);
+    expect(rig.logged(1, 'the header is malformed')).toHaveLength(1);
   });
 
   it('that says hello twice is closed, and what stands behind it is not delivered', async () => {

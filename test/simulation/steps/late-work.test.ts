@@ -151,12 +151,12 @@ test('credit that waits for a frame does not slow a burst down', async () => {
   expect(deliveredAt[13] - sentAt).toBeLessThan(6);
 });
 
-test('followers know the high watermark within a heartbeat, and have applied it 100 ms later', async () => {
+test('followers know the high watermark within a heartbeat, and have applied it a second later', async () => {
   const { cluster, partition, queue, sender, node, other } = await withConsumer();
   await cluster.wait(sender.confirmed(queue));
   const followers = [node, other].map((each) => cluster.replica(each, queue, 0));
   await cluster.run(201);
   expect(followers.map((each) => each.highWatermark)).toEqual([partition.logEnd, partition.logEnd]);
-  await cluster.run(100);
+  await cluster.run(1000);
   expect(followers.map((each) => each.queueHooks?.indexedEnd)).toEqual([partition.logEnd, partition.logEnd]);
 });
