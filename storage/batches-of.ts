@@ -24,12 +24,11 @@ export function storedBatchesOf(run: Pick<BatchRun, 'batches' | 'buffers' | 'pos
   return batchesOf(run).map((bytes, at) => ({
     position: present(run.positions[at], 'a position'),
     bytes,
-    header: undefined,
+    header: readBatchHeader(bytes),
     isFromLeader: false,
   }));
 }
 
-/** It is parsed once, and stays with the batch. */
 export function headerOf(batch: StoredBatch): BatchHeader {
-  return (batch.header ??= readBatchHeader(batch.bytes));
+  return batch.header ?? readBatchHeader(batch.bytes);
 }

@@ -136,8 +136,8 @@ export interface CompactionNeed {
 export interface StoredBatch {
   readonly position: BatchPosition;
   readonly bytes: Uint8Array;
-  /** Read it with `headerOf`. */
-  header?: BatchHeader | undefined;
+  /** Saves each layer from parsing it again. Read it with `headerOf`. */
+  readonly header?: BatchHeader;
   readonly isFromLeader?: boolean;
 }
 

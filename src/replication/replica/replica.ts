@@ -44,6 +44,7 @@ import type {
   Term,
 } from '../../../raft/index.ts';
 import { buildControl, keepable, stampBatch } from './batch-bytes.ts';
+import { readBatchHeader } from '../../../storage/batch/index.ts';
 import { eventTime, lastingFailure, RangeDamaged, ReceiveBuffers } from '../../../storage/index.ts';
 import type { BatchRun, OffsetRange, Clock, ReplicaLog, SpaceUse, StoredBatch } from '../../../storage/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
@@ -467,7 +468,8 @@ export class Replica {
       next += 1;
       assert(proposal.bytes.length === position.bytes, 'a proposal has other bytes than its position');
       stampBatch(proposal.bytes, position.base, position.term);
-      return { position, bytes: keepable(proposal.bytes, this.#buffers), header: undefined, isFromLeader: false };
+      const header = readBatchHeader(proposal.bytes);
+      return { position, bytes: keepable(proposal.bytes, this.#buffers), header, isFromLeader: false };
     });
   }
 
