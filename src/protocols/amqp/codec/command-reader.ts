@@ -199,7 +199,7 @@ export class CommandReader {
 
   /** Memory follows the bytes that arrive, not the declared size. */
   #grow(current: Incomplete, publish: Publish): void {
-    const size = Math.min(current.received * 4, current.bodyBytes);
+    const size = Math.min(current.received * 2, current.bodyBytes);
     this.#hold(current, size - publish.body.length);
     const body = Buffer.allocUnsafe(size);
     publish.body.copy(body);
