@@ -59,6 +59,12 @@ export function hashBefore(key: ListKey, previous: Omit<ListPrefix, 'hash'>, bat
   return mixed.reduceRight(unmix, hash) >>> 0;
 }
 
+/** The salt with which this entry is valid. */
+export function impliedSalt({ hash, crc, term, bytes, end, base, previous }: ListEntry): number {
+  const mixed = [HASH_SEED, previous.hash, previous.count, previous.to, previous.end, base, end, bytes, term, crc];
+  return mixed.reduceRight(unmix, hash);
+}
+
 export function extended(key: ListKey, prefix: ListPrefix, batch: ListedBatch): ListPrefix {
   return { count: prefix.count + 1, to: prefix.to + batch.bytes, end: batch.end, hash: hashOf(key, prefix, batch) };
 }

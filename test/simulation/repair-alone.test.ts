@@ -163,18 +163,21 @@ describe('a replica that cannot be rebuilt', () => {
         const alone = cluster.leader('t', 0) ?? 0;
         const path = /\/logs\/t-0\..*\.log$/;
         const { disk } = cluster.machine(alone);
+        const { log } = cluster.replica(alone, 't', 0).replica;
         const mend = disk.inject({ operation: 'write', path, times: Number.POSITIVE_INFINITY });
         const writer = stage.writer({ topic: 't' }).start();
         await cluster.until(() => cluster.leader('t', 0) === null, 5000, 'nobody leads');
         writer.stop();
         expect(writer.acked).toBeGreaterThan(0);
+        const { logEnd } = log;
         mend();
         await cluster.wait(present(cluster.node(alone), 'node').store.checkpoint());
         if (how === 'an operator recovers it') {
           const answer = await cluster.wait(present(cluster.node(alone), 'node').node.losses.accept('t', 0));
           expect(answer).toMatchObject({ kind: 'accepted', accepted: { leader: alone, damage: null, aside: [] } });
           if (answer.kind !== 'accepted') return;
-          expect(answer.accepted.lost).toEqual({ from: answer.accepted.logEnd, to: answer.accepted.logEnd });
+          // The writer's last retry may be appended before the response.
+          expect(answer.accepted.lost).toEqual({ from: logEnd, to: logEnd });
         } else {
           cluster.kill(alone);
           cluster.startDead();
