@@ -72,7 +72,7 @@ const TASKS = {
   'testing:runners': ['all', 'test/e2e/testing/test-runners.ts', 'use flotilla/testing under other test runners'],
   'testing:start-stop': ['bin', 'test/e2e/testing/start-stop.ts', 'start and stop many test clusters'],
   'tls:migrate': ['bin', 'test/e2e/operations/migrate-to-tls.ts', 'move a running cluster to TLS'],
-  work: ['bin', 'bench/work/main.ts', 'count the calls and allocated bytes of one message, by folder'],
+  work: ['bin', 'bench/message-work/main.ts', 'count the calls and allocated bytes of one message, by folder'],
   'workers:speed': ['bin', 'bench/workers.ts', 'compare the CPU of two workers with that of one process'],
   upgrade: ['bin', 'test/e2e/compatibility/rolling-upgrade.ts', 'upgrade and downgrade a released cluster under load'],
   'upgrade:api': ['all', 'test/e2e/compatibility/write-public-api.ts', "add a build's public API to the snapshot"],

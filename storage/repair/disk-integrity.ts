@@ -40,7 +40,7 @@ import { findUnproven } from './unproven-batches.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
-/** Without a list: attempts after which no proof of a doubtful batch is expected any more. Until then, it holds up the rest of its segment. */
+/** Without a list: attempts after which no proof of a doubtful batch is expected. Until then, it holds up the rest of its segment. */
 const ATTEMPTS_FOR_PROOF = 12;
 
 /** One per log. Its changes run one at a time. */

@@ -1,3 +1,4 @@
+/** The time of an event, on a cluster clock. */
 import { expect, it } from 'vitest';
 import { ClusterClock } from '../../src/replication/time/index.ts';
 import { eventTime } from '../../storage/index.ts';

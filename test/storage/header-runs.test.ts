@@ -1,3 +1,4 @@
+/** Which headers are trusted where no replica has a list. */
 import { expect, it } from 'vitest';
 import { BatchTable } from '../../storage/repair/batch-table.ts';
 import { chooseHeaders } from '../../storage/repair/header-runs.ts';
@@ -34,12 +35,10 @@ it.each([false, true])('one flipped bit in any offset costs no other batch (gaps
   for (const [at, victim] of whole.entries())
     for (let bit = 0; bit < 7; bit += 1) {
       const base = victim.base ^ (1 << bit);
-      const found = whole
-        .with(at, { ...victim, base, end: base + 2 })
-        .map((each) => ({
-          ...each,
-          isAtEdge: (each.from === 0 && each.base === 22) || (each.to === 600 && each.end === 34),
-        }));
+      const found = whole.with(at, { ...victim, base, end: base + 2 }).map((each) => ({
+        ...each,
+        isAtEdge: (each.from === 0 && each.base === 22) || (each.to === 600 && each.end === 34),
+      }));
       const inHole = chooseHeaders([found], new BatchTable([]), { hasGaps, needsList: false }).chosen.filter(
         (each) => each.base >= 22 && each.end <= 34,
       );

@@ -48,7 +48,7 @@ if (shape === undefined || positionals.length > 1 || !(messages >= 1)) {
 const directory = mkdtempSync(join(tmpdir(), 'flotilla-work-'));
 process.env['WORK_PROBE'] = directory;
 process.env['WORK_PROGRAM'] = resolve(values.checkout, 'dist/bin/flotilla.js');
-const cluster = await startCluster({ faults: false, protocols: 'amqp', program: resolve('bench/work/up.mjs') });
+const cluster = await startCluster({ faults: false, protocols: 'amqp', program: resolve('bench/message-work/up.mjs') });
 const load = new Load(true);
 const clients = new AmqpClients(
   cluster.nodes.map(({ amqp }) => `amqp://${amqp}`),
