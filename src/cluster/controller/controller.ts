@@ -145,6 +145,9 @@ export class Controller {
       ports,
       3 * settings.sessionTimeout,
       () => this.#active?.autopilot.isRepairWaiting === true,
+      ({ topicId, index, reassignment }) =>
+        this.#applied.topicsById.get(topicId)?.partitions[index]?.reassignment?.target.join() ===
+        reassignment?.target.join(),
     );
   }
 

@@ -9,7 +9,12 @@ const LOG_BYTES = 4 * MIB;
 const STEP_MS = 10;
 
 /** Each offset of a log is one byte. */
-function scene({ endAt = (_ms) => LOG_BYTES, stepMs = (_base) => STEP_MS, isRepairWaiting = () => false } = {}) {
+function scene({
+  endAt = (_ms) => LOG_BYTES,
+  stepMs = (_base) => STEP_MS,
+  isRepairWaiting = () => false,
+  isCommitted = () => true,
+} = {}) {
   const clock = new ManualClock();
   const [start, steps] = [clock.now(), []];
   const found = { found: [], foundCount: 0, bytes: 0 };
@@ -24,7 +29,12 @@ function scene({ endAt = (_ms) => LOG_BYTES, stepMs = (_base) => STEP_MS, isRepa
     return { ...found, end: request.base + bytes, digest: null, bytes };
   };
   const rpc = { call: async (...call) => ({ kind: 'ok', value: await respond(...call) }) };
-  const moves = new MoveVerifications({ rpc, clock, sink: { log: () => undefined } }, 600_000, isRepairWaiting);
+  const moves = new MoveVerifications(
+    { rpc, clock, sink: { log: () => undefined } },
+    600_000,
+    isRepairWaiting,
+    isCommitted,
+  );
   const brokers = new Map([1, 2, 3, 4, 5, 6, 7, 8].map((node) => [node, { fenced: false, incarnation: 'a' }]));
   const image = { brokers, topicsById: new Map(), brokerConfigs: new Map(), clusterConfigs: new Map() };
   const isVerified = (index, goal, [from, to], isr = [from, to]) => {
@@ -50,6 +60,18 @@ it('reads for balance in small steps, a quarter of the time, and for one move on
   const onShared = steps.filter(({ node }) => node === 2);
   expect(onShared.map(({ bytes }) => bytes)).toEqual(Array(16).fill(MIB / 2));
   expect(onShared.slice(1).every(({ at }, index) => at - onShared[index].at >= 4 * STEP_MS)).toBe(true);
+});
+
+it('reads nothing for a move until its target is committed', async () => {
+  let hasQuorum = false;
+  const { steps, isVerified, run } = scene({ isCommitted: () => hasQuorum });
+  isVerified(0, 'copies', [1, 2]);
+  await run(1000);
+  expect([isVerified(0, 'copies', [1, 2]), steps]).toEqual([false, []]);
+  hasQuorum = true;
+  isVerified(0, 'copies', [1, 2]);
+  await run(2 * STEP_MS);
+  expect(isVerified(0, 'copies', [1, 2])).toBe(true);
 });
 
 it('verifies a repair at once beside moves for balance', async () => {

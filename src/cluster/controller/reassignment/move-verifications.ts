@@ -83,6 +83,7 @@ export class MoveVerifications implements MoveGate {
   readonly #ports: Ports;
   readonly #lifetimeMs: number;
   readonly #isRepairWaiting: () => boolean;
+  readonly #isCommitted: (moving: Partition) => boolean;
   readonly #jobs = new Map<string, Job>();
   readonly #queue = new Set<Job>();
   /** Autopilot's limit of copies for each machine keeps this one short. */
@@ -94,8 +95,15 @@ export class MoveVerifications implements MoveGate {
   /**
    * @param lifetimeMs longer than the time between two decisions about a waiting move
    * @param isRepairWaiting whether a more urgent move cannot start until others have completed
+   * @param isCommitted whether the committed metadata has this partition's target
    */
-  constructor(ports: Ports, lifetimeMs: number, isRepairWaiting: () => boolean) {
+  constructor(
+    ports: Ports,
+    lifetimeMs: number,
+    isRepairWaiting: () => boolean,
+    isCommitted: (moving: Partition) => boolean,
+  ) {
+    this.#isCommitted = isCommitted;
     this.#isRepairWaiting = isRepairWaiting;
     this.#ports = ports;
     this.#lifetimeMs = lifetimeMs;
@@ -187,7 +195,8 @@ export class MoveVerifications implements MoveGate {
     const changesQueue = isPaced !== job.isPaced && this.#queueOf(job).delete(job);
     job.isPaced = isPaced;
     if (job.state !== 'verified') job.expiresAt = now + this.#lifetimeMs;
-    if (changesQueue || (job.state === 'blocked' && now >= job.retryAt)) {
+    // Without a quorum, the removal would take effect long after the read that allowed it.
+    if (changesQueue || (job.state === 'blocked' && now >= job.retryAt && this.#isCommitted(partition))) {
       job.state = 'queued';
       this.#queueOf(job).add(job);
       if (isPaced) this.#startPaced([job]);
