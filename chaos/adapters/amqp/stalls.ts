@@ -19,14 +19,14 @@ async function stall(amqp: AmqpUser, large: TrackedQueue, quiet: TrackedQueue): 
   const resume = await amqp.stopReading();
   void stalled.consume(large, user.pick(1, 0), (received) => stalled.settle(received, 'ack'));
   await user.pause(500);
-  const other = new AmqpUser(context, `neighbour of ${user.name}`);
+  const other = new AmqpUser(context, `neighbour-of-${user.name}`);
   const message = await send(other, await other.channel(), toQueue(quiet));
-  startConsumer(context, `newcomer beside ${user.name}`, quiet);
+  startConsumer(context, `newcomer-beside-${user.name}`, quiet);
   if (message.outcome === 'confirmed')
     await context.expect(`${message.id} is delivered beside a stalled consumer`, () => quiet.deliveries.has(message));
   if (user.oneIn(2)) await amqp.disconnect('reset');
   else resume();
-  startConsumer(context, `successor of ${user.name}`, large);
+  startConsumer(context, `successor-of-${user.name}`, large);
 }
 
 async function start(context: ScenarioContext): Promise<void> {
@@ -40,7 +40,7 @@ async function start(context: ScenarioContext): Promise<void> {
   await setSizes(context, large, 1 << 20);
   startPublisher(context, 'publisher', () => toQueue(steady));
   startConsumer(context, 'worker', steady);
-  for (const name of count === 2 ? ['stalled', 'stalled too'] : ['stalled'])
+  for (const name of count === 2 ? ['stalled', 'stalled-too'] : ['stalled'])
     context.task(name, (user) => stall(new AmqpUser(context, user), large, quiet));
 }
 
