@@ -154,6 +154,7 @@ export class Partition {
   attach(replica: Replica): void {
     this.#replica = replica;
     replica.beforeTrim = (logStart) => this.#producers.beforeTrim(logStart);
+    replica.mayTrim = (logStart) => this.queueHooks?.mayTrim(logStart) ?? true;
     this.#highWatermark = replica.highWatermark;
     if (this.failed !== null || this.#settings.queue === undefined) return;
     this.#producers.load();

@@ -15,6 +15,8 @@ export interface QueueHooks {
   onAppended(batches: readonly StoredBatch[]): void;
   /** The high watermark or the durable end has moved. */
   onProgress(): void;
+  /** Whether a follower's log may start here. False for a limited time, while the engine applies the records below. */
+  mayTrim(logStart: number): boolean;
   /** The log was truncated or reset. */
   onTruncated(): void;
   /** The log's holes have changed, or an attempt to fill them has failed. */

@@ -45,6 +45,25 @@ it('a finished message is found by its keys and traced, also at the next leader'
   });
 });
 
+it('the next leader finds the messages of segments that were deleted as soon as they were full', async () => {
+  await tell({}, async (stage) => {
+    const [rig, jobs, { cluster }] = [new Rig(stage), { topic: 'jobs' }, stage];
+    await rig.queue('jobs', { 'queue.trace': 'true', 'segment.bytes': '1048576' });
+    for (let sent = 0; sent < 300; sent += 1) {
+      await rig.ok(rig.send('jobs', 'x'.repeat(15_000), { key: 'a' }));
+      const [delivery] = await rig.ok(rig.queues.receive(jobs, { max: 1, waitMs: 1000 }));
+      await rig.ok(rig.queues.settle(jobs, delivery, { kind: 'ack' }));
+      await cluster.run(45);
+    }
+    await cluster.run(1500);
+    const [start, ...others] = cluster.numbers().map((node) => cluster.replica(node, 'jobs', 0).logStart);
+    expect([start > 0, ...others]).toEqual([true, start, start]);
+    cluster.kill(cluster.leader('jobs', 0));
+    await rig.stats('jobs');
+    expect(await rig.ok(rig.operations.run('find', jobs, { key: Buffer.from('a'), max: 1000 }))).toHaveLength(300);
+  });
+});
+
 it('the store keeps the newest entries within its limit, across a restart', async () => {
   const world = new World({ seed: 1 });
   const { clock, log, disk, keyValues } = world.machine('node').ports();

@@ -113,6 +113,8 @@ export class Replica {
   readonly log: ReplicaLog;
   /** Called inside a step, just before the log start moves. It must not call the replica. */
   beforeTrim: ((logStart: Offset) => void) | null = null;
+  /** Asked before a follower takes its leader's log start. After false, the leader repeats it with each heartbeat. */
+  mayTrim: ((logStart: Offset) => boolean) | null = null;
   readonly #options: ReplicaOptions;
   readonly #core: CoreState;
   readonly #notices: Notice[] = [];
@@ -207,6 +209,9 @@ export class Replica {
   /** A message of a peer's core, with its raw attachment (batches or a snapshot chunk), which is kept. */
   receive(from: NodeId, message: Message, attachment: Uint8Array): void {
     if (this.#closed) return;
+    const { start } = this.#core.log;
+    if (message.kind === 'append' && message.logStart > start && this.mayTrim?.(message.logStart) === false)
+      return this.receive(from, { ...message, logStart: start }, attachment);
     if (bringsData(message) && !this.#hasRoomFor(message, attachment)) return this.#receiveUnwritable(from, message);
     if (message.kind === 'append' && message.batches.length > 0) return this.#receiveBatches(from, message, attachment);
     if (message.kind === 'snapshot') this.#chunk = attachment;

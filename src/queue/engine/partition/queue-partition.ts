@@ -63,6 +63,8 @@ const URGENT_CHANGES = 50_000;
 const CHANGES_PER_CHECK = 100;
 /** A follower applies so many offsets at once, and fewer in the background. */
 const UNAPPLIED_OFFSETS_MAX = 256;
+/** A follower whose index stays behind for longer deletes the records anyway, and builds the index again. */
+const TRIM_WAIT_MS = 2000;
 const CHECKPOINT_MS = 1000;
 /** While records keep coming and a restart would replay only a few, the checkpoint waits longer. */
 const TRICKLE_OFFSETS = 1000;
@@ -156,6 +158,7 @@ export class QueuePartition implements QueueHooks {
   #loads = 0;
   #overfillWarnAt = -Infinity;
   #truncations = 0;
+  #trimWait: { readonly from: number; readonly until: number } | null = null;
 
   constructor(options: QueuePartitionOptions) {
     this.#options = options;
@@ -283,6 +286,16 @@ export class QueuePartition implements QueueHooks {
     const offsets = highWatermark - (this.indexedEnd ?? -Infinity);
     if (leading !== null || offsets >= UNAPPLIED_OFFSETS_MAX) this.#schedule();
     else this.#options.background.applies.add(this.#guardedTurn);
+  }
+
+  mayTrim(logStart: number): boolean {
+    if (this.#partition.leading !== null) return true;
+    this.#guardedTurn();
+    const applied = this.state?.applied ?? Infinity;
+    if (applied >= logStart || this.#isInHole(applied)) return true;
+    const [from, now] = [this.#partition.logStart, eventTime(this.#options.clock).now()];
+    if (this.#trimWait?.from !== from) this.#trimWait = { from, until: now + TRIM_WAIT_MS };
+    return now >= this.#trimWait.until;
   }
 
   onTruncated(): void {
