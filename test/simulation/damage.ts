@@ -14,12 +14,15 @@ export function segments(stage: Stage, number: number, topic: string): readonly 
   return paths.filter((path) => path.includes(`/logs/${topic}-0.`) && path.endsWith('.log'));
 }
 
+/** In a record's value. The exact middle is a batch header, which a replica restores from its own list. */
+export const damagedBit = (disk, path) => disk.cachedBytes(path).length * 4 + 8 * 200;
+
 /** Flips a bit in the middle of the oldest segment, in cache and on the platter; it must have been closed. */
 export function damage(stage: Stage, number: number, topic: string): string {
   const { disk } = stage.cluster.machine(number);
   const [path = ''] = segments(stage, number, topic);
   expect(segments(stage, number, topic).length).toBeGreaterThan(1);
-  disk.flipBit(path, (disk.cachedBytes(path)?.length ?? 0) * 4);
+  disk.flipBit(path, damagedBit(disk, path));
   return path;
 }
 

@@ -167,6 +167,10 @@ it('a node gets past damage that arose between reading and applying its log, alt
     await cluster.run(300);
     expect(node.image().topicsByName.has('c')).toBe(false);
     flipBatch(stage, 1, -1);
+    await cluster.startAll();
+    // A running node replaces the file in the background.
+    const { disk } = cluster.machine(1);
+    await cluster.until(() => disk.find(`${DIRECTORY}/${'0'.repeat(20)}.log`) === null, 5000, 'the segment is deleted');
     await expectHealed(stage);
   }));
 

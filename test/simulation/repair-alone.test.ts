@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { present } from '../../raft/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
-import { damage, electUncleanly, errors, failed, fill, isr, removeDirectory, SMALL } from './damage.ts';
+import { damage, damagedBit, electUncleanly, errors, failed, fill, isr, removeDirectory, SMALL } from './damage.ts';
 import { tell } from './story.ts';
 
 async function restartWithoutDirectory(stage: Stage, node: number): Promise<void> {
@@ -67,7 +67,7 @@ describe('a replica that cannot be rebuilt', () => {
       await cluster.wait(present(cluster.node(alone), 'node').store.checkpoint());
       cluster.kill(alone);
       const { disk } = cluster.machine(alone);
-      disk.flipBit(path, (disk.cachedBytes(path)?.length ?? 0) * 4);
+      disk.flipBit(path, damagedBit(disk, path));
       cluster.startDead();
       await cluster.until(() => cluster.replica(alone, 't', 0)?.leading != null, 10_000, 'it leads again');
       expect(cluster.replica(alone, 't', 0)?.logEnd).toBe(end);
@@ -163,6 +163,7 @@ describe('a replica that cannot be rebuilt', () => {
         const alone = cluster.leader('t', 0) ?? 0;
         const path = /\/logs\/t-0\..*\.log$/;
         const { disk } = cluster.machine(alone);
+        await cluster.until(() => cluster.replica(alone, 't', 0) != null, 1000, 'the replica is open');
         const { log } = cluster.replica(alone, 't', 0).replica;
         const mend = disk.inject({ operation: 'write', path, times: Number.POSITIVE_INFINITY });
         const writer = stage.writer({ topic: 't' }).start();
