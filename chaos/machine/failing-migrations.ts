@@ -16,6 +16,8 @@ interface State {
 
 type Log = StateMachine<State, boolean, void>;
 
+const RETRY_MS = 100;
+
 export class FailingMigrations implements LogUser {
   readonly name = 'migrations';
   readonly #nodes: LogNodes;
@@ -76,9 +78,14 @@ export class FailingMigrations implements LogUser {
       await logs[0]?.upgrade(logs[0].machineStatus().version + 2);
       for (const log of logs) await log.submit(false);
     };
-    // Earlier calls may still be running.
+    const { clock } = present(nodes.process(present(nodes.numbers()[0], 'a node')), 'a process').ports;
+    // Earlier calls may still be running, and may fill `maxPendingCalls`.
     const attempt = (): Promise<void> =>
-      upgrade().catch((error: LogError) => (error.code === 'timeout' ? attempt() : Promise.reject(error)));
+      upgrade().catch(async (error: LogError) => {
+        if (error.code === 'overloaded') await sleep(clock, RETRY_MS);
+        else if (error.code !== 'timeout') throw error;
+        return attempt();
+      });
     await nodes.world.complete(attempt(), { milliseconds: 90_000 });
   }
 }

@@ -73,7 +73,7 @@ it('refuses unfinished messages on several channels that do not fit', () =>
   story([...SMALL, 'amqp.max.message.bytes=1048576'], async ({ node, open }) => {
     fillSessionMemory(node);
     const client = await open();
-    const beginning = (channel) => Buffer.concat(encode([publish(1 << 20)], channel)).subarray(0, 500_000);
+    const beginning = (channel) => Buffer.concat(encode([publish(1 << 20)], channel)).subarray(0, 700_000);
     const wholeFrames = (bytes) => bytes.subarray(0, bytes.lastIndexOf(0xce) + 1);
     client.socket.write([wholeFrames(beginning(1))]);
     expect(await client.send([])).toEqual([]);
