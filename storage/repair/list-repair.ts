@@ -7,7 +7,7 @@ import { UNKNOWN_TERM } from '../batch-list/list-entries.ts';
 import type { ListedBatch, ListEntry } from '../batch-list/list-entries.ts';
 import { headerToList } from '../batch-list/list-rebuild.ts';
 import { findLostEntries } from '../batch-list/list-search.ts';
-import type { Donor } from '../log-integrity.ts';
+import type { Donor, Sighting } from '../log-integrity.ts';
 import { termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerLookalikes } from '../segment/header-search.ts';
@@ -17,6 +17,8 @@ import type { RepairedLog } from './repaired-log.ts';
 
 /** With more lost entries in a row, their batches are copied instead. */
 const LOST_MAX = 20_000;
+
+type Placed = Pick<Sighting, 'base' | 'end' | 'bytes' | 'from'>;
 
 /** Resolves to whether the list matches its hash again. */
 export async function repairList(
@@ -33,25 +35,25 @@ export async function repairList(
     const [lost, window] = [entry, await FileWindow.open(log.set.ports, segment.path)];
     const batches =
       (await window.use(() => correctOneHeader(window, segment, lost, log.facts))) ??
-      (await searchWithPeers(target, segment, lost, donors));
+      (await searchHeaders(target, segment, lost, donors));
     for (const [at, batch] of batches?.entries() ?? []) found.set(entry.previous.count + at, batch);
   }
   if (found.size > 0) await list.rebuildWith(found);
   return !list.isDamaged;
 }
 
-async function searchWithPeers(
+async function searchHeaders(
   target: RepairedLog,
   segment: Segment,
   entry: ListEntry,
   donors: readonly Donor[],
 ): Promise<readonly ListedBatch[] | null> {
   const { log } = target;
-  if (donors.length === 0 || entry.count - entry.previous.count > LOST_MAX) return null;
+  if (entry.count - entry.previous.count > LOST_MAX) return null;
   const sources = [await ownHeaders(target, segment, entry)];
   for (const donor of donors) {
     const reports = (await askForReports(target, donor, { base: offset(entry.base), end: offset(entry.end) })) ?? [];
-    const batches = reports.flatMap((report) => [...report.listed, ...report.found]);
+    const batches = reports.flatMap((report) => [...report.listed, ...withCorrections(report.found, log.set.hasGaps)]);
     sources.push(batches.map((batch) => ({ ...batch, term: termBefore(log.facts, batch.end) })));
   }
   return findLostEntries(segment, entry, sources, log.set.hasGaps);
@@ -64,15 +66,30 @@ async function ownHeaders(
 ): Promise<readonly ListedBatch[]> {
   const window = await FileWindow.open(log.set.ports, segment.path);
   return window.use(async () => {
-    const headers: ListedBatch[] = [];
+    const headers: (ListedBatch & Placed)[] = [];
     for await (const position of headerLookalikes(window, previous.to, to)) {
       const header = await headerToList(window, position);
       if (header === null) continue;
-      // Above its start, the log knows the term.
-      const isKnown = header.term >= 0 && header.end > log.facts.logStart;
-      if (headers.push(isKnown ? { ...header, term: termBefore(log.facts, header.end) } : header) === 2 * LOST_MAX)
-        break;
+      if (headers.push({ ...header, from: position }) === 2 * LOST_MAX) break;
     }
-    return headers;
+    // Above its start, the log knows the term.
+    return withCorrections(headers, log.set.hasGaps).map((header) =>
+      header.term >= 0 && header.end > log.facts.logStart
+        ? { ...header, term: termBefore(log.facts, header.end) }
+        : header,
+    );
+  });
+}
+
+/** Where a header does not lead to the next one, adds the versions that would. The hash decides among them. */
+function withCorrections<Header extends Placed>(headers: readonly Header[], hasGaps: boolean): readonly Header[] {
+  return headers.flatMap((header, at) => {
+    const next = headers[at + 1];
+    if (next === undefined) return header;
+    const [bytes, end] = [next.from - header.from, next.base];
+    if (end === header.end) return bytes > 0 && bytes !== header.bytes ? [header, { ...header, bytes }] : header;
+    if (hasGaps || bytes !== header.bytes) return header;
+    const bases = [header.base, header.base + end - header.end].filter((base) => base >= 0 && base < end);
+    return [header, ...bases.map((base) => ({ ...header, base, end }))];
   });
 }

@@ -293,6 +293,27 @@ it('a rotted term does not prevent the repair of a list, although no peer has th
   expect([copy.holes, filesOf(copy, /quarantine/)]).toEqual([[], []]);
 });
 
+describe.each([1, 3])('with %i replicas, a lost list is found although each has two rotted', (replicas) => {
+  it.each([
+    ['offsets', 6],
+    ['lengths', 9],
+  ])('%s', async (_field, byte) => {
+    const copies = await ListedCopy.many(replicas, BATCHES, PLAIN);
+    const written = await records(copies[0], copies[0].log);
+    for (const [at, copy] of copies.entries())
+      await copy.restart(() => {
+        zeroList(copy);
+        if (replicas > 1) overwrite(copy, 6 + at);
+        for (const index of [1, 4]) copy.flip(BATCHES[index], byte, 1);
+      });
+    await healAll(copies);
+    for (const copy of copies) {
+      expect(copy.log.integrity.holes).toEqual([]);
+      expect(await records(copy, copy.log)).toEqual(written);
+    }
+  });
+});
+
 it('the search for lost entries is not exhausted by damage that looks like gaps', () => {
   const key = { base: 0, salt: 1 };
   const batches = Array.from({ length: 300 }, (_, at) => ({
