@@ -17,7 +17,13 @@ interface Run {
   isContradicted: boolean;
 }
 
-interface Member extends Sighting {
+/** The offsets that a batch can have, to judge by its neighbours in the file. */
+interface Room {
+  readonly least: number;
+  readonly most: number;
+}
+
+interface Member extends Sighting, Room {
   readonly run: Run;
   /** Where the compaction gap before it begins. */
   readonly gapFrom: number;
@@ -36,8 +42,9 @@ export function chooseHeaders(
   listed: BatchTable<ReportedBatch>,
   { hasGaps, needsList }: { readonly hasGaps: boolean; readonly needsList: boolean },
 ): { readonly chosen: readonly Sighting[]; readonly hasRefused: boolean } {
-  const isShifted = (batch: Sighting): boolean => hasGaps && !listed.has(batch) && listed.twinsOf(batch).length > 0;
-  const all = found.flatMap((each, replica) =>
+  const isShifted = (batch: Sighting & Room): boolean => !listed.has(batch) && originalsOf(batch, listed).length > 0;
+  const placed = found.map((each) => withRoom(each, hasGaps));
+  const all = placed.flatMap((each, replica) =>
     inRuns(
       each.filter((batch) => !isShifted(batch)),
       replica,
@@ -65,7 +72,7 @@ export function chooseHeaders(
   const isInGap = ({ run, base, end }: Member): boolean =>
     run.support <= 0 && gaps.some((next) => next.gapFrom <= base && end <= next.base);
   const isRefused = (batch: Member): boolean =>
-    batch.run.isContradicted || beaten.has(batch.run) || (hasGaps && losesTo(batch, rivals.twinsOf(batch)));
+    batch.run.isContradicted || beaten.has(batch.run) || losesTo(batch, originalsOf(batch, rivals));
   const own = all.filter(({ run, isIntact }) => run.replica === 0 && isIntact);
   return {
     chosen: own.filter(
@@ -73,8 +80,25 @@ export function chooseHeaders(
         listed.has(batch) ||
         (!isRefused(batch) && !isInGap(batch) && (!needsList || batch.run.support >= LISTED_SUPPORT)),
     ),
-    hasRefused: own.some(isRefused) || found[0]?.some(isShifted) === true,
+    hasRefused: own.some(isRefused) || placed[0]?.some(isShifted) === true,
   };
+}
+
+function withRoom(found: readonly Found[], hasGaps: boolean): readonly (Found & Room)[] {
+  return found.map((batch, at) => {
+    const isAdjacent = found[at - 1]?.end === batch.base || found[at + 1]?.base === batch.end;
+    if (!hasGaps && (isAdjacent || batch.isAtEdge === true)) return { ...batch, least: batch.base, most: batch.end };
+    // Two neighbours on each side, because the nearest may have rotted.
+    const before = found.slice(Math.max(0, at - 2), at).filter(({ end }) => end <= batch.base);
+    const after = found.slice(at + 1, at + 3).filter(({ base }) => batch.end <= base);
+    const least = Math.max(0, ...before.map(({ end }) => end));
+    return { ...batch, least, most: Math.min(...after.map(({ base }) => base)) };
+  });
+}
+
+/** The batches that this one could be, had its offset rotted. A log may also hold identical batches, but elsewhere in the file. */
+function originalsOf<Batch extends ReportedBatch>(batch: Sighting & Room, table: BatchTable<Batch>): readonly Batch[] {
+  return table.twinsOf(batch).filter(({ base, end }) => batch.least <= base && end <= batch.most);
 }
 
 /** Compaction changes a batch's CRC, but never its offsets. */
@@ -95,7 +119,7 @@ function isOutOfOrder(before: Found | undefined, batch: Found, after: Found | un
 }
 
 /** A damaged batch ends its run, because a misplaced block may begin or end inside it. One that is out of order stands alone. */
-function inRuns(found: readonly Found[], replica: number, hasGaps: boolean): readonly Member[] {
+function inRuns(found: readonly (Found & Room)[], replica: number, hasGaps: boolean): readonly Member[] {
   const members: Member[] = [];
   for (const [at, batch] of found.entries()) {
     const last = members.at(-1);

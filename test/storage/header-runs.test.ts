@@ -45,3 +45,19 @@ it.each([false, true])('one flipped bit in any offset costs no other batch (gaps
       expect(inHole, `${victim.base} as ${base}`).toMatchObject(whole.toSpliced(at, 1));
     }
 });
+
+it('keeps identical batches whose neighbours show that none is the other with a rotted offset', () => {
+  const same = run(1, 11, 12, 13, 14).map((batch) => ({ ...batch, crc: 7 }));
+  expect(chosen(same)).toEqual([11, 12, 13, 14]);
+  const listed = new BatchTable([same[1]]);
+  expect(chooseHeaders([same], listed, { hasGaps: true, needsList: false }).chosen).toMatchObject(same);
+  const rotted = run(1, 2, 5, 9).with(1, { ...same[1], base: 5, end: 6 });
+  expect(chosen(rotted, [{ ...same[1], base: 7, end: 8 }])).toEqual([2, 9]);
+});
+
+it('does not take a batch for the destroyed one whose offset it has got by rot', () => {
+  const whole = run(2, 14, 16, 18);
+  const rotted = whole.with(1, { ...whole[1], base: 0, end: 2 });
+  const { chosen } = chooseHeaders([rotted, whole], new BatchTable([]), { hasGaps: false, needsList: false });
+  expect(chosen.map(({ base }) => base)).toEqual([14, 18]);
+});
