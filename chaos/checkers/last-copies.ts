@@ -4,7 +4,10 @@
  *
  * Before a node deletes, renames, truncates or overwrites a file, this notes the records in it. After the event, each must still be on
  * some disk. Recovery truncates segments and replays the journal, so a copy in a journal counts until its node has had time for that.
+ * So does the batch from which an unfinished rewrite had restored a header.
  */
+import { UNCOVERED_BYTES } from '../../storage/segment/batch-header.ts';
+import { CLEANED_SUFFIX } from '../../storage/segment/segment-name.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import type { DiskOperation, SimDisk } from '../sim/index.ts';
@@ -19,12 +22,13 @@ const REPLAY_MS = 15_000;
 
 interface Removal {
   readonly node: number;
+  readonly path: string;
   readonly cause: string;
   readonly ledger: PartitionLedger;
   records: readonly LedgerRecord[];
 }
 
-/** A removal that left copies only in journals. */
+/** A removal that left only copies that a node has yet to restore. */
 interface Suspect extends Removal {
   readonly holders: readonly { readonly node: number; readonly wipes: number }[];
   deadline: number;
@@ -32,6 +36,12 @@ interface Suspect extends Removal {
 
 function isInJournal(disk: SimDisk, { batch }: LedgerRecord): boolean {
   return [...disk.durableFiles('/data/journal').values()].some((image) => image.view().includes(batch.bytes));
+}
+
+/** Whether `path` was to replace a segment that still has all of the batch that its list cannot restore. */
+function isInReplaced(disk: SimDisk, path: string, { batch }: LedgerRecord): boolean {
+  const replaced = path.endsWith(CLEANED_SUFFIX) ? disk.find(path.slice(0, -CLEANED_SUFFIX.length)) : null;
+  return replaced?.kind === 'file' && replaced.cache.view().includes(batch.bytes.subarray(UNCOVERED_BYTES));
 }
 
 function report({ node, cause, ledger, records }: Removal): never {
@@ -87,7 +97,7 @@ export class LastCopies {
       const ledger = this.ledger.partitions().find(({ directory }) => path.includes(directory));
       if (ledger === undefined) continue;
       const cause = `${operation} of ${target} at ${this.#cluster.world.now().toFixed(1)} ms`;
-      this.#removals.push({ node, cause, ledger, records: [...recordsOf(copiesInFile(disk, ledger, path))] });
+      this.#removals.push({ node, path, cause, ledger, records: [...recordsOf(copiesInFile(disk, ledger, path))] });
     }
   }
 
@@ -105,8 +115,11 @@ export class LastCopies {
     checked('D12', removal.records.length);
     const records = this.withoutCopy(removal.ledger, removal.records);
     if (records.length === 0) return;
-    const nodes = this.#cluster.numbers().filter((node) => records.some((each) => isInJournal(this.#disk(node), each)));
-    const gone = records.filter((record) => !nodes.some((node) => isInJournal(this.#disk(node), record)));
+    const canRestore = (node: number, record: LedgerRecord): boolean =>
+      isInJournal(this.#disk(node), record) ||
+      (node === removal.node && isInReplaced(this.#disk(node), removal.path, record));
+    const nodes = this.#cluster.numbers().filter((node) => records.some((each) => canRestore(node, each)));
+    const gone = records.filter((record) => !nodes.some((node) => canRestore(node, record)));
     if (gone.length > 0) report({ ...removal, records: gone });
     const holders = nodes.map((node) => ({ node, wipes: this.#disk(node).wipes }));
     this.#suspects.push({ ...removal, records, holders, deadline: this.#cluster.world.now() + REPLAY_MS });

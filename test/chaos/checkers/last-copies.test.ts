@@ -51,3 +51,16 @@ it('allows the removal of other copies, a move to the quarantine, and the remova
   partition.onLogStart(Infinity);
   await expect(cluster.wait(disk.removeTree(entry))).resolves.toBeUndefined();
 });
+
+it.each([
+  ['term', 14, false],
+  ['records', 70, true],
+])('judges the removal of an unfinished rewrite whose segment has damaged %s', async (_what, byte, isLost) => {
+  const { cluster, path, diskOf } = await withOneGoodCopy();
+  const disk = diskOf(1);
+  const file = await cluster.wait(disk.open(`${path}.cleaned`, 'create'));
+  await cluster.wait(Promise.resolve(file.write([Buffer.from(cluster.machine(1).disk.cachedBytes(path))], 0)));
+  cluster.machine(1).disk.flipBit(path, 8 * byte);
+  const outcome = await cluster.wait(disk.removeFile(`${path}.cleaned`)).then(() => 'allowed', String);
+  expect(outcome).toContain(isLost ? 'D12: node 1 removed the last good copy' : 'allowed');
+});
