@@ -4,6 +4,7 @@
  * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
  * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
  * `--against CHECKOUT` compares this build with another. A name also selects the workloads below it, as `everyday/amqp` does.
+ * `--warm-up SECONDS` gives each everyday workload a fixed warm-up, instead of one that lasts until its rate is level.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
  * client shares the machine with the servers: look at "other work", run it on a quiet machine, and compare ratios.
@@ -83,6 +84,7 @@ interface Arguments {
   readonly pids: readonly number[];
   readonly quick: boolean;
   readonly partitions: number | null;
+  readonly warmUpMs: number | null;
   readonly json: boolean;
 }
 
@@ -95,6 +97,7 @@ const OPTIONS = {
   'topic-config': { type: 'string', multiple: true },
   secure: { type: 'boolean' },
   partitions: { type: 'string' },
+  'warm-up': { type: 'string' },
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
 } as const;
@@ -120,6 +123,10 @@ function readArguments(args: readonly string[]): Arguments | string {
   )
     return '--partitions takes a multiple of 100 below 100000, for the workload mostly-idle';
   const partitions = values.partitions === undefined ? null : Number(values.partitions);
+  const warmUp = values['warm-up'];
+  const isEveryday = names.length > 0 && names.every((name) => name.startsWith('everyday'));
+  if (warmUp !== undefined && (!isEveryday || !/^\d{1,4}$/.test(warmUp)))
+    return '--warm-up takes up to 9999 seconds, for the everyday workloads';
   const configs = (values['topic-config'] ?? []).map((text) => text.split(/=(.*)/s, 2));
   if (configs.some(([, value]) => value === undefined || bootstrap === undefined))
     return '--topic-config takes KEY=VALUE, for the topics at --bootstrap';
@@ -149,6 +156,7 @@ function readArguments(args: readonly string[]): Arguments | string {
     pids,
     quick,
     partitions,
+    warmUpMs: warmUp === undefined ? null : 1000 * Number(warmUp),
     json,
   };
 }

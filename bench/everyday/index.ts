@@ -10,12 +10,12 @@ import { Load } from './load.ts';
 export const EVERYDAY_AMQP = Object.entries(AMQP_SHAPES).map(([name, shape]): Workload => ({
   name: `everyday/amqp/${name}`,
   about: shape.about,
-  run: async (flush, figures, { quick, amqpUrl, pids: givenPids }) => {
+  run: async (flush, figures, { quick, warmUpMs, amqpUrl, pids: givenPids }) => {
     const cluster =
       amqpUrl === null ? await startCluster({ faults: false, protocols: 'amqp', settings: { flush } }) : null;
     const urls = cluster?.nodes.map(({ amqp }) => `amqp://${amqp}`) ?? amqpUrl?.split(',') ?? [];
     const pids = cluster?.nodes.map(({ id }) => cluster.pid(id)) ?? givenPids;
-    const load = new Load(quick);
+    const load = new Load(quick, warmUpMs);
     const clients = new AmqpClients(urls, load);
     try {
       await load.run(shape, clients, { pids, kind: cluster === null ? 'foreign' : 'own' }, figures);
@@ -32,10 +32,10 @@ export const EVERYDAY_AMQP = Object.entries(AMQP_SHAPES).map(([name, shape]): Wo
 export const EVERYDAY_KAFKA = Object.entries(KAFKA_SHAPES).map(([name, shape]): Workload => ({
   name: `everyday/kafka/${name}`,
   about: shape.about,
-  run: async (flush, figures, { quick, running }) => {
+  run: async (flush, figures, { quick, warmUpMs, running }) => {
     const target = await openTarget(flush, running);
     try {
-      await new Load(quick).run(
+      await new Load(quick, warmUpMs).run(
         shape,
         target,
         { pids: target.pids, kind: running === null ? 'own' : 'foreign' },

@@ -30,13 +30,15 @@ export async function times(count: number, start: (index: number) => unknown): P
 
 export class Load {
   readonly #isQuick: boolean;
+  readonly #warmUpMs: number | null;
   readonly #loops: Promise<void>[] = [];
   readonly #errors: unknown[] = [];
   #delays: number[] = [];
   #left = Infinity;
   #isRunning = true;
 
-  constructor(isQuick: boolean) {
+  constructor(isQuick: boolean, warmUpMs: number | null = null) {
+    this.#warmUpMs = warmUpMs;
     this.#isQuick = isQuick;
   }
 
@@ -79,7 +81,8 @@ export class Load {
     try {
       await start(clients, this);
       const levelWindows = this.#isQuick || hasBacklog ? 0 : LEVEL_WINDOWS[servers.kind];
-      await warmUntilLevel(async () => (await this.#window()).length, levelWindows);
+      if (this.#warmUpMs === null) await warmUntilLevel(async () => (await this.#window()).length, levelWindows);
+      else await this.#window(this.#warmUpMs);
       const stretch = new Stretch(servers.pids);
       const delays = await this.#window();
       const { seconds, nodesCpu, ownCpu, otherCores } = stretch.end();
@@ -109,9 +112,9 @@ export class Load {
     await Promise.all(this.#loops);
   }
 
-  async #window(): Promise<readonly number[]> {
+  async #window(ms = this.#isQuick ? QUICK_WINDOW_MS : WINDOW_MS): Promise<readonly number[]> {
     this.#delays = [];
-    await sleep(this.#isQuick ? QUICK_WINDOW_MS : WINDOW_MS);
+    await sleep(ms);
     if (this.#errors.length > 0) throw this.#errors[0];
     return this.#delays;
   }

@@ -13,6 +13,8 @@ export interface WorkloadOptions {
   readonly quick: boolean;
   /** Null: the workload's own number. */
   readonly partitions: number | null;
+  /** Null: until the rate is level. */
+  readonly warmUpMs: number | null;
   /** Null: the workload starts a cluster. */
   readonly running: RunningCluster | null;
   /** Of a running AMQP broker, or of its nodes with commas between them; null: the workload starts a cluster. */
