@@ -62,6 +62,8 @@ export interface Sighting extends ReportedBatch {
   readonly from: number;
   readonly to: number;
   readonly isIntact: boolean;
+  /** It begins or ends where its hole does, in bytes and in offsets. */
+  readonly isAtEdge: boolean;
 }
 
 /** What a replica knows of the batches in a range. */

@@ -56,6 +56,8 @@ export class DiskIntegrity implements LogIntegrity {
   readonly #hasUnproven = new WeakMap<Segment, boolean>();
   /** The segments whose unproven batches this attempt has used or refused, by their base. */
   readonly #judged = new Set<number>();
+  /** The positions of the unproven batches that this attempt has refuted. */
+  #refuted = new WeakMap<Segment, ReadonlySet<number>>();
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -134,6 +136,7 @@ export class DiskIntegrity implements LogIntegrity {
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
     this.#judged.clear();
+    this.#refuted = new WeakMap();
     const reached = new Set<Donor>();
     const missed = new Set<Donor>();
     const donors = given.map((ask) => {
@@ -209,7 +212,7 @@ export class DiskIntegrity implements LogIntegrity {
       if (segment?.list == null) return false;
       const { holes, list } = segment;
       const fill = (source: PieceSource): Promise<void> =>
-        new RewritingFill(target, segment, source, 'partial').run(holes, isFinal);
+        new RewritingFill(target, segment, source, 'partial').run(holes, isFinal, this.#refuted.get(segment));
       return unlessAbandoned(Promise.resolve(find(segment, list)).then(fill));
     };
     const listed = ({ path }: Segment, list: BatchList): PieceSource => new ListedCopies(target, path, list, donors);
@@ -219,7 +222,13 @@ export class DiskIntegrity implements LogIntegrity {
     if (!mayGuess || left === undefined) return;
     if (!isLossNear && !(await candidatesIn(target.log, left)).some(isUnproven)) return;
     const asked = isLossNear ? donors : donors.map(mustAnswer);
-    if (await rewrite((segment) => findUnproven(target, segment, asked, isLossNear), true)) this.#judged.add(base);
+    const unproven = async (segment: Segment, list: BatchList): Promise<PieceSource> => {
+      const source = await findUnproven(target, segment, asked, isLossNear);
+      // Only then does the quarantine get a copy of them.
+      if (list.isDamaged) this.#refuted.set(segment, new Set(source.refuted.map(({ from }) => from)));
+      return source;
+    };
+    if (await rewrite(unproven, true)) this.#judged.add(base);
     if (isLossNear || this.#judged.has(base)) await rewrite(listed, true);
   }
 
@@ -284,6 +293,7 @@ export class DiskIntegrity implements LogIntegrity {
         new RewritingFill(this.#target, segment, source, effort, fallback).run(
           searched,
           this.#isLossNear || this.#judged.has(base),
+          this.#refuted.get(segment),
         ),
       );
   }

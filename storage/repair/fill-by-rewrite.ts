@@ -56,6 +56,7 @@ export class RewritingFill {
   #hasAdjusted = false;
   #hasGapBatches = false;
   #isLossNear = false;
+  #refuted: ReadonlySet<number> | undefined;
   /** In the holes of the segment that is being rewritten. */
   #candidates: readonly Candidate[] | null = null;
 
@@ -71,8 +72,10 @@ export class RewritingFill {
   /**
    * @param searched the holes for whose batches the segment's hole marks have been searched
    * @param isLossNear holes may stay although the segment has unproven batches
+   * @param refuted the positions of the unproven batches that do not belong in the log
    */
-  async run(searched: readonly OffsetRange[], isLossNear: boolean): Promise<void> {
+  async run(searched: readonly OffsetRange[], isLossNear: boolean, refuted?: ReadonlySet<number>): Promise<void> {
+    this.#refuted = refuted;
     this.#isLossNear = isLossNear;
     if (!(await this.#canShrinkAHole())) return;
     const { log, cleaner } = this.#target;
@@ -192,9 +195,11 @@ export class RewritingFill {
         throw new RepairAbandoned('too many damaged bytes would have to be kept');
       return window.salvage(from, end);
     });
-    // A hole mark has no entries. So the batches that the list has ruled out lose their magic byte, and no later search finds them.
+    // A hole mark has no entries. So the batches that are ruled out lose their magic byte, and no later search finds them.
+    const isRuledOut = (each: Candidate): boolean =>
+      isUnproven(each) ? segment === this.#segment && this.#refuted?.has(each.batch.from) === true : !isListed(each);
     for (const each of this.#candidates ?? [])
-      if (from <= each.batch.from && each.batch.to <= to && !isUnproven(each) && !isListed(each))
+      if (from <= each.batch.from && each.batch.to <= to && isRuledOut(each))
         remains[each.batch.from - from + MAGIC_AT] = 0;
     return remains;
   }

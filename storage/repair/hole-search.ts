@@ -16,12 +16,8 @@ import type { RepairedLog } from './repaired-log.ts';
 const SIGHTINGS_MAX = 1 << 20;
 
 /** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
-async function searchBytes(
-  log: RepairedLog['log'],
-  segment: Segment,
-  from: number,
-  to: number,
-): Promise<readonly Sighting[]> {
+async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: SegmentHole): Promise<readonly Sighting[]> {
+  const [from, to] = [hole.from, hole.to === segment.bytes ? Infinity : hole.to];
   const window = await FileWindow.open(log.set.ports, segment.path);
   return window.use(async () => {
     const found: Sighting[] = [];
@@ -33,7 +29,9 @@ async function searchBytes(
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;
       const isIntact = hasValidCrc && misnamed(header, log.facts) === null;
-      if (found.push({ ...reportOf(header), from: position, to: next, isIntact }) === SIGHTINGS_MAX) break;
+      const isAtEdge =
+        (position === from && header.base === hole.base) || (next === hole.to && header.end === hole.end);
+      if (found.push({ ...reportOf(header), from: position, to: next, isIntact, isAtEdge }) === SIGHTINGS_MAX) break;
     }
     return found;
   });
@@ -44,11 +42,10 @@ const SEARCHES = new WeakMap<readonly SegmentHole[], Promise<readonly Sighting[]
 
 /** {@link searchBytes} for all holes. */
 export function searchHoles(log: RepairedLog['log'], segment: Segment): Promise<readonly Sighting[]> {
-  const { holes, bytes } = segment;
+  const { holes } = segment;
   const search = async (): Promise<readonly Sighting[]> => {
     let found: readonly Sighting[] = [];
-    for (const { from, to } of holes)
-      found = found.concat(await searchBytes(log, segment, from, to === bytes ? Infinity : to));
+    for (const hole of holes) found = found.concat(await searchBytes(log, segment, hole));
     return found;
   };
   const searched = SEARCHES.get(holes) ?? search();

@@ -1,6 +1,6 @@
 /**
- * The last resort where no replica has a list or can rebuild one: takes the headers of the intact batches in a segment's holes on
- * trust. The alternative is to give them up.
+ * The last resort where no replica has a list or can rebuild one: makes a new list from the intact batches in a segment's holes.
+ * The alternative is to give them up.
  */
 import { offset } from '../../raft/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
@@ -11,20 +11,27 @@ import { askForReports, reportBatches } from './batch-reports.ts';
 import type { RangeReport } from './batch-reports.ts';
 import { BatchTable } from './batch-table.ts';
 import type { Piece, PieceSource } from './donations.ts';
-import { chooseHeaders } from './header-runs.ts';
+import { judgeHeaders } from './header-verdicts.ts';
 import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
 type Span = Pick<Sighting, 'base' | 'end'>;
 
-/** The source is valid until the holes of the segment change. Unless a loss is near, a certain mistake abandons the repair. */
+export interface UnprovenSource extends PieceSource {
+  readonly refuted: readonly Sighting[];
+}
+
+/**
+ * The source is valid until the holes of the segment change. Unless a loss is near, a batch that is neither confirmed nor refuted
+ * abandons the repair, because a rewrite would destroy the evidence.
+ */
 export async function findUnproven(
   target: RepairedLog,
   segment: Segment,
   donors: readonly Donor[],
   isLossNear: boolean,
-): Promise<PieceSource> {
+): Promise<UnprovenSource> {
   const { log } = target;
   const { hasGaps } = log.set;
   const [own, candidates] = await Promise.all([searchHoles(log, segment), candidatesIn(log, segment)]);
@@ -33,28 +40,31 @@ export async function findUnproven(
   const byDonor = await Promise.all(donors.map(ask));
   const theirs = byDonor.flat();
   const reports = [...(await ask((request) => reportBatches(target, request))), ...theirs];
-  // The group record names the last batch.
-  const last = own.filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
-  const listed = new BatchTable([...reports.flatMap((each) => each.listed), ...last]);
   const headersOf = ({ base, found }: RangeReport): readonly Sighting[] =>
     found.map((batch) => (hasGaps && batch.from === 0 ? { ...batch, gapFrom: base } : batch));
-  const isAtEdge = ({ from, to, base, end }: Sighting): boolean =>
-    segment.holes.some((hole) => (hole.from === from && hole.base === base) || (hole.to === to && hole.end === end));
-  const found = [
-    own.map((batch) => ({ ...batch, isAtEdge: isAtEdge(batch) })),
-    ...byDonor.map((each) => each.flatMap(headersOf)),
-  ];
-  const { chosen, hasRefused } = chooseHeaders(found, listed, { hasGaps, needsList: segment.isDoubted });
-  const isSuspect = !hasRefused && isDisprovedByHash(segment, own);
+  const found = [own, ...byDonor.map((each) => each.flatMap(headersOf))];
+  // The group record names the last batch.
+  const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
+  const entries = [...reports.flatMap((each) => each.listed), ...last];
+  const listed = new BatchTable(entries);
+  const judged = judgeHeaders(found, entries, { hasGaps, needsList: segment.isDoubted });
+  const possible = judged.filter(({ verdict }) => verdict === 'confirmed' || verdict === 'unconfirmed');
+  const isSuspect = possible.length === judged.length && isDisprovedByHash(segment, own);
   if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
-  const trusted = chosen.filter((batch) => open.has(batch.from) && (!isSuspect || listed.has(batch)));
   // What a replica serves needs no trust.
   const served = theirs.filter(({ isServed }) => isServed);
-  const used = trusted.filter((batch) => listed.has(batch) || without(batch, served).length > 0);
+  const isNeeded = (batch: Sighting): boolean => open.has(batch.from) && without(batch, served).length > 0;
+  const undecided = judged.filter(({ verdict }) => verdict === 'unconfirmed' || verdict === 'disputed');
+  if (!isLossNear && undecided.some(isNeeded)) throw new RepairAbandoned('nothing confirms an intact batch');
+  const trusted = possible.filter(
+    (batch) => open.has(batch.from) && (isSuspect ? listed.has(batch) : isLossNear || batch.verdict === 'confirmed'),
+  );
+  const used = trusted.filter((batch) => listed.has(batch) || isNeeded(batch));
   const gaps = hasGaps ? gapsBetween(segment, trusted).flatMap((gap) => without(gap, served)) : [];
   used.sort((left, right) => left.base - right.base);
-  return { compactedEnd: offset(0), isOwn: true, read: (range) => read(target, segment, used, gaps, range) };
+  const refuted = judged.filter(({ verdict }) => verdict === 'refuted');
+  return { compactedEnd: offset(0), isOwn: true, refuted, read: (range) => read(target, segment, used, gaps, range) };
 }
 
 /** Between two batches that touch in the file, compaction has left nothing. */

@@ -9,6 +9,10 @@ const BATCHES = Array.from({ length: 12 }, (_, at) => keyed(2 * at, `a${at}=${'v
 const index = fc.nat(BATCHES.length - 1);
 const flips = fc.array(fc.record({ replica: fc.nat(1), index, byte: fc.nat(70), bit: fc.nat(7) }), { minLength: 3 });
 
+function removeLists({ disk }) {
+  for (const path of disk.paths()) if (path.endsWith('.batches')) removeAtRest(disk, path);
+}
+
 it('rotted headers cost no batch that a replica has intact, and move none to another offset', () =>
   fc.assert(
     fc.asyncProperty(index, flips, fc.boolean(), async (destroyed, drawn, compact) => {
@@ -16,7 +20,7 @@ it('rotted headers cost no batch that a replica has intact, and move none to ano
       for (const [replica, copy] of copies.entries())
         await copy.restart(() => {
           const places = BATCHES.map((batch) => copy.find(batch));
-          for (const path of copy.disk.paths()) if (path.endsWith('.batches')) removeAtRest(copy.disk, path);
+          removeLists(copy);
           // Each batch is spared on one replica.
           for (const flip of drawn.filter((each) => (each.index + each.replica) % 3 === replica))
             copy.disk.flipBit(places[0].path, (places[flip.index].at + flip.byte) * 8 + flip.bit);
@@ -32,3 +36,67 @@ it('rotted headers cost no batch that a replica has intact, and move none to ano
     }),
     { numRuns: 25 },
   ));
+
+const fileOf = (batches) => Buffer.concat(batches.map(({ bytes }) => bytes));
+const OWN = Array.from({ length: 14 }, (_, at) =>
+  keyed(4 * at, ...['a', 'b', 'c', 'd'].map((key) => `${key}${at}=${'v'.repeat(60 + at)}`)),
+);
+
+/** The destroyed batch is zeroed everywhere. The first replica has a block of another log, which begins with the offsets that are now missing. */
+async function withMisplacedBlock(destroyed: number, sector: number, count: number, compact: boolean) {
+  const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
+  const strays = Array.from({ length: count }, (_, at) => keyed(OWN[destroyed].position.base + at, `stray${at}=1`));
+  for (const copy of copies)
+    await copy.restart(() => {
+      const { path, at } = copy.find(OWN[destroyed]);
+      removeLists(copy);
+      overwriteAtRest(copy.disk, path, at, Buffer.alloc(40));
+      if (copy === copies[0]) overwriteAtRest(copy.disk, path, 512 * sector, Buffer.concat([fileOf(strays)], 512));
+    });
+  await healAll(copies);
+  return copies;
+}
+
+it("another log's block never takes the place of the destroyed batch", () =>
+  fc.assert(
+    fc.asyncProperty(index, fc.nat(8), fc.integer({ min: 1, max: 6 }), fc.boolean(), async (destroyed, ...rest) => {
+      const { base, end } = OWN[destroyed].position;
+      const [first, ...others] = await withMisplacedBlock(destroyed, ...rest);
+      expect(first.holes.some(([from, to]) => from <= base && end <= to)).toBe(true);
+      for (const copy of others) {
+        expect(copy.holes).toEqual([[base, end]]);
+        expect(await copy.contents(end)).toEqual(hex(OWN.slice(destroyed + 1)));
+      }
+    }),
+    { numRuns: 15 },
+  ));
+
+it('a rotted offset stays refuted once a rewrite has removed its neighbours', async () => {
+  const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
+  await copy.restart(() => {
+    const { path, at } = copy.find(OWN[2]);
+    removeLists(copy);
+    overwriteAtRest(copy.disk, path, at, Buffer.alloc(40));
+    // 12 becomes 8.
+    copy.flip(OWN[3], 7, 2);
+  });
+  await copy.verify();
+  for (let round = 0; round < 2; round += 1) await copy.run(copy.log.integrity.salvage());
+  expect(copy.holes).toEqual([[8, 16]]);
+});
+
+it.each([false, true])('a last copy that nothing confirms waits for the operator (compact: %s)', async (compact) => {
+  const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
+  for (const copy of copies)
+    await copy.restart(() => {
+      const { path, at } = copy.find(OWN[2]);
+      removeLists(copy);
+      const from = copy === copies[0] ? at : 0;
+      overwriteAtRest(copy.disk, path, from, Buffer.alloc(at + 40 - from));
+    });
+  await healAll(copies);
+  expect([copies[0].log.integrity.hasUnproven, copies[1].holes]).toEqual([true, [[0, 12]]]);
+  await copies[0].run(copies[0].log.integrity.narrow());
+  await healAll(copies);
+  for (const copy of copies) expect([copy.holes, copy.find(OWN[0])?.at]).toEqual([[[8, 12]], 0]);
+});

@@ -1,0 +1,87 @@
+/** Which headers are trusted where no replica has a list. */
+import { expect, it } from 'vitest';
+import { judgeHeaders } from '../../storage/repair/header-verdicts.ts';
+
+const run = (records: number, ...bases: number[]) =>
+  bases.map((base, at) => ({
+    base,
+    end: base + records,
+    crc: 100 * records + base,
+    bytes: 100,
+    from: 100 * at,
+    to: 100 * (at + 1),
+    isIntact: true,
+    isAtEdge: false,
+    isOriginal: true,
+    isDistinctive: true,
+  }));
+const moved = (headers, bytes) => headers.map((each) => ({ ...each, from: each.from + bytes, to: each.to + bytes }));
+const foreignRun = (...args) => run(...args).map((each) => ({ ...each, crc: -each.crc }));
+const judge = (files, { hasGaps = true, listed = [] } = {}) =>
+  judgeHeaders(files, listed, { hasGaps, needsList: false });
+const verdicts = (...files) => judge(files).map(({ verdict }) => verdict);
+const possible = (...args) => judge(...args).filter(({ verdict }) => verdict.endsWith('confirmed'));
+const chosen = (...files) => possible(files).map(({ base }) => base);
+
+it('a run is confirmed by one header on another replica, also a damaged one', () => {
+  const own = run(2, 0, 2, 4);
+  expect(verdicts(own, run(2, 6, 8))).toEqual(Array(3).fill('unconfirmed'));
+  expect(verdicts(own, [{ ...own[1], isIntact: false }])).toEqual(Array(3).fill('confirmed'));
+});
+
+it('a confirmation ends where a batch ends with its sector', () => {
+  const own = moved(run(2, 0, 2, 4), 312);
+  expect(verdicts(own, run(2, 0))).toEqual(['confirmed', 'confirmed', 'unconfirmed']);
+});
+
+it("another log's block is refuted by its torn last header, or by its place in the file", () => {
+  const [batch, torn] = foreignRun(1, 5, 6);
+  const later = run(1, 6, 7);
+  expect(verdicts([batch, { ...torn, isIntact: false, bytes: 90 }], later, later)).toEqual(['refuted']);
+  expect(verdicts([...later, ...moved([batch], 600)], later)).toEqual(['confirmed', 'confirmed', 'refuted']);
+});
+
+it("another log's block does not cost the only replica a long run", () => {
+  const bases = Array.from({ length: 8 }, (_, at) => 2 * at);
+  expect(chosen([...run(2, ...bases), ...moved(foreignRun(1, 3, 4), 1100)])).toEqual(bases);
+});
+
+it("refuses all of another log's run, although only its end conflicts", () => {
+  const [foreign, genuine, witness] = [run(1, 10, 11, 12), run(4, 12, 16), run(4, 16)];
+  expect(chosen(foreign, genuine, witness)).toEqual([]);
+  expect(chosen(genuine, foreign, witness)).toEqual([12, 16]);
+  expect(chosen(foreign, genuine)).toEqual([]);
+});
+
+it('refuses an unconfirmed run in the compaction gap of a confirmed one', () => {
+  expect(chosen(run(1, 8, 9), run(4, 0, 16), run(4, 16))).toEqual([]);
+  expect(chosen(run(1, 8, 9), run(4, 16))).toEqual([8, 9]);
+});
+
+it.each([false, true])('one flipped bit in any offset costs no other batch (gaps: %s)', (hasGaps) => {
+  const whole = run(2, 22, 24, 26, 28, 30, 32);
+  for (const [at, victim] of whole.entries())
+    for (let bit = 0; bit < 7; bit += 1) {
+      const base = victim.base ^ (1 << bit);
+      const found = whole.with(at, { ...victim, base, end: base + 2 }).map((each) => ({
+        ...each,
+        isAtEdge: (each.from === 0 && each.base === 22) || (each.to === 600 && each.end === 34),
+      }));
+      const inHole = possible([found], { hasGaps }).filter((each) => each.base >= 22 && each.end <= 34);
+      expect(inHole, `${victim.base} as ${base}`).toMatchObject(found.toSpliced(at, 1));
+    }
+});
+
+it('keeps identical batches whose neighbours show that none is the other with a rotted offset', () => {
+  const same = run(1, 11, 12, 13, 14).map((batch) => ({ ...batch, crc: 7 }));
+  expect(chosen(same)).toEqual([11, 12, 13, 14]);
+  expect(possible([same], { listed: [same[1]] })).toMatchObject(same);
+  const rotted = run(1, 2, 5, 9).with(1, { ...same[1], base: 5, end: 6 });
+  expect(chosen(rotted, [{ ...same[1], base: 7, end: 8 }])).toEqual([2, 9]);
+});
+
+it('does not take a batch for the destroyed one whose offset it has got by rot', () => {
+  const whole = run(2, 14, 16, 18);
+  const rotted = whole.with(1, { ...whole[1], base: 0, end: 2 });
+  expect(possible([rotted, whole], { hasGaps: false }).map(({ base }) => base)).toEqual([14, 18]);
+});
