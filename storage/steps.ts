@@ -25,3 +25,13 @@ export function* eachPiece(bytes: Uint8Array, visit: (piece: Uint8Array, isLast:
     yield;
   }
 }
+
+const STEP_ITEMS = 4096;
+
+/** Visits small items, many in one step. */
+export function* eachItem<Item>(items: readonly Item[], visit: (item: Item, at: number) => unknown): Steps<void> {
+  for (let from = 0; from < items.length; from += STEP_ITEMS) {
+    if (from > 0) yield;
+    items.slice(from, from + STEP_ITEMS).forEach((item, at) => visit(item, from + at));
+  }
+}

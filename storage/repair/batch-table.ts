@@ -14,7 +14,7 @@ export function reportOf(header: BatchHeader): ReportedBatch {
 }
 
 /** Compaction changes a batch's CRC, but never its offsets. Empty batches can be split, and so conflict with nothing. */
-function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean {
+export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean {
   if (one.end <= other.base || other.end <= one.base) return false;
   if (one.isOriginal && other.isOriginal) return one.base !== other.base || one.crc !== other.crc;
   return one.isDistinctive && other.isDistinctive && (one.base !== other.base || one.end !== other.end);

@@ -5,16 +5,14 @@
  * refuted. A batch that remains is confirmed only by evidence from outside its file.
  */
 import type { ReportedBatch, Sighting } from '../log-integrity.ts';
-import { BatchTable } from './batch-table.ts';
-import { LISTS, traceOrigins } from './header-origins.ts';
+import { eachItem } from '../steps.ts';
+import type { Steps } from '../steps.ts';
+import { areInConflict, BatchTable } from './batch-table.ts';
+import { byBase, LISTS, mayFollow, RIVALS_MAX, traceOrigins } from './header-origins.ts';
 import type { FoundHeader, Origin, TracedHeader } from './header-origins.ts';
 
 /** `unconfirmed`: nothing speaks for it or against it. `disputed`: it contradicts a header with as much evidence. */
-export type Verdict = 'confirmed' | 'unconfirmed' | 'disputed' | 'refuted';
-
-export interface JudgedBatch extends Sighting {
-  readonly verdict: Verdict;
-}
+export type Verdict = 'listed' | 'confirmed' | 'unconfirmed' | 'disputed' | 'refuted';
 
 export interface JudgedLog {
   readonly hasGaps: boolean;
@@ -22,35 +20,34 @@ export interface JudgedLog {
   readonly needsList: boolean;
 }
 
+type Headers = readonly TracedHeader[];
 type Pair = readonly [TracedHeader, TracedHeader];
 type Objections = Map<TracedHeader | Origin, 'disputed' | 'refuted'>;
-type Check = (headers: readonly TracedHeader[], objections: Objections, hasGaps: boolean) => void;
 
 /** Returns the intact batches of the first file. */
-export function judgeHeaders(
+export function* judgeHeaders(
   files: readonly (readonly FoundHeader[])[],
   listed: readonly ReportedBatch[],
   { hasGaps, needsList }: JudgedLog,
-): readonly JudgedBatch[] {
-  const all = traceOrigins(files, listed);
+): Steps<Record<Verdict, readonly Sighting[]>> {
+  const all = yield* traceOrigins(files, listed, hasGaps);
   const objections: Objections = new Map();
   const isRefuted = (header: TracedHeader): boolean =>
     objections.get(header) === 'refuted' || objections.get(header.origin) === 'refuted';
-  for (const check of [checkNeighbours, checkTwins, checkOrigins, checkRemaining, checkGaps] satisfies Check[]) {
+  for (const check of [checkNeighbours, checkTwins, checkOrigins, checkRemaining, checkGaps]) {
     const standing = all.filter((header) => header.replica === LISTS || !isRefuted(header));
-    check(standing, objections, hasGaps);
+    yield* check(standing, objections, hasGaps);
   }
-  const table = new BatchTable(listed);
   const verdictOf = (header: TracedHeader): Verdict => {
-    const { origin, isWitnessed, joints } = header;
-    if (table.has(header)) return 'confirmed';
+    const { origin, isListed, isWitnessed, joints } = header;
+    if (isListed) return 'listed';
     if (isRefuted(header) || (needsList && !origin.isListed)) return 'refuted';
     if (objections.has(header) || objections.has(origin)) return 'disputed';
     return isWitnessed || (origin.isConfirmed && (hasGaps || joints > 0)) ? 'confirmed' : 'unconfirmed';
   };
-  return all
-    .filter(({ replica, isIntact }) => replica === 0 && isIntact)
-    .map((each) => ({ ...each, verdict: verdictOf(each) }));
+  const judged: Record<Verdict, Sighting[]> = { listed: [], confirmed: [], unconfirmed: [], disputed: [], refuted: [] };
+  yield* eachItem(all, (header) => header.replica === 0 && header.isIntact && judged[verdictOf(header)].push(header));
+  return judged;
 }
 
 /** @param lead positive if the first has more evidence, negative if the second has */
@@ -61,85 +58,97 @@ function decide(objections: Objections, rivals: Pair | readonly [Origin, Origin]
 }
 
 /** The clearest cases come first, because a refuted header no longer counts against another. */
-function decideAll(objections: Objections, pairs: readonly Pair[], leadOf: (pair: Pair) => number): void {
-  for (const pair of pairs.toSorted((left, right) => Math.abs(leadOf(right)) - Math.abs(leadOf(left))))
-    decide(objections, pair, leadOf(pair));
+function decideAll(objections: Objections, pairs: readonly Pair[], leadOf: (pair: Pair) => number): Steps<void> {
+  const sorted = pairs.toSorted((left, right) => Math.abs(leadOf(right)) - Math.abs(leadOf(left)));
+  return eachItem(sorted, (pair) => decide(objections, pair, leadOf(pair)));
 }
 
-/** The intact batches that follow each other in a file. */
-function neighbours(headers: readonly TracedHeader[], distance = 1): readonly Pair[] {
+/** The intact batches that follow each other in a file, and pass `test`. */
+function* neighbours(headers: Headers, test: (...pair: Pair) => boolean, distance = 1): Steps<readonly Pair[]> {
   const intact = headers.filter(({ isIntact, replica }) => isIntact && replica !== LISTS);
-  return intact.flatMap((header, at) => {
+  const pairs: Pair[] = [];
+  yield* eachItem(intact, (header, at) => {
     const next = intact[at + distance];
-    return next?.replica === header.replica ? [[header, next] as const] : [];
+    if (next?.replica === header.replica && test(header, next)) pairs.push([header, next]);
   });
+  return pairs;
 }
 
-const isInverted = ([before, after]: Pair): boolean => after.base < before.end;
-const isTouching = ([before, after]: Pair): boolean => before.to === after.from && before.origin === after.origin;
 const offsetEvidence = ({ isWitnessed, joints }: TracedHeader): number => Number(isWitnessed) + 2 * joints;
 
-/** Of two touching batches whose offsets do not follow each other, one has rotted. */
-function checkNeighbours(headers: readonly TracedHeader[], objections: Objections, hasGaps: boolean): void {
-  const breaks = neighbours(headers)
-    .filter(isTouching)
-    .filter((pair) => (hasGaps ? isInverted(pair) : pair[0].end !== pair[1].base));
-  const farOff = new Set(neighbours(headers, 2).filter(isInverted).flat());
+/** Of two touching batches of one origin whose offsets do not follow each other, one has rotted. */
+function* checkNeighbours(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
+  const breaks = yield* neighbours(
+    headers,
+    (one, next) => one.to === next.from && one.origin === next.origin && !mayFollow(one, next, hasGaps),
+  );
+  const farOff = new Set((yield* neighbours(headers, (one, later) => later.base < one.end, 2)).flat());
   const evidence = (header: TracedHeader): number => 2 * offsetEvidence(header) - Number(farOff.has(header));
-  decideAll(objections, breaks, ([one, other]) => evidence(one) - evidence(other));
+  yield* decideAll(objections, breaks, ([one, other]) => evidence(one) - evidence(other));
 }
 
 /** A batch may be a rotted copy of an identical one whose offsets would fit in its place. */
-function checkTwins(headers: readonly TracedHeader[], objections: Objections, hasGaps: boolean): void {
-  const ordered = neighbours(headers).filter((pair) => !isInverted(pair));
-  const least = new Map(ordered.map(([before, after]) => [after, before.end]));
-  const most = new Map(ordered.map(([before, after]) => [before, after.base]));
+function* checkTwins(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
+  const isLoose = ({ isIntact, isWitnessed, joints }: TracedHeader): boolean =>
+    isIntact && !isWitnessed && joints < (hasGaps ? 2 : 1);
+  const ordered = yield* neighbours(headers, (one, next) => (isLoose(one) || isLoose(next)) && one.end <= next.base);
+  const [least, most] = [new Map<TracedHeader, number>(), new Map<TracedHeader, number>()];
+  yield* eachItem(ordered, ([before, after]) => (least.set(after, before.end), most.set(before, after.base)));
   const couldBe = (header: TracedHeader, { base, end }: TracedHeader): boolean =>
-    header.joints < (hasGaps ? 2 : 1) && (least.get(header) ?? 0) <= base && end <= (most.get(header) ?? Infinity);
-  const intact = headers.filter(({ isIntact }) => isIntact);
-  const table = new BatchTable(intact);
-  const isSuspect = (header: TracedHeader, twin: TracedHeader): boolean => !header.isWitnessed && couldBe(header, twin);
-  const pairs = intact.flatMap((header) =>
-    table.twinsOf(header).flatMap((twin) => (isSuspect(header, twin) ? [[header, twin] as const] : [])),
-  );
-  decideAll(objections, pairs, ([header, twin]) => (isSuspect(twin, header) ? 0 : -1));
+    isLoose(header) && (least.get(header) ?? 0) <= base && end <= (most.get(header) ?? Infinity);
+  const loose = headers.filter(isLoose);
+  const crcs = new Set(loose.map(({ crc }) => crc));
+  const table = new BatchTable(headers.filter(({ isIntact, crc }) => isIntact && crcs.has(crc)));
+  const pairs: Pair[] = [];
+  yield* eachItem(loose, (header) => {
+    for (const twin of table.twinsOf(header)) if (couldBe(header, twin)) pairs.push([header, twin]);
+  });
+  yield* decideAll(objections, pairs, ([header, twin]) => (couldBe(twin, header) ? 0 : -1));
 }
 
-/** The pairs that share an offset, or lie in a file in the wrong order. */
-function contradictions(headers: readonly TracedHeader[]): readonly Pair[] {
-  const table = new BatchTable(headers.filter(({ isIntact }) => isIntact));
-  const overlaps = (header: TracedHeader): readonly TracedHeader[] =>
-    header.isIntact
-      ? table.conflictsWith(header)
-      : // Of a damaged header, any one field may be wrong.
-        table
-          .conflictsWith({ ...header, end: header.base + 1, isDistinctive: false })
-          .filter(({ crc, bytes }) => crc !== header.crc && bytes !== header.bytes);
-  return [
-    ...headers.flatMap((header) => overlaps(header).map((other) => [header, other] as const)),
-    // A file can also have a misplaced block of its own log.
-    ...neighbours(headers).filter((pair) => isInverted(pair) && !pair.every(isVouchedFor)),
-  ];
+/** Of a damaged header, any one field may be wrong. */
+function claimSameOffset(one: TracedHeader, other: TracedHeader): boolean {
+  if (one.isIntact === other.isIntact) return one.isIntact && areInConflict(one, other);
+  return one.isOriginal && other.isOriginal && one.crc !== other.crc && one.bytes !== other.bytes;
 }
 
+/** A file can also have a misplaced block of its own log, so the place of such a batch says nothing. */
 const isVouchedFor = ({ origin, isWitnessed, joints }: TracedHeader): boolean =>
   origin.rank > 1 && (isWitnessed || joints > 0);
 
+/** The pairs that share an offset, or whose offsets do not fit their places in a file. */
+function* contradictions(headers: Headers, hasGaps: boolean): Steps<readonly Pair[]> {
+  const pairs: Pair[] = [];
+  let open: TracedHeader[] = [];
+  yield* eachItem(headers.toSorted(byBase), (header) => {
+    open = open.filter(({ base, end, isIntact }) => header.base < (isIntact ? end : base + 1));
+    for (const other of open) if (claimSameOffset(header, other)) pairs.push([header, other]);
+    if (open.length < RIVALS_MAX) open.push(header);
+  });
+  return pairs.concat(
+    yield* neighbours(
+      headers,
+      (one, next) => !mayFollow(one, next, hasGaps) && !(isVouchedFor(one) && isVouchedFor(next)),
+    ),
+  );
+}
+
 /** If no rotted offset explains a contradiction, one of the two origins is another log. */
-function checkOrigins(headers: readonly TracedHeader[], objections: Objections): void {
+function* checkOrigins(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
   const rankOf = ([one, other]: Pair): number => Math.max(one.origin.rank, other.origin.rank);
   const leadOf = ([one, other]: Pair): number => one.origin.leadOver(other.origin);
-  const pairs = contradictions(headers.filter(({ joints }) => joints > 0))
+  const joined = headers.filter(({ joints }) => joints > 0);
+  const pairs = (yield* contradictions(joined, hasGaps))
     .filter(([one, other]) => one.origin !== other.origin)
     .sort((left, right) => rankOf(right) - rankOf(left) || Math.abs(leadOf(right)) - Math.abs(leadOf(left)));
-  for (const pair of pairs) decide(objections, [pair[0].origin, pair[1].origin], leadOf(pair));
+  yield* eachItem(pairs, (pair) => decide(objections, [pair[0].origin, pair[1].origin], leadOf(pair)));
 }
 
 /** In the other contradictions, a batch wins if it has more evidence of one kind, and no less of the other. */
-function checkRemaining(headers: readonly TracedHeader[], objections: Objections): void {
-  decideAll(objections, contradictions(headers.filter(({ isIntact }) => isIntact)), ([one, other]) => {
-    if (one.replica === LISTS || other.replica === LISTS)
-      return 3 * (Number(one.replica === LISTS) - Number(other.replica === LISTS));
+function* checkRemaining(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
+  const intact = headers.filter(({ isIntact }) => isIntact);
+  yield* decideAll(objections, yield* contradictions(intact, hasGaps), ([one, other]) => {
+    if (one.isListed !== other.isListed) return one.isListed ? 3 : -3;
     if (objections.has(one.origin) && objections.has(other.origin)) return 0;
     return (
       Number(one.origin.isConfirmed) -
@@ -150,23 +159,18 @@ function checkRemaining(headers: readonly TracedHeader[], objections: Objections
 }
 
 /** An unconfirmed batch in a confirmed compaction gap is another log's, or is no longer needed. */
-function checkGaps(headers: readonly TracedHeader[], objections: Objections): void {
+function* checkGaps(headers: Headers, objections: Objections): Steps<void> {
   const sure = headers.filter(
     (each) => each.isIntact && each.origin.isConfirmed && !objections.has(each) && !objections.has(each.origin),
   );
-  const gaps = [
-    ...sure.map((first) => ({ ...first, base: first.gapFrom ?? first.base, end: first.base })),
-    ...neighbours(sure)
-      .filter(isTouching)
-      .map(([before, after]) => ({ ...after, base: before.end, end: after.base })),
-  ];
-  const table = new BatchTable(gaps.filter(({ base, end }) => base < end).map((gap) => ({ ...gap, isOriginal: true })));
-  for (const header of headers)
-    if (
-      header.isIntact &&
-      !header.origin.isConfirmed &&
-      !header.isWitnessed &&
-      table.near(header).some(({ base, end }) => base <= header.base && header.end <= end)
-    )
-      objections.set(header, 'refuted');
+  const around = yield* neighbours(sure, (one, next) => one.to === next.from && one.end < next.base);
+  const gaps = around.map(([before, after]) => ({ base: before.end, end: after.base }));
+  for (const { gapFrom, base } of sure) if (gapFrom !== undefined) gaps.push({ base: gapFrom, end: base });
+  gaps.sort((left, right) => right.base - left.base);
+  let reach = 0;
+  const unsure = headers.filter(({ isIntact, origin, isWitnessed }) => isIntact && !origin.isConfirmed && !isWitnessed);
+  yield* eachItem(unsure.sort(byBase), (header) => {
+    while ((gaps.at(-1)?.base ?? Infinity) <= header.base) reach = Math.max(reach, gaps.pop()?.end ?? 0);
+    if (header.end <= reach) objections.set(header, 'refuted');
+  });
 }

@@ -7,9 +7,9 @@ import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
+import { WorkBudget } from '../work-budget.ts';
 import { askForReports, reportBatches } from './batch-reports.ts';
 import type { RangeReport } from './batch-reports.ts';
-import { BatchTable } from './batch-table.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { judgeHeaders } from './header-verdicts.ts';
 import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
@@ -46,24 +46,26 @@ export async function findUnproven(
   // The group record names the last batch.
   const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
   const entries = [...reports.flatMap((each) => each.listed), ...last];
-  const listed = new BatchTable(entries);
-  const judged = judgeHeaders(found, entries, { hasGaps, needsList: segment.isDoubted });
-  const possible = judged.filter(({ verdict }) => verdict === 'confirmed' || verdict === 'unconfirmed');
-  const isSuspect = possible.length === judged.length && isDisprovedByHash(segment, own);
+  const judging = judgeHeaders(found, entries, { hasGaps, needsList: segment.isDoubted });
+  const { listed, confirmed, unconfirmed, disputed, refuted } = await WorkBudget.of(target.environment.clock).run(
+    judging,
+  );
+  const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own);
   if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
   // What a replica serves needs no trust.
   const served = theirs.filter(({ isServed }) => isServed);
-  const isNeeded = (batch: Sighting): boolean => open.has(batch.from) && without(batch, served).length > 0;
-  const undecided = judged.filter(({ verdict }) => verdict === 'unconfirmed' || verdict === 'disputed');
-  if (!isLossNear && undecided.some(isNeeded)) throw new RepairAbandoned('nothing confirms an intact batch');
-  const trusted = possible.filter(
-    (batch) => open.has(batch.from) && (isSuspect ? listed.has(batch) : isLossNear || batch.verdict === 'confirmed'),
+  const isOpen = ({ from }: Sighting): boolean => open.has(from);
+  const isNeeded = (batch: Sighting): boolean => isOpen(batch) && without(batch, served).length > 0;
+  if (!isLossNear && [...unconfirmed, ...disputed].some(isNeeded))
+    throw new RepairAbandoned('nothing confirms an intact batch');
+  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
+  const used = [...listed.filter(isOpen), ...trusted.filter(isNeeded)].sort(
+    (left, right) => left.base - right.base || left.from - right.from,
   );
-  const used = trusted.filter((batch) => listed.has(batch) || isNeeded(batch));
-  const gaps = hasGaps ? gapsBetween(segment, trusted).flatMap((gap) => without(gap, served)) : [];
-  used.sort((left, right) => left.base - right.base);
-  const refuted = judged.filter(({ verdict }) => verdict === 'refuted');
+  const gaps = hasGaps
+    ? gapsBetween(segment, [...listed, ...trusted].filter(isOpen)).flatMap((gap) => without(gap, served))
+    : [];
   return { compactedEnd: offset(0), isOwn: true, refuted, read: (range) => read(target, segment, used, gaps, range) };
 }
 

@@ -1,6 +1,7 @@
 /** Which headers are trusted where no replica has a list. */
 import { expect, it } from 'vitest';
 import { judgeHeaders } from '../../storage/repair/header-verdicts.ts';
+import { finish } from '../../storage/steps.ts';
 
 const run = (records: number, ...bases: number[]) =>
   bases.map((base, at) => ({
@@ -18,9 +19,11 @@ const run = (records: number, ...bases: number[]) =>
 const moved = (headers, bytes) => headers.map((each) => ({ ...each, from: each.from + bytes, to: each.to + bytes }));
 const foreignRun = (...args) => run(...args).map((each) => ({ ...each, crc: -each.crc }));
 const judge = (files, { hasGaps = true, listed = [] } = {}) =>
-  judgeHeaders(files, listed, { hasGaps, needsList: false });
+  Object.entries(finish(judgeHeaders(files, listed, { hasGaps, needsList: false })))
+    .flatMap(([verdict, batches]) => batches.map((batch) => ({ ...batch, verdict })))
+    .sort((left, right) => left.from - right.from);
 const verdicts = (...files) => judge(files).map(({ verdict }) => verdict);
-const possible = (...args) => judge(...args).filter(({ verdict }) => verdict.endsWith('confirmed'));
+const possible = (...args) => judge(...args).filter(({ verdict }) => !['disputed', 'refuted'].includes(verdict));
 const chosen = (...files) => possible(files).map(({ base }) => base);
 
 it('a run is confirmed by one header on another replica, also a damaged one', () => {
@@ -29,9 +32,10 @@ it('a run is confirmed by one header on another replica, also a damaged one', ()
   expect(verdicts(own, [{ ...own[1], isIntact: false }])).toEqual(Array(3).fill('confirmed'));
 });
 
-it('a confirmation ends where a batch ends with its sector', () => {
-  const own = moved(run(2, 0, 2, 4), 312);
+it.each([312, 300])('a confirmation ends where the next CRC is in another sector (from byte %i)', (from) => {
+  const own = moved(run(2, 0, 2, 4), from);
   expect(verdicts(own, run(2, 0))).toEqual(['confirmed', 'confirmed', 'unconfirmed']);
+  expect(verdicts(own.with(2, { ...own[2], bytes: 90 }), run(2, 0))).toEqual(Array(3).fill('confirmed'));
 });
 
 it("another log's block is refuted by its torn last header, or by its place in the file", () => {
@@ -84,4 +88,25 @@ it('does not take a batch for the destroyed one whose offset it has got by rot',
   const whole = run(2, 14, 16, 18);
   const rotted = whole.with(1, { ...whole[1], base: 0, end: 2 });
   expect(possible([rotted, whole], { hasGaps: false }).map(({ base }) => base)).toEqual([14, 18]);
+});
+
+const ofSize = (bytes, length) =>
+  Array.from({ length }, (_, at) => ({ ...run(1, at)[0], bytes, from: at * bytes, to: (at + 1) * bytes }));
+
+it.each([128, 301, 512])('a foreign page of small batches replaces none of %i bytes', (bytes) => {
+  const own = ofSize(bytes, 400).filter(({ from, to }) => to <= 20_480 || from >= 24_576);
+  const page = moved(foreignRun(1, ...Array(40).keys()), 20_500);
+  const file = [...own, ...page].sort((left, right) => left.from - right.from);
+  expect(possible([file], { hasGaps: false })).toMatchObject(own);
+});
+
+it.each([301, 512])('a batch of %i bytes does not get the offset of the destroyed one before it', (bytes) => {
+  const peer = ofSize(bytes, 20).toSpliced(10, 1);
+  const own = peer.with(10, { ...peer[10], base: 10, end: 11 });
+  for (const files of [[own], [own, peer, peer]])
+    for (const hasGaps of [false, true]) expect(possible(files, { hasGaps })).toMatchObject(own.toSpliced(10, 1));
+});
+
+it('judges a long segment in many steps', () => {
+  expect([...judgeHeaders([ofSize(100, 20_000)], [], { hasGaps: false, needsList: false })].length).toBeGreaterThan(20);
 });

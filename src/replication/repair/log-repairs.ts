@@ -36,7 +36,8 @@ const SLOW_RETRY_MAX_MS = 60_000;
 /** Each may need space for a segment. */
 const ATTEMPTS_AT_ONCE = 2;
 
-const UNPROVEN = 'intact batches have lost their batch list: `flotilla partition recover --accept-loss` restores them';
+const UNPROVEN =
+  'intact batches have lost their batch list: `flotilla partition recover --accept-loss` restores those that it can';
 
 export interface RepairOutcome {
   /** Those that remain. */
