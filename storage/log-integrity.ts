@@ -64,6 +64,9 @@ export interface Sighting extends ReportedBatch {
   readonly isIntact: boolean;
   /** It begins or ends where its hole does, in bytes and in offsets. */
   readonly isAtEdge: boolean;
+  /** Its offsets, widened by the compaction gaps between it and the edges of its hole that it touches. */
+  readonly gapFrom: number;
+  readonly gapTo: number;
 }
 
 /** What a replica knows of the batches in a range. */

@@ -65,12 +65,7 @@ export class Origin {
   }
 }
 
-export interface FoundHeader extends Sighting {
-  /** For the first header of a compacted file: the offset from which that file has no earlier batch. */
-  readonly gapFrom?: number | undefined;
-}
-
-export interface TracedHeader extends FoundHeader {
+export interface TracedHeader extends Sighting {
   readonly replica: number;
   origin: Origin;
   /** A list has this version of the batch at this offset. */
@@ -83,7 +78,7 @@ export interface TracedHeader extends FoundHeader {
 
 /** Returns the listed batches, and then the headers of each file in their order. */
 export function* traceOrigins(
-  files: readonly (readonly FoundHeader[])[],
+  files: readonly (readonly Sighting[])[],
   listed: readonly ReportedBatch[],
   hasGaps: boolean,
 ): Steps<readonly TracedHeader[]> {
@@ -116,12 +111,12 @@ export function* traceOrigins(
   return all;
 }
 
-const NO_PLACE = { from: 0, to: 0, isIntact: true, isAtEdge: false };
+const NO_PLACE = { from: 0, to: 0, isIntact: true, isAtEdge: false, gapFrom: Number.POSITIVE_INFINITY, gapTo: 0 };
 
 /** The fields are named, because a spread is many times slower and larger. */
 function traced(
   { base, end, crc, bytes, isOriginal, isDistinctive }: ReportedBatch,
-  { from, to, isIntact, isAtEdge, gapFrom }: Omit<FoundHeader, keyof ReportedBatch>,
+  { from, to, isIntact, isAtEdge, gapFrom, gapTo }: Omit<Sighting, keyof ReportedBatch>,
   replica: number,
   origin: Origin,
   joints: number,
@@ -139,6 +134,7 @@ function traced(
     isIntact,
     isAtEdge,
     gapFrom,
+    gapTo,
     replica,
     origin,
     joints,

@@ -8,8 +8,9 @@ import type { ReportedBatch, Sighting } from '../log-integrity.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
 import { areInConflict, BatchTable } from './batch-table.ts';
+import type { KnownSpan } from './exact-fit.ts';
 import { byBase, LISTS, mayFollow, RIVALS_MAX, traceOrigins } from './header-origins.ts';
-import type { FoundHeader, Origin, TracedHeader } from './header-origins.ts';
+import type { Origin, TracedHeader } from './header-origins.ts';
 
 /** `unconfirmed`: nothing speaks for it or against it. `disputed`: it contradicts a header with as much evidence. */
 export type Verdict = 'listed' | 'confirmed' | 'unconfirmed' | 'disputed' | 'refuted';
@@ -20,16 +21,23 @@ export interface JudgedLog {
   readonly needsList: boolean;
 }
 
+export interface Judgement {
+  /** The intact batches of the first file. */
+  readonly own: Readonly<Record<Verdict, readonly Sighting[]>>;
+  /** The batches and gaps of all files and lists that nothing contradicts. */
+  readonly known: readonly KnownSpan[];
+}
+
 type Headers = readonly TracedHeader[];
 type Pair = readonly [TracedHeader, TracedHeader];
 type Objections = Map<TracedHeader | Origin, 'disputed' | 'refuted'>;
 
-/** Returns the intact batches of the first file. */
+/** @param files the headers of each replica in the order of its file, this replica's first */
 export function* judgeHeaders(
-  files: readonly (readonly FoundHeader[])[],
+  files: readonly (readonly Sighting[])[],
   listed: readonly ReportedBatch[],
   { hasGaps, needsList }: JudgedLog,
-): Steps<Record<Verdict, readonly Sighting[]>> {
+): Steps<Judgement> {
   const all = yield* traceOrigins(files, listed, hasGaps);
   const objections: Objections = new Map();
   const isRefuted = (header: TracedHeader): boolean =>
@@ -47,7 +55,25 @@ export function* judgeHeaders(
   };
   const judged: Record<Verdict, Sighting[]> = { listed: [], confirmed: [], unconfirmed: [], disputed: [], refuted: [] };
   yield* eachItem(all, (header) => header.replica === 0 && header.isIntact && judged[verdictOf(header)].push(header));
-  return judged;
+  const known = undisputed(all, objections);
+  return { own: judged, known: [...known, ...(hasGaps ? yield* gapsAround(known) : [])] };
+}
+
+function undisputed(headers: Headers, objections: Objections): Headers {
+  return headers.filter(
+    (each) => each.isIntact && (each.isListed || !(objections.has(each) || objections.has(each.origin))),
+  );
+}
+
+/** Between two batches that touch in a file, compaction has left nothing. */
+function* gapsAround(headers: Headers): Steps<KnownSpan[]> {
+  const around = yield* neighbours(headers, (one, next) => one.to === next.from && one.end < next.base);
+  const gaps = around.map(([before, after]) => ({ base: before.end, end: after.base, bytes: 0 }));
+  for (const { gapFrom, base, end, gapTo } of headers) {
+    if (gapFrom < base) gaps.push({ base: gapFrom, end: base, bytes: 0 });
+    if (end < gapTo) gaps.push({ base: end, end: gapTo, bytes: 0 });
+  }
+  return gaps;
 }
 
 /** @param lead positive if the first has more evidence, negative if the second has */
@@ -159,13 +185,9 @@ function* checkRemaining(headers: Headers, objections: Objections, hasGaps: bool
 }
 
 /** An unconfirmed batch in a confirmed compaction gap is another log's, or is no longer needed. */
-function* checkGaps(headers: Headers, objections: Objections): Steps<void> {
-  const sure = headers.filter(
-    (each) => each.isIntact && each.origin.isConfirmed && !objections.has(each) && !objections.has(each.origin),
-  );
-  const around = yield* neighbours(sure, (one, next) => one.to === next.from && one.end < next.base);
-  const gaps = around.map(([before, after]) => ({ base: before.end, end: after.base }));
-  for (const { gapFrom, base } of sure) if (gapFrom !== undefined) gaps.push({ base: gapFrom, end: base });
+function* checkGaps(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
+  if (!hasGaps) return;
+  const gaps = yield* gapsAround(undisputed(headers, objections).filter(({ origin }) => origin.isConfirmed));
   gaps.sort((left, right) => right.base - left.base);
   let reach = 0;
   const unsure = headers.filter(({ isIntact, origin, isWitnessed }) => isIntact && !origin.isConfirmed && !isWitnessed);

@@ -29,9 +29,23 @@ async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: Segm
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;
       const isIntact = hasValidCrc && misnamed(header, log.facts) === null;
-      const isAtEdge =
-        (position === from && header.base === hole.base) || (next === hole.to && header.end === hole.end);
-      if (found.push({ ...reportOf(header), from: position, to: next, isIntact, isAtEdge }) === SIGHTINGS_MAX) break;
+      const { base, end, crc, bytes, isOriginal, isDistinctive } = reportOf(header);
+      const [isFirst, isLast] = [position === from, next === hole.to && hole.kind === 'bytes'];
+      const count = found.push({
+        base,
+        end,
+        crc,
+        bytes,
+        isOriginal,
+        isDistinctive,
+        from: position,
+        to: next,
+        isIntact,
+        isAtEdge: (isFirst && base === hole.base) || (isLast && end === hole.end),
+        gapFrom: isFirst && log.set.hasGaps ? hole.base : base,
+        gapTo: isLast && log.set.hasGaps ? hole.end : end,
+      });
+      if (count === SIGHTINGS_MAX) break;
     }
     return found;
   });

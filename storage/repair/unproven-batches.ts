@@ -6,11 +6,12 @@ import { offset } from '../../raft/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import type { Segment } from '../segment/segment.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { WorkBudget } from '../work-budget.ts';
 import { askForReports, reportBatches } from './batch-reports.ts';
 import type { RangeReport } from './batch-reports.ts';
 import type { Piece, PieceSource } from './donations.ts';
+import { fitsExactly } from './exact-fit.ts';
 import { judgeHeaders } from './header-verdicts.ts';
 import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -23,8 +24,8 @@ export interface UnprovenSource extends PieceSource {
 }
 
 /**
- * The source is valid until the holes of the segment change. Unless a loss is near, a batch that is neither confirmed nor refuted
- * abandons the repair, because a rewrite would destroy the evidence.
+ * The source is valid until the holes of the segment change. Unless a loss is near, a batch that remains in doubt abandons the
+ * repair, because a rewrite would destroy the evidence.
  */
 export async function findUnproven(
   target: RepairedLog,
@@ -40,16 +41,13 @@ export async function findUnproven(
   const byDonor = await Promise.all(donors.map(ask));
   const theirs = byDonor.flat();
   const reports = [...(await ask((request) => reportBatches(target, request))), ...theirs];
-  const headersOf = ({ base, found }: RangeReport): readonly Sighting[] =>
-    found.map((batch) => (hasGaps && batch.from === 0 ? { ...batch, gapFrom: base } : batch));
-  const found = [own, ...byDonor.map((each) => each.flatMap(headersOf))];
+  const found = [own, ...byDonor.map((each) => each.flatMap((report) => report.found))];
   // The group record names the last batch.
   const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
   const entries = [...reports.flatMap((each) => each.listed), ...last];
   const judging = judgeHeaders(found, entries, { hasGaps, needsList: segment.isDoubted });
-  const { listed, confirmed, unconfirmed, disputed, refuted } = await WorkBudget.of(target.environment.clock).run(
-    judging,
-  );
+  const judged = await WorkBudget.of(target.environment.clock).run(judging);
+  const { listed, confirmed, unconfirmed, disputed, refuted } = judged.own;
   const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own);
   if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
@@ -57,9 +55,14 @@ export async function findUnproven(
   const served = theirs.filter(({ isServed }) => isServed);
   const isOpen = ({ from }: Sighting): boolean => open.has(from);
   const isNeeded = (batch: Sighting): boolean => isOpen(batch) && without(batch, served).length > 0;
-  if (!isLossNear && [...unconfirmed, ...disputed].some(isNeeded))
+  const doubtful = unconfirmed.filter(isNeeded);
+  const known = judged.known.concat(hasGaps ? served.map(({ base, end }) => ({ base, end, bytes: 0 })) : []);
+  const fits = ({ base, end, to }: SegmentHole): boolean =>
+    !doubtful.some((batch) => base <= batch.base && batch.end <= end) ||
+    fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, doubtful, hasGaps);
+  if (!isLossNear && (disputed.some(isNeeded) || !segment.holes.every(fits)))
     throw new RepairAbandoned('nothing confirms an intact batch');
-  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
+  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : doubtful);
   const used = [...listed.filter(isOpen), ...trusted.filter(isNeeded)].sort(
     (left, right) => left.base - right.base || left.from - right.from,
   );

@@ -19,7 +19,7 @@ const run = (records: number, ...bases: number[]) =>
 const moved = (headers, bytes) => headers.map((each) => ({ ...each, from: each.from + bytes, to: each.to + bytes }));
 const foreignRun = (...args) => run(...args).map((each) => ({ ...each, crc: -each.crc }));
 const judge = (files, { hasGaps = true, listed = [] } = {}) =>
-  Object.entries(finish(judgeHeaders(files, listed, { hasGaps, needsList: false })))
+  Object.entries(finish(judgeHeaders(files, listed, { hasGaps, needsList: false })).own)
     .flatMap(([verdict, batches]) => batches.map((batch) => ({ ...batch, verdict })))
     .sort((left, right) => left.from - right.from);
 const verdicts = (...files) => judge(files).map(({ verdict }) => verdict);

@@ -57,9 +57,12 @@ async function withMisplacedBlock(destroyed: number, sector: number, count: numb
   return copies;
 }
 
-it("another log's block never takes the place of the destroyed batch", () =>
+it("another log's block does not take the place of the destroyed batch", () =>
   fc.assert(
     fc.asyncProperty(index, fc.nat(8), fc.integer({ min: 1, max: 6 }), fc.boolean(), async (destroyed, ...rest) => {
+      const [, count, compact] = rest;
+      // In a compacted log, nothing tells an exact fit from the last copy.
+      fc.pre(!compact || count !== 4);
       const { base, end } = OWN[destroyed].position;
       const [first, ...others] = await withMisplacedBlock(destroyed, ...rest);
       expect(first.holes.some(([from, to]) => from <= base && end <= to)).toBe(true);
@@ -100,3 +103,21 @@ it.each([false, true])('a last copy that nothing confirms waits for the operator
   await healAll(copies);
   for (const copy of copies) expect([copy.holes, copy.find(OWN[0])?.at]).toEqual([[[8, 12]], 0]);
 });
+
+it('last copies amid damage need no operator, although the log start has passed the headers that the hash needs', () =>
+  fc.assert(
+    fc.asyncProperty(fc.array(fc.nat(2), { minLength: 14, maxLength: 14 }), fc.boolean(), async (keepers, compact) => {
+      const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
+      for (const [replica, copy] of copies.entries()) {
+        await copy.persist(copy.log, { logStart: 4 });
+        await copy.restart(() => {
+          removeLists(copy);
+          for (const batch of OWN.filter((_, at) => at === 0 || keepers[at] !== replica))
+            overwriteAtRest(copy.disk, copy.segments[0], copy.find(batch).at, Buffer.alloc(batch.bytes.length));
+        });
+      }
+      await healAll(copies);
+      for (const copy of copies) expect([copy.holes, await copy.contents(4)]).toEqual([[], hex(OWN.slice(1))]);
+    }),
+    { numRuns: 10 },
+  ));
