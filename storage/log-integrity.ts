@@ -111,7 +111,7 @@ export type Donor = (request: CopyRequest) => Promise<CopyResponse | null>;
 export interface LogIntegrity {
   /** The known holes between log start and log end, ascending. */
   readonly holes: readonly Hole[];
-  /** A hole has intact batches whose list entries are lost. Only an accepted loss uses them. */
+  /** A hole has intact batches whose list entries are lost. No repair has used or refuted them yet. */
   readonly hasUnproven: boolean;
   /**
    * Reads the range from the disk, bypassing caches, and updates {@link holes}. Stops within one batch of `bytesMax`.

@@ -24,8 +24,13 @@ export interface JudgedLog {
 export interface Judgement {
   /** The intact batches of the first file. */
   readonly own: Readonly<Record<Verdict, readonly Sighting[]>>;
-  /** The batches and gaps of all files and lists that nothing contradicts. */
-  readonly known: readonly KnownSpan[];
+  /** The intact batches of all files that nothing contradicts, and the gaps that they show. */
+  readonly standing: readonly Sighting[];
+  readonly gaps: readonly Gap[];
+}
+
+export interface Gap extends KnownSpan {
+  readonly shownBy: Headers;
 }
 
 type Headers = readonly TracedHeader[];
@@ -56,7 +61,11 @@ export function* judgeHeaders(
   const judged: Record<Verdict, Sighting[]> = { listed: [], confirmed: [], unconfirmed: [], disputed: [], refuted: [] };
   yield* eachItem(all, (header) => header.replica === 0 && header.isIntact && judged[verdictOf(header)].push(header));
   const known = undisputed(all, objections);
-  return { own: judged, known: [...known, ...(hasGaps ? yield* gapsAround(known) : [])] };
+  return {
+    own: judged,
+    standing: known.filter(({ replica }) => replica !== LISTS),
+    gaps: hasGaps ? yield* gapsAround(known) : [],
+  };
 }
 
 function undisputed(headers: Headers, objections: Objections): Headers {
@@ -65,14 +74,19 @@ function undisputed(headers: Headers, objections: Objections): Headers {
   );
 }
 
-/** Between two batches that touch in a file, compaction has left nothing. */
-function* gapsAround(headers: Headers): Steps<KnownSpan[]> {
+/** Between two batches that touch in a file, compaction has left nothing. But a misplaced block may touch the edge of a hole too. */
+function* gapsAround(headers: Headers): Steps<Gap[]> {
   const around = yield* neighbours(headers, (one, next) => one.to === next.from && one.end < next.base);
-  const gaps = around.map(([before, after]) => ({ base: before.end, end: after.base, bytes: 0 }));
-  for (const { gapFrom, base, end, gapTo } of headers) {
-    if (gapFrom < base) gaps.push({ base: gapFrom, end: base, bytes: 0 });
-    if (end < gapTo) gaps.push({ base: end, end: gapTo, bytes: 0 });
-  }
+  const gaps = around.map((shownBy): Gap => ({ base: shownBy[0].end, end: shownBy[1].base, bytes: 0, shownBy }));
+  const addAtEdge = (header: TracedHeader, base: number, end: number): void => {
+    const contradicts = (other: TracedHeader): boolean =>
+      other.base < end && base < other.end && (other.replica === header.replica || !header.origin.isConfirmed);
+    if (base < end && !headers.some(contradicts)) gaps.push({ base, end, bytes: 0, shownBy: [header] });
+  };
+  yield* eachItem(headers, (header) => {
+    addAtEdge(header, header.gapFrom, header.base);
+    addAtEdge(header, header.end, header.gapTo);
+  });
   return gaps;
 }
 
@@ -187,7 +201,9 @@ function* checkRemaining(headers: Headers, objections: Objections, hasGaps: bool
 /** An unconfirmed batch in a confirmed compaction gap is another log's, or is no longer needed. */
 function* checkGaps(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
   if (!hasGaps) return;
-  const gaps = yield* gapsAround(undisputed(headers, objections).filter(({ origin }) => origin.isConfirmed));
+  const gaps = (yield* gapsAround(undisputed(headers, objections))).filter(({ shownBy }) =>
+    shownBy.every(({ origin }) => origin.isConfirmed),
+  );
   gaps.sort((left, right) => right.base - left.base);
   let reach = 0;
   const unsure = headers.filter(({ isIntact, origin, isWitnessed }) => isIntact && !origin.isConfirmed && !isWitnessed);

@@ -2,7 +2,8 @@
  * The last resort where no replica has a list or can rebuild one: makes a new list from the intact batches in a segment's holes.
  * The alternative is to give them up.
  */
-import { offset } from '../../raft/index.ts';
+import { offset, present } from '../../raft/index.ts';
+import { firstAbove } from '../batch-list/list-entries.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -20,6 +21,7 @@ import type { RepairedLog } from './repaired-log.ts';
 type Span = Pick<Sighting, 'base' | 'end'>;
 
 export interface UnprovenSource extends PieceSource {
+  /** No later attempt may use these, although the rewrite removes the evidence against them. */
   readonly refuted: readonly Sighting[];
 }
 
@@ -53,52 +55,62 @@ export async function findUnproven(
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
   // What a replica serves needs no trust.
   const served = theirs.filter(({ isServed }) => isServed);
+  const unserved = without(served);
   const isOpen = ({ from }: Sighting): boolean => open.has(from);
-  const isNeeded = (batch: Sighting): boolean => isOpen(batch) && without(batch, served).length > 0;
+  const isNeeded = (batch: Sighting): boolean => isOpen(batch) && unserved(batch).length > 0;
   const doubtful = unconfirmed.filter(isNeeded);
-  const known = judged.known.concat(hasGaps ? served.map(({ base, end }) => ({ base, end, bytes: 0 })) : []);
-  const fits = ({ base, end, to }: SegmentHole): boolean =>
-    !doubtful.some((batch) => base <= batch.base && batch.end <= end) ||
-    fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, doubtful, hasGaps);
+  const known = [
+    ...judged.standing,
+    ...entries,
+    ...judged.gaps,
+    ...(hasGaps ? served.map(({ base, end }) => ({ base, end, bytes: 0 })) : []),
+  ];
+  const fits = ({ base, end, to }: SegmentHole): boolean => {
+    const inside = doubtful.filter((batch) => base <= batch.base && batch.end <= end);
+    return (
+      inside.length === 0 || fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, inside, hasGaps)
+    );
+  };
   if (!isLossNear && (disputed.some(isNeeded) || !segment.holes.every(fits)))
     throw new RepairAbandoned('nothing confirms an intact batch');
   const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : doubtful);
   const used = [...listed.filter(isOpen), ...trusted.filter(isNeeded)].sort(
     (left, right) => left.base - right.base || left.from - right.from,
   );
-  const gaps = hasGaps
-    ? gapsBetween(segment, [...listed, ...trusted].filter(isOpen)).flatMap((gap) => without(gap, served))
-    : [];
-  return { compactedEnd: offset(0), isOwn: true, refuted, read: (range) => read(target, segment, used, gaps, range) };
+  const sure = new Set([...listed, ...trusted].filter(isOpen));
+  // A gap may be wrong, so it never replaces a batch that some replica has.
+  const gaps = judged.gaps
+    .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))
+    .flatMap(without([...served, ...judged.standing]));
+  return {
+    compactedEnd: offset(0),
+    isOwn: true,
+    refuted: isSuspect ? confirmed.concat(unconfirmed) : refuted.concat(disputed.filter(isNeeded)),
+    read: (range) => read(target, segment, used, without(gaps), range),
+  };
 }
 
-/** Between two batches that touch in the file, compaction has left nothing. */
-function gapsBetween({ holes }: Segment, batches: readonly Sighting[]): readonly Span[] {
-  const endAt = new Map([
-    ...holes.map(({ from, base }) => [from, base] as const),
-    ...batches.map(({ to, end }) => [to, end] as const),
-  ]);
-  return batches.map(({ from, base }) => ({ base: endAt.get(from) ?? base, end: base }));
-}
-
-/** The parts of `span` that none of `others` covers. */
-function without(span: Span, others: readonly Span[]): readonly Span[] {
-  const parts: Span[] = [];
-  let { base } = span;
-  for (const other of others
-    .filter((each) => each.base < span.end && span.base < each.end)
-    .sort((left, right) => left.base - right.base)) {
-    if (base < other.base) parts.push({ base, end: other.base });
-    base = Math.max(base, other.end);
+/** Returns a function that gives the parts of a span that none of `others` covers. */
+function without(others: readonly Span[]): (span: Span) => readonly Span[] {
+  const free = [{ base: -Infinity, end: Infinity }];
+  for (const { base, end } of others.toSorted((left, right) => left.base - right.base)) {
+    const last = present(free.pop(), 'the offsets after the others');
+    if (last.base < base) free.push({ base: last.base, end: base });
+    free.push({ base: Math.max(last.base, end), end: Infinity });
   }
-  return base < span.end ? [...parts, { base, end: span.end }] : parts;
+  const indexAt = (at: number): number => firstAbove(free.length, (index) => free[index]?.end ?? 0, at);
+  return (span) =>
+    free
+      .slice(indexAt(span.base), indexAt(span.end) + 1)
+      .map(({ base, end }) => ({ base: Math.max(base, span.base), end: Math.min(end, span.end) }))
+      .filter(({ base, end }) => base < end);
 }
 
 async function* read(
   { log }: RepairedLog,
   segment: Segment,
   batches: readonly Sighting[],
-  gaps: readonly Span[],
+  outsideGaps: (span: Span) => readonly Span[],
   range: OffsetRange,
 ): AsyncGenerator<Piece> {
   const { set, facts } = log;
@@ -109,8 +121,7 @@ async function* read(
     const within = { from: previous.to, to: next.from };
     const isInOrder =
       hole.kind === 'bytes' && hole.from <= within.from && within.from <= within.to && within.to <= hole.to;
-    if (set.hasGaps && within.from === within.to && (isInOrder || within.to !== hole.to)) return [];
-    return without({ base: Math.max(previous.end, facts.logStart), end: next.base }, gaps).map(({ base, end }) => ({
+    return outsideGaps({ base: Math.max(previous.end, facts.logStart), end: next.base }).map(({ base, end }) => ({
       base: offset(base),
       end: offset(end),
       bytes: null,

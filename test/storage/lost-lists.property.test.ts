@@ -121,3 +121,30 @@ it('last copies amid damage need no operator, although the log start has passed 
     }),
     { numRuns: 10 },
   ));
+
+it.each([
+  ['a later batch of its log', OWN[9], 1024],
+  ["another log's batch", keyed(23, 'stray=1'), 3072],
+])('%s at the start of a compacted file makes no gap of the earlier offsets', async (_what, stray, bytes) => {
+  const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact: true });
+  for (const copy of copies)
+    await copy.restart(() => {
+      removeLists(copy);
+      overwriteAtRest(copy.disk, copy.segments[0], copy.find(OWN[5]).at, Buffer.alloc(40));
+      if (copy === copies[0]) overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.concat([stray.bytes], bytes));
+    });
+  await healAll(copies);
+  for (const copy of copies.slice(1)) expect([copy.holes, copy.find(OWN[0])?.at]).toEqual([[[20, 24]], 0]);
+});
+
+it('a batch that the hash has disproved is not used by a later attempt', async () => {
+  const [copy] = await ListedCopy.many(1, BATCHES, { segmentBytesMax: 1e6 });
+  await copy.restart(() => {
+    removeLists(copy);
+    overwriteAtRest(copy.disk, copy.segments[0], copy.find(BATCHES[1]).at, keyed(2, 'x1=v', 'y1=1').bytes);
+    overwriteAtRest(copy.disk, copy.segments[0], copy.find(BATCHES[2]).at, keyed(4, 'x2=vv', 'y2=1').bytes);
+  });
+  await copy.verify();
+  for (let round = 0; round < 2; round += 1) await copy.run(copy.log.integrity.salvage());
+  expect(copy.holes).toEqual([[0, 22]]);
+});
