@@ -111,6 +111,8 @@ export type Donor = (request: CopyRequest) => Promise<CopyResponse | null>;
 export interface LogIntegrity {
   /** The known holes between log start and log end, ascending. */
   readonly holes: readonly Hole[];
+  /** The first hole reaches below the log start, which may therefore lie inside a damaged batch. */
+  readonly startsInHole: boolean;
   /** A hole has intact batches whose list entries are lost. No repair has used or refuted them yet. */
   readonly hasUnproven: boolean;
   /**

@@ -783,7 +783,8 @@ export class ClusterNode implements NodeServices {
       throttle: this.#throttle,
       sink: ports.log,
       snapshots: null,
-      maySkip: (hole) => this.image().featureLevel >= FeatureLevel.V5 && this.repairs.isUnfilled(spec.group, hole),
+      maySkip: (hole, from) =>
+        this.image().featureLevel >= FeatureLevel.V5 && this.repairs.maySkip(spec.group, hole, from),
       lacksReplicas: (use) => this.#dependsOn(spec.id, this.#withoutSpace.latest[use]),
       // After two heartbeat intervals.
       hasLeaderStopped: (use) =>

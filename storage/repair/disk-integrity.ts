@@ -68,6 +68,13 @@ export class DiskIntegrity implements LogIntegrity {
     return this.#target.holes.list;
   }
 
+  get startsInHole(): boolean {
+    const { logStart } = this.#target.log.facts;
+    return this.#damagedSegments().some(({ holes }) =>
+      holes.some(({ base, end }) => base < logStart && logStart < end),
+    );
+  }
+
   get hasUnproven(): boolean {
     return this.#damagedSegments().some((each) => this.#hasUnproven.get(each) ?? each.list?.isDamaged === true);
   }

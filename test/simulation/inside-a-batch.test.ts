@@ -4,7 +4,7 @@ import { readWholeLog } from '../../chaos/checkers/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { Producer } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
-import { untilFull } from './damage.ts';
+import { segments, untilFull } from './damage.ts';
 import { tell } from './story.ts';
 
 /** Ten records in one batch, twice. */
@@ -72,3 +72,27 @@ it.each(['always', 'os'])('with flush=%s', async (flush) => {
     await stage.end();
   });
 });
+
+it.each([true, false])(
+  'a new replica catches up although the leader has damage there (a copy returns: %s)',
+  (hasCopy) =>
+    tell({ nodes: 4, voters: 3, settings: ['tail.max.bytes=0'] }, async (stage) => {
+      const { cluster } = stage;
+      const [leader, away, anew] = [1, 2, 4];
+      await stage.topic('t', { assignments: [[leader, away, anew]] });
+      await writeTwoBatches(stage);
+      await deleteBelow(stage, 7);
+      for (const node of [away, anew]) await cluster.wait(cluster.stop(node));
+      for (const node of hasCopy ? [leader] : [leader, away])
+        cluster.machine(node).disk.flipBit(segments(stage, node, 't')[0], 8 * 70);
+      cluster.machine(anew).wipe();
+      cluster.launch(anew);
+      await cluster.run(5000);
+      cluster.startDead();
+      await untilFull(stage);
+      await cluster.run(10_000);
+      expect(cluster.replica(anew, 't', 0).replica.log.integrity.holes).toMatchObject(
+        hasCopy ? [] : [{ base: 7, end: 10 }],
+      );
+    }),
+);

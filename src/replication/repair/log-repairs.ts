@@ -116,6 +116,16 @@ export class LogRepairs {
     return this.#damage.get(group)?.unfilled.some((range) => covers(range, hole)) === true;
   }
 
+  /**
+   * Whether a follower whose log ends at `from` may get a hole mark for this hole. A log that begins with a mark can never store a
+   * batch that begins earlier, so that needs the batch to be lost.
+   */
+  maySkip(group: GroupId, hole: OffsetRange, from: number): boolean {
+    const log = this.#usableLog(group);
+    const maySplitBatch = from === log?.logStart && log.integrity.startsInHole;
+    return this.isUnfilled(group, hole) && (!maySplitBatch || this.lasting(group).isLost);
+  }
+
   lasting(group: GroupId): LastingDamage {
     const { failures = 0, answered = 0 } = this.#damage.get(group) ?? {};
     const holes =

@@ -96,7 +96,7 @@ export interface ReplicaOptions extends OtherReplicas {
   /** Null for groups without snapshots. */
   readonly snapshots: SnapshotSender | null;
   /** Whether followers may get a hole mark in place of this hole. Default: they wait for its repair. */
-  readonly maySkip?: (hole: OffsetRange) => boolean;
+  readonly maySkip?: (hole: OffsetRange, from: Offset) => boolean;
   readonly notify: (notice: Notice) => void;
   /** The core of `replica` wants a tick no later than `due`. */
   readonly onDue: (due: Millis, replica: Replica) => void;
@@ -488,7 +488,8 @@ export class Replica {
       (error: unknown) => {
         if (this.#closed) return;
         if (error instanceof RangeDamaged) {
-          const mark = this.#options.maySkip?.(error.hole) === true ? holeMarkRun(this.#core, from, error.hole) : null;
+          const mark =
+            this.#options.maySkip?.(error.hole, from) === true ? holeMarkRun(this.#core, from, error.hole) : null;
           if (mark !== null) return this.#sendRun(effect, mark, reservation);
           reservation?.settle(0);
           return this.#nothingSent(effect);
