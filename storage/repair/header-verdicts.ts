@@ -68,6 +68,8 @@ export function* judgeHeaders(
   };
 }
 
+const isConfirmed = ({ origin, isWitnessed }: TracedHeader): boolean => origin.isConfirmed || isWitnessed;
+
 function undisputed(headers: Headers, objections: Objections): Headers {
   return headers.filter(
     (each) => each.isIntact && (each.isListed || !(objections.has(each) || objections.has(each.origin))),
@@ -80,7 +82,7 @@ function* gapsAround(headers: Headers): Steps<Gap[]> {
   const gaps = around.map((shownBy): Gap => ({ base: shownBy[0].end, end: shownBy[1].base, bytes: 0, shownBy }));
   const addAtEdge = (header: TracedHeader, base: number, end: number): void => {
     const contradicts = (other: TracedHeader): boolean =>
-      other.base < end && base < other.end && (other.replica === header.replica || !header.origin.isConfirmed);
+      other.base < end && base < other.end && (other.replica === header.replica || !isConfirmed(header));
     if (base < end && !headers.some(contradicts)) gaps.push({ base, end, bytes: 0, shownBy: [header] });
   };
   yield* eachItem(headers, (header) => {
@@ -202,11 +204,11 @@ function* checkRemaining(headers: Headers, objections: Objections, hasGaps: bool
 function* checkGaps(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
   if (!hasGaps) return;
   const gaps = (yield* gapsAround(undisputed(headers, objections))).filter(({ shownBy }) =>
-    shownBy.every(({ origin }) => origin.isConfirmed),
+    shownBy.every(isConfirmed),
   );
   gaps.sort((left, right) => right.base - left.base);
   let reach = 0;
-  const unsure = headers.filter(({ isIntact, origin, isWitnessed }) => isIntact && !origin.isConfirmed && !isWitnessed);
+  const unsure = headers.filter((header) => header.isIntact && !isConfirmed(header));
   yield* eachItem(unsure.sort(byBase), (header) => {
     while ((gaps.at(-1)?.base ?? Infinity) <= header.base) reach = Math.max(reach, gaps.pop()?.end ?? 0);
     if (header.end <= reach) objections.set(header, 'refuted');

@@ -110,3 +110,9 @@ it.each([301, 512])('a batch of %i bytes does not get the offset of the destroye
 it('judges a long segment in many steps', () => {
   expect([...judgeHeaders([ofSize(100, 20_000)], [], { hasGaps: false, needsList: false })].length).toBeGreaterThan(20);
 });
+
+it('a marker that a peer also has shows the gap before it', () => {
+  const [batch, marker] = run(1, 3, 4).map((each, at) => ({ ...each, isDistinctive: at === 0 }));
+  const files = [[{ ...marker, gapFrom: 0 }], [batch, marker]];
+  expect(finish(judgeHeaders(files, [], { hasGaps: true, needsList: false })).gaps).toMatchObject([{ base: 0, end: 4 }]);
+});
