@@ -179,8 +179,8 @@ function* contradictions(headers: Headers, hasGaps: boolean): Steps<readonly Pai
 function* checkOrigins(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
   const rankOf = ([one, other]: Pair): number => Math.max(one.origin.rank, other.origin.rank);
   const leadOf = ([one, other]: Pair): number => one.origin.leadOver(other.origin);
-  const joined = headers.filter(({ joints }) => joints > 0);
-  const pairs = (yield* contradictions(joined, hasGaps))
+  const unrotted = headers.filter(({ joints, isWitnessed }) => joints > 0 || (hasGaps && isWitnessed));
+  const pairs = (yield* contradictions(unrotted, hasGaps))
     .filter(([one, other]) => one.origin !== other.origin)
     .sort((left, right) => rankOf(right) - rankOf(left) || Math.abs(leadOf(right)) - Math.abs(leadOf(left)));
   yield* eachItem(pairs, (pair) => decide(objections, [pair[0].origin, pair[1].origin], leadOf(pair)));
@@ -203,9 +203,7 @@ function* checkRemaining(headers: Headers, objections: Objections, hasGaps: bool
 /** An unconfirmed batch in a confirmed compaction gap is another log's, or is no longer needed. */
 function* checkGaps(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
   if (!hasGaps) return;
-  const gaps = (yield* gapsAround(undisputed(headers, objections))).filter(({ shownBy }) =>
-    shownBy.every(isConfirmed),
-  );
+  const gaps = (yield* gapsAround(undisputed(headers, objections))).filter(({ shownBy }) => shownBy.every(isConfirmed));
   gaps.sort((left, right) => right.base - left.base);
   let reach = 0;
   const unsure = headers.filter((header) => header.isIntact && !isConfirmed(header));

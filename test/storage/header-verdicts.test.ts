@@ -114,5 +114,17 @@ it('judges a long segment in many steps', () => {
 it('a marker that a peer also has shows the gap before it', () => {
   const [batch, marker] = run(1, 3, 4).map((each, at) => ({ ...each, isDistinctive: at === 0 }));
   const files = [[{ ...marker, gapFrom: 0 }], [batch, marker]];
-  expect(finish(judgeHeaders(files, [], { hasGaps: true, needsList: false })).gaps).toMatchObject([{ base: 0, end: 4 }]);
+  expect(finish(judgeHeaders(files, [], { hasGaps: true, needsList: false })).gaps).toMatchObject([
+    { base: 0, end: 4 },
+  ]);
+});
+
+it('batches between gaps that two replicas have refute a foreign run without gaps', () => {
+  const genuine = run(4, 4, 12);
+  expect(verdicts([...genuine, ...moved(foreignRun(1, 6, 7), 600)], genuine)).toEqual([
+    'confirmed',
+    'confirmed',
+    'refuted',
+    'refuted',
+  ]);
 });
