@@ -6,7 +6,7 @@ import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { workerNodeId } from '../config/index.ts';
-import { isDeletedElsewhere, isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
+import { deletedElsewhere, isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
 import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -100,9 +100,12 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     const others = countingReplicas(node.image(), record).filter((peer) => peer !== config.node);
     const now = ports.clock.now();
     for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
-    const isDeleted = isDeletedElsewhere(others, outcome, statusOf(partition.replica.core).peers);
+    const peerStart = deletedElsewhere(others, outcome, statusOf(partition.replica.core).peers);
+    const isDeleted = peerStart !== undefined;
     if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome, (peer) => isOlder(node, peer)))) return;
     recent.set(group, now);
+    // The next leader may not be that peer.
+    if (isDeleted) partition.advanceLogStart(Math.min(peerStart, partition.highWatermark));
     const cause = isDeleted ? 'its peers have deleted those records' : 'its peers run an older release';
     node.hosting.stepAside(group, `its damage cannot be repaired: ${outcome.error ?? cause}`);
   };

@@ -51,7 +51,7 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
     });
   });
 
-  it('a leader gives way if its peers have deleted the records of its hole', async () => {
+  it.each([1, 2])('a hole ends if %i followers have deleted its records', async (count) => {
     await tell(CLUSTER, async (stage) => {
       const { cluster } = stage;
       const { write, flip, holes, verify, logOf } = hands(stage);
@@ -61,15 +61,17 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
       const leader = cluster.leader('t', 0);
       const logStart = logOf(leader).logEnd - 1;
       // As if a former leader had told only them.
-      for (const node of REPLICAS.filter((each) => each !== leader)) {
+      const told = REPLICAS.filter((each) => each !== leader).slice(-count);
+      for (const node of told) {
         const change = { hardState: null, truncateTo: null, reset: null, openTerms: [], append: [], logStart };
         logOf(node).persist(change, () => undefined);
         await cluster.wait(cluster.stop(node));
         await cluster.startAll();
         await cluster.run(3000);
       }
-      flip(leader, '<second>');
-      await verify(leader);
+      const damaged = REPLICAS.filter((each) => !told.includes(each));
+      for (const node of damaged) flip(node, '<second>');
+      for (const node of damaged) await verify(node);
       expect([cluster.leader('t', 0), holes(leader)]).toEqual([leader, 1]);
       await cluster.until(() => logOf(leader)?.logStart === logStart && holes(leader) === 0, 20_000, 'the hole ends');
     });

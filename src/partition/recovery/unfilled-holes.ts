@@ -22,11 +22,12 @@ export function isServedElsewhere(
   return others.some((node) => error !== null || isOlder(node));
 }
 
-/** Whether a former leader has deleted records of a hole, and only others learned of it. This replica will, as their follower. */
-export function isDeletedElsewhere(
+/** The log start of a peer, if a former leader has deleted records of a hole and only others learned of it. */
+export function deletedElsewhere(
   others: readonly NodeId[],
   { holes }: RepairOutcome,
   peers: Status['peers'],
-): boolean {
-  return peers.some(({ peer, logStart }) => others.includes(peer) && holes.some(({ base }) => base < logStart));
+): Offset | undefined {
+  return peers.find(({ peer, logStart }) => others.includes(peer) && holes.some(({ base }) => base < logStart))
+    ?.logStart;
 }
