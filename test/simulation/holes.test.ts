@@ -52,7 +52,7 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
   });
 
   it.each([1, 2])('a hole ends if %i followers have deleted its records', async (count) => {
-    await tell(CLUSTER, async (stage) => {
+    await tell({ ...CLUSTER, settings: ['tail.max.bytes=0'] }, async (stage) => {
       const { cluster } = stage;
       const { write, flip, holes, verify, logOf } = hands(stage);
       await stage.topic('t', topic);
