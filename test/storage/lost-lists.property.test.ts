@@ -60,9 +60,8 @@ async function withMisplacedBlock(destroyed: number, sector: number, count: numb
 it("another log's block does not take the place of the destroyed batch", () =>
   fc.assert(
     fc.asyncProperty(index, fc.nat(8), fc.integer({ min: 1, max: 6 }), fc.boolean(), async (destroyed, ...rest) => {
-      const [, count, compact] = rest;
-      // In a compacted log, nothing tells an exact fit from the last copy.
-      fc.pre(!compact || count !== 4);
+      // Four strays are exactly the missing offsets, and can pass for the last copy.
+      fc.pre(rest[1] !== 4);
       const { base, end } = OWN[destroyed].position;
       const [first, ...others] = await withMisplacedBlock(destroyed, ...rest);
       expect(first.holes.some(([from, to]) => from <= base && end <= to)).toBe(true);
@@ -147,4 +146,18 @@ it('a batch that the hash has disproved is not used by a later attempt', async (
   await copy.verify();
   for (let round = 0; round < 2; round += 1) await copy.run(copy.log.integrity.salvage());
   expect(copy.holes).toEqual([[0, 22]]);
+});
+
+it('a truncation inside the hole does not keep its last copies from being used', async () => {
+  const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
+  for (const [replica, copy] of copies.entries()) {
+    await copy.persist(copy.log, { logStart: 4 });
+    await copy.restart(() => {
+      removeLists(copy);
+      overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(replica === 0 ? 40 : fileOf(OWN).length));
+    });
+    await copy.persist(copy.log, { truncateTo: 48 });
+  }
+  await healAll(copies);
+  for (const copy of copies) expect([copy.holes, await copy.contents(4)]).toEqual([[], hex(OWN.slice(1, 12))]);
 });
