@@ -11,8 +11,6 @@ export class LogStarts {
   readonly #kept = new Map<string, number | null>();
   /** By topic and partition: everything below has been asked to be deleted. */
   readonly #asked = new Map<string, number>();
-  /** The highest start that retention has rightly chosen. A later leader may take it from a peer, whatever its own size. */
-  readonly #retained = new Map<string, number>();
 
   /** Topics that were not added may begin anywhere. */
   add(topic: string, bytesKept: number | null): void {
@@ -40,11 +38,7 @@ export class LogStarts {
     const asked = this.#asked.get(place) ?? 0;
     if (kept === undefined || start <= asked) return null;
     if (kept === null) return `${place} starts at ${start}, but deletion was requested only below ${asked}`;
-    if (bytesLeft === null || start <= (this.#retained.get(place) ?? 0)) return null;
-    if (bytesLeft >= kept) {
-      this.#retained.set(place, start);
-      return null;
-    }
+    if (bytesLeft === null || bytesLeft >= kept) return null;
     return `${place} starts at ${start} with ${bytesLeft} bytes left, but retention must keep ${kept}`;
   }
 }

@@ -28,12 +28,3 @@ describe('where a log may begin', () => {
     expect(new LogStarts().invalid('c1#id', 0, 40, 0)).toBeNull();
   });
 });
-
-it('lets a later leader take a start that retention has chosen, but no higher one', () => {
-  const starts = new LogStarts();
-  starts.add('r', 1000);
-  expect(starts.invalid('r', 0, 3, null)).toBeNull();
-  expect(starts.invalid('r', 0, 3, 900)).toContain('retention must keep');
-  expect([starts.invalid('r', 0, 3, 1100), starts.invalid('r', 0, 3, 900)]).toEqual([null, null]);
-  expect(starts.invalid('r', 0, 4, 900)).toContain('retention must keep');
-});
