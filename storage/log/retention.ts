@@ -29,7 +29,8 @@ export function retentionTarget(
   let excess =
     settings.retentionBytes === null
       ? 0
-      : segments.reduce((sum, segment) => sum + segment.bytes, 0) - settings.retentionBytes;
+      : segments.reduce((sum, segment) => sum + committedBytes(segment, moment.highWatermark), 0) -
+        settings.retentionBytes;
   let target: number = moment.logStart;
   for (const [index, segment] of segments.entries()) {
     const isActive = index === segments.length - 1;
@@ -46,6 +47,13 @@ export function retentionTarget(
     target = segment.end;
   }
   return target > moment.logStart ? offset(target) : null;
+}
+
+/** The others may be truncated, and so must not push out committed ones. Without an index entry in memory, this is an estimate. */
+function committedBytes({ base, end, bytes, offsets }: Segment, highWatermark: Offset): number {
+  if (end <= highWatermark) return bytes;
+  if (highWatermark <= base) return 0;
+  return offsets.lookup(highWatermark - base)?.position ?? (bytes * (highWatermark - base)) / (end - base);
 }
 
 function tooOld(segment: Segment, settings: LogSettings, wallNow: number): boolean {

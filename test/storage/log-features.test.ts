@@ -390,3 +390,19 @@ describe('what a restart begins with', () => {
     await rig.persist(again, { hardState: vote(2) });
   });
 });
+
+it.each([1, 4096])(
+  'uncommitted batches do not count toward the retention size (index interval %i)',
+  async (indexIntervalBytes) => {
+    const rig = new StoreRig('uncommitted bytes');
+    const log = await rig.openLog(await rig.open(), {
+      segmentBytesMax: 300,
+      retentionBytes: 250,
+      retentionMs: null,
+      indexIntervalBytes,
+    });
+    for (let base = 0; base < 6; base += 1) await rig.persist(log, { append: [makeBatch(base, 1)] });
+    await rig.world.runFor(1000);
+    expect([3, 5, 6].map((highWatermark) => log.retentionTarget(0, highWatermark))).toEqual([null, null, 3]);
+  },
+);
