@@ -104,8 +104,10 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     const isDeleted = peerStart !== undefined;
     if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome, (peer) => isOlder(node, peer)))) return;
     recent.set(group, now);
-    // The next leader may not be that peer.
-    if (isDeleted) partition.advanceLogStart(Math.min(peerStart, partition.highWatermark));
+    // The next leader may not be that peer. After an unclean election, a peer may report the start of a log that it has given up.
+    const { role } = partition.replica.core;
+    if (isDeleted && role.kind === 'leader')
+      partition.advanceLogStart(Math.min(peerStart, role.termStart, partition.highWatermark));
     const cause = isDeleted ? 'its peers have deleted those records' : 'its peers run an older release';
     node.hosting.stepAside(group, `its damage cannot be repaired: ${outcome.error ?? cause}`);
   };

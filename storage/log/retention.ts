@@ -7,6 +7,7 @@
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { LogSettings } from '../replica-log.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import type { Segment } from '../segment/segment.ts';
 
 export interface RetentionMoment {
@@ -49,11 +50,11 @@ export function retentionTarget(
   return target > moment.logStart ? offset(target) : null;
 }
 
-/** The others may be truncated, and so must not push out committed ones. Without an index entry in memory, this is an estimate. */
+/** A lower bound. The other bytes may be truncated, and so must not push out committed ones. */
 function committedBytes({ base, end, bytes, offsets }: Segment, highWatermark: Offset): number {
   if (end <= highWatermark) return bytes;
   if (highWatermark <= base) return 0;
-  return offsets.lookup(highWatermark - base)?.position ?? (bytes * (highWatermark - base)) / (end - base);
+  return offsets.lookup(highWatermark - base)?.position ?? BATCH_HEADER_BYTES;
 }
 
 function tooOld(segment: Segment, settings: LogSettings, wallNow: number): boolean {

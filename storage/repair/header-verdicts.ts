@@ -8,6 +8,7 @@ import type { ReportedBatch, Sighting } from '../log-integrity.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
 import { areInConflict, BatchTable } from './batch-table.ts';
+import type { KnownSpan } from './exact-fit.ts';
 import { byBase, LISTS, mayFollow, RIVALS_MAX, traceOrigins } from './header-origins.ts';
 import type { Origin, TracedHeader } from './header-origins.ts';
 
@@ -28,7 +29,7 @@ export interface Judgement {
   readonly gaps: readonly Gap[];
 }
 
-export interface Gap extends Pick<Sighting, 'base' | 'end'> {
+export interface Gap extends KnownSpan {
   readonly shownBy: Headers;
 }
 
@@ -78,11 +79,11 @@ function undisputed(headers: Headers, objections: Objections): Headers {
 /** Between two batches that touch in a file, compaction has left nothing. But a misplaced block may touch the edge of a hole too. */
 function* gapsAround(headers: Headers): Steps<Gap[]> {
   const around = yield* neighbours(headers, (one, next) => one.to === next.from && one.end < next.base);
-  const gaps = around.map((shownBy): Gap => ({ base: shownBy[0].end, end: shownBy[1].base, shownBy }));
+  const gaps = around.map((shownBy): Gap => ({ base: shownBy[0].end, end: shownBy[1].base, bytes: 0, shownBy }));
   const addAtEdge = (header: TracedHeader, base: number, end: number): void => {
     const contradicts = (other: TracedHeader): boolean =>
       other.base < end && base < other.end && (other.replica === header.replica || !isConfirmed(header));
-    if (base < end && !headers.some(contradicts)) gaps.push({ base, end, shownBy: [header] });
+    if (base < end && !headers.some(contradicts)) gaps.push({ base, end, bytes: 0, shownBy: [header] });
   };
   yield* eachItem(headers, (header) => {
     addAtEdge(header, header.gapFrom, header.base);

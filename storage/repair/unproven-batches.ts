@@ -7,11 +7,12 @@ import { firstAbove } from '../batch-list/list-entries.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import type { Segment } from '../segment/segment.ts';
+import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { WorkBudget } from '../work-budget.ts';
 import { askForReports, reportBatches } from './batch-reports.ts';
 import type { RangeReport } from './batch-reports.ts';
 import type { Piece, PieceSource } from './donations.ts';
+import { fitsExactly } from './exact-fit.ts';
 import { judgeHeaders } from './header-verdicts.ts';
 import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -58,16 +59,21 @@ export async function findUnproven(
   const isOpen = ({ from }: Sighting): boolean => open.has(from);
   const isNeeded = (batch: Sighting): boolean => isOpen(batch) && unserved(batch).length > 0;
   const doubtful = unconfirmed.filter(isNeeded);
-  // Another log's block is hardly ever exactly what a hole still lacks.
-  const [unknown, outsideGaps] = [
-    without([...judged.standing, ...entries, ...judged.gaps, ...served]),
-    without(judged.gaps),
+  const known = [
+    ...judged.standing,
+    ...entries,
+    ...judged.gaps,
+    ...(hasGaps ? served.map(({ base, end }) => ({ base, end, bytes: 0 })) : []),
   ];
-  const outsideFilled = without(
-    segment.holes.filter(({ base, end }) => unknown({ base: Math.max(base, log.facts.logStart), end }).length === 0),
-  );
-  const fits = (batch: Sighting): boolean => outsideFilled(batch).length === 0 && outsideGaps(batch).length > 0;
-  if (!isLossNear && (disputed.some(isNeeded) || !doubtful.every(fits)))
+  const fits = ({ base, end, kind, to: lastByte }: SegmentHole): boolean => {
+    // A truncation inside a hole keeps all its bytes.
+    const to = kind === 'mark' || (lastByte === segment.bytes && segment.lastCrc === null) ? null : lastByte;
+    const inside = doubtful.filter((batch) => base <= batch.base && batch.end <= end);
+    return (
+      inside.length === 0 || fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, inside, hasGaps)
+    );
+  };
+  if (!isLossNear && (disputed.some(isNeeded) || !segment.holes.every(fits)))
     throw new RepairAbandoned('nothing confirms an intact batch');
   const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : doubtful);
   const used = [...listed.filter(isOpen), ...trusted.filter(isNeeded)].sort(

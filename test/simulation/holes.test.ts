@@ -73,6 +73,9 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
       for (const node of damaged) flip(node, '<second>');
       for (const node of damaged) await verify(node);
       expect([cluster.leader('t', 0), holes(leader)]).toEqual([leader, 1]);
+      const { core } = cluster.replica(leader, 't', 0).replica;
+      await cluster.until(() => cluster.leader('t', 0) !== leader, 20_000, 'it steps aside');
+      expect(core.log.start, 'records of its own term stay').toBe(0);
       await cluster.until(() => logOf(leader)?.logStart === logStart && holes(leader) === 0, 20_000, 'the hole ends');
     });
   });

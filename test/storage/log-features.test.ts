@@ -397,11 +397,12 @@ it.each([1, 4096])(
     const rig = new StoreRig('uncommitted bytes');
     const log = await rig.openLog(await rig.open(), {
       segmentBytesMax: 300,
-      retentionBytes: 250,
+      retentionBytes: 180,
       retentionMs: null,
       indexIntervalBytes,
     });
-    for (let base = 0; base < 6; base += 1) await rig.persist(log, { append: [makeBatch(base, 1)] });
+    for (let base = 0; base < 6; base += 1)
+      await rig.persist(log, { append: [makeBatch(base, 1, { bytes: [100, 100, 100, 70, 70, 160][base] })] });
     await rig.world.runFor(1000);
     expect([3, 5, 6].map((highWatermark) => log.retentionTarget(0, highWatermark))).toEqual([null, null, 3]);
   },

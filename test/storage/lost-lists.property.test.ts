@@ -42,7 +42,7 @@ const OWN = Array.from({ length: 14 }, (_, at) =>
   keyed(4 * at, ...['a', 'b', 'c', 'd'].map((key) => `${key}${at}=${'v'.repeat(60 + at)}`)),
 );
 
-/** The destroyed batch is zeroed everywhere. The first replica has a block of another log, which begins with the offsets that are now missing. */
+/** The first replica has a block of another log, which begins with the offsets of a batch that is destroyed everywhere. */
 async function withMisplacedBlock(destroyed: number, sector: number, count: number, compact: boolean) {
   const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
   const strays = Array.from({ length: count }, (_, at) => keyed(OWN[destroyed].position.base + at, `stray${at}=1`));
@@ -60,8 +60,9 @@ async function withMisplacedBlock(destroyed: number, sector: number, count: numb
 it("another log's block does not take the place of the destroyed batch", () =>
   fc.assert(
     fc.asyncProperty(index, fc.nat(8), fc.integer({ min: 1, max: 6 }), fc.boolean(), async (destroyed, ...rest) => {
-      // Four strays are exactly the missing offsets, and can pass for the last copy.
-      fc.pre(rest[1] !== 4);
+      const [, count, compact] = rest;
+      // In a compacted log, nothing tells an exact fit from the last copy.
+      fc.pre(!compact || count !== 4);
       const { base, end } = OWN[destroyed].position;
       const [first, ...others] = await withMisplacedBlock(destroyed, ...rest);
       expect(first.holes.some(([from, to]) => from <= base && end <= to)).toBe(true);
@@ -160,4 +161,9 @@ it('a truncation inside the hole does not keep its last copies from being used',
   }
   await healAll(copies);
   for (const copy of copies) expect([copy.holes, await copy.contents(4)]).toEqual([[], hex(OWN.slice(1, 12))]);
+});
+
+it('a block with exactly the missing offsets is not used at the wrong byte', async () => {
+  const copies = await withMisplacedBlock(2, 2, 4, false);
+  expect(copies[1].holes).toEqual([[8, 12]]);
 });
