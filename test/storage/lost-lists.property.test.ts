@@ -164,6 +164,6 @@ it('a truncation inside the hole does not keep its last copies from being used',
 });
 
 it('a block with exactly the missing offsets is not used at the wrong byte', async () => {
-  const copies = await withMisplacedBlock(2, 2, 4, false);
-  expect(copies[1].holes).toEqual([[8, 12]]);
+  const copies = await withMisplacedBlock(3, 2, 4, false);
+  expect(copies[1].holes).toEqual([[12, 16]]);
 });
