@@ -17,7 +17,8 @@ export function reportOf(header: BatchHeader): ReportedBatch {
 export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean {
   if (one.end <= other.base || other.end <= one.base) return false;
   if (one.isOriginal && other.isOriginal) return one.base !== other.base || one.crc !== other.crc;
-  return one.isDistinctive && other.isDistinctive && (one.base !== other.base || one.end !== other.end);
+  const areWhole = (one.isOriginal || one.isDistinctive) && (other.isOriginal || other.isDistinctive);
+  return areWhole && (one.base !== other.base || one.end !== other.end);
 }
 
 /** Batches by their offsets and by their CRC. */

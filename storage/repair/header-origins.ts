@@ -51,7 +51,11 @@ export class Origin {
   leadOver(other: Origin): number {
     const signs = (one: Origin, rival: Origin): number =>
       Number(one.bytes >= DECISIVE_RATIO * rival.bytes) + Number(one.isAtEdge);
-    return this.rank - other.rank || signs(this, other) - signs(other, this);
+    return (
+      this.rank - other.rank ||
+      Number(this.isConfirmed) - Number(other.isConfirmed) ||
+      signs(this, other) - signs(other, this)
+    );
   }
 
   join(other: Origin): void {
@@ -74,6 +78,8 @@ export interface TracedHeader extends Sighting {
   isWitnessed: boolean;
   /** On how many sides its offsets continue those of its neighbour in the file. */
   readonly joints: number;
+  /** It touches a neighbour or an edge on each side, and its offsets lie between theirs. */
+  isEnclosed: boolean;
 }
 
 /** Returns the listed batches, and then the headers of each file in their order. */
@@ -91,9 +97,12 @@ export function* traceOrigins(
       if (before === undefined || !haveOneOrigin(before, header)) origin = new Origin(replica);
       if (header.isIntact) origin.bytes += header.bytes;
       origin.isAtEdge ||= header.isAtEdge;
-      const joints =
-        Number(continues(before, header)) + Number(continues(header, file[at + 1])) + Number(header.isAtEdge);
-      all.push(traced(header, header, replica, origin, joints));
+      const joints = Number(leadsTo(before, header)) + Number(leadsTo(header, file[at + 1])) + Number(header.isAtEdge);
+      const added = traced(header, header, replica, origin, joints);
+      added.isEnclosed =
+        (header.gapFrom < header.base || leadsTo(before, header, hasGaps)) &&
+        (header.end < header.gapTo || leadsTo(header, file[at + 1], hasGaps));
+      all.push(added);
     });
   let others: TracedHeader[] = [];
   yield* eachItem(all.toSorted(byBase), (header) => {
@@ -105,7 +114,7 @@ export function* traceOrigins(
   yield* eachItem(all, (header, at) => {
     const next = all[at + 1];
     if (next?.replica !== header.replica || header.origin.root.isConfirmed || next.origin.root.isConfirmed) return;
-    if (header.to === next.from && mayFollow(header, next, hasGaps)) header.origin.join(next.origin);
+    if (leadsTo(header, next, hasGaps)) header.origin.join(next.origin);
   });
   yield* eachItem(all, (header) => (header.origin = header.origin.root));
   return all;
@@ -138,6 +147,7 @@ function traced(
     replica,
     origin,
     joints,
+    isEnclosed: false,
     isListed,
     isWitnessed: isListed,
   };
@@ -153,8 +163,8 @@ export function mayFollow(before: Sighting, after: Sighting, hasGaps: boolean): 
   return hasGaps ? before.end <= after.base : before.end === after.base;
 }
 
-function continues(before: Sighting | undefined, after: Sighting | undefined): boolean {
-  return before !== undefined && before.end === after?.base && before.to === after.from;
+function leadsTo(before: Sighting | undefined, after: Sighting | undefined, hasGaps = false): boolean {
+  return before !== undefined && before.to === after?.from && mayFollow(before, after, hasGaps);
 }
 
 /**
@@ -162,7 +172,7 @@ function continues(before: Sighting | undefined, after: Sighting | undefined): b
  * and the offsets if the batches are of one size.
  */
 function haveOneOrigin(before: Sighting, after: Sighting): boolean {
-  if (before.isIntact && continues(before, after) && before.bytes !== after.bytes) return true;
+  if (before.isIntact && leadsTo(before, after) && before.bytes !== after.bytes) return true;
   const [lastKnown, crcEnd] = [before.isIntact ? before.to - 1 : before.from, after.from + UNCOVERED_BYTES - 1];
   return before.to === after.from && Math.floor(lastKnown / SECTOR_BYTES) === Math.floor(crcEnd / SECTOR_BYTES);
 }

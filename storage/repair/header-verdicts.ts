@@ -186,17 +186,17 @@ function* checkOrigins(headers: Headers, objections: Objections, hasGaps: boolea
   yield* eachItem(pairs, (pair) => decide(objections, [pair[0].origin, pair[1].origin], leadOf(pair)));
 }
 
-/** In the other contradictions, a batch wins if it has more evidence of one kind, and no less of the other. */
+/** In the other contradictions, a confirmed origin wins, unless its batch is the only one whose offset may be far off. */
 function* checkRemaining(headers: Headers, objections: Objections, hasGaps: boolean): Steps<void> {
   const intact = headers.filter(({ isIntact }) => isIntact);
+  const isPlaced = (header: TracedHeader): number => Number(header.isEnclosed || offsetEvidence(header) > 0);
   yield* decideAll(objections, yield* contradictions(intact, hasGaps), ([one, other]) => {
     if (one.isListed !== other.isListed) return one.isListed ? 3 : -3;
-    if (objections.has(one.origin) && objections.has(other.origin)) return 0;
-    return (
-      Number(one.origin.isConfirmed) -
-      Number(other.origin.isConfirmed) +
-      Math.sign(offsetEvidence(one) - offsetEvidence(other))
-    );
+    const byOrigin = Number(one.origin.isConfirmed) - Number(other.origin.isConfirmed);
+    if (byOrigin !== 0) return byOrigin + isPlaced(one) - isPlaced(other);
+    if (one.origin !== other.origin && isPlaced(one) + isPlaced(other) === 2)
+      return Math.sign(one.origin.leadOver(other.origin));
+    return Math.sign(offsetEvidence(one) - offsetEvidence(other));
   });
 }
 

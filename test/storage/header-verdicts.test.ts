@@ -128,3 +128,10 @@ it('batches between gaps that two replicas have refute a foreign run without gap
     'refuted',
   ]);
 });
+
+it('a confirmed run with gaps refutes a foreign one without', () => {
+  const genuine = run(4, 4, 12, 20);
+  const foreign = foreignRun(1, 12, 13, 14);
+  expect(verdicts(genuine, foreign, [genuine[2]])).toEqual(Array(3).fill('confirmed'));
+  expect(verdicts(foreign, genuine, [genuine[2]])).toEqual(Array(3).fill('refuted'));
+});
