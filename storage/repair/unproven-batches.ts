@@ -4,8 +4,9 @@
  */
 import { offset, present } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
+import { emptyBatch } from '../batch/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
-import { misnamed } from '../segment/batch-place.ts';
+import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { WorkBudget } from '../work-budget.ts';
@@ -123,12 +124,15 @@ async function* read(
     const within = { from: previous.to, to: next.from };
     const isInOrder =
       hole.kind === 'bytes' && hole.from <= within.from && within.from <= within.to && within.to <= hole.to;
-    return outsideGaps({ base: Math.max(previous.end, facts.logStart), end: next.base }).map(({ base, end }) => ({
-      base: offset(base),
-      end: offset(end),
-      bytes: null,
-      ...(isInOrder && { within }),
-    }));
+    return outsideGaps({ base: Math.max(previous.end, facts.logStart), end: next.base }).flatMap(
+      ({ base, end }): Piece[] => {
+        const missing = { base: offset(base), end: offset(end), bytes: null, ...(isInOrder && { within }) };
+        if (end === next.base) return [missing];
+        // A hole reaches to the next batch, and would swallow the gap.
+        const padding = { base: missing.end, end: offset(end + 1) };
+        return [missing, { ...padding, bytes: emptyBatch(padding, termBefore(facts, padding.end), -1) }];
+      },
+    );
   };
   const window = await FileWindow.open(set.ports, segment.path);
   try {
