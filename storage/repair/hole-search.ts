@@ -29,15 +29,9 @@ async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: Segm
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;
       const isIntact = hasValidCrc && misnamed(header, log.facts) === null;
-      const { base, end, crc, bytes, isOriginal, isDistinctive } = reportOf(header);
+      const { base, end } = header;
       const [isFirst, isLast] = [position === from, next === hole.to && hole.kind === 'bytes'];
-      const count = found.push({
-        base,
-        end,
-        crc,
-        bytes,
-        isOriginal,
-        isDistinctive,
+      const sighting = Object.assign(reportOf(header), {
         from: position,
         to: next,
         isIntact,
@@ -45,7 +39,7 @@ async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: Segm
         gapFrom: isFirst && log.set.hasGaps ? hole.base : base,
         gapTo: isLast && log.set.hasGaps ? hole.end : end,
       });
-      if (count === SIGHTINGS_MAX) break;
+      if (found.push(sighting) === SIGHTINGS_MAX) break;
     }
     return found;
   });

@@ -85,11 +85,12 @@ export async function findUnproven(
   const gaps = judged.gaps
     .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))
     .flatMap(without([...served, ...judged.standing]));
+  const outsideGaps = without(gaps);
   return {
     compactedEnd: offset(0),
     isOwn: true,
     refuted: isSuspect ? confirmed.concat(unconfirmed) : refuted.concat(disputed.filter(isNeeded)),
-    read: (range) => read(target, segment, used, without(gaps), range),
+    read: (range) => read(target, segment, used, outsideGaps, range),
   };
 }
 
