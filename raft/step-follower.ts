@@ -41,7 +41,8 @@ function replyOf(
   state: CoreState,
   request: Append | Reset,
   outcome: AppendOutcome,
-  logStart = state.durableStart,
+  // After an unclean election, a reset to a lower start may be on its way to the disk.
+  logStart = Math.min(state.durableStart, state.log.start) as Offset,
 ): AppendReply {
   const round = request.kind === 'append' ? request.round : 0;
   return {

@@ -403,6 +403,17 @@ describe('a truncated suffix', () => {
     expect(persistOf(bench.receive(2, reset(end, before)))).toMatchObject({ reset: { end }, quarantine });
   });
 
+  it('does not report its former log start while a reset to a lower one is being written', () => {
+    const bench = isrBench({ log: [2, 2, 2] });
+    assign(bench, { ...led, term: term(3) });
+    bench.receive(2, emptyAppend(3, { prevOffset: 3, prevTerm: 2, termStart: 3, highWatermark: 3, logStart: 3 }));
+    bench.persist();
+    assign(bench, { ...led, version: 3, uncleanTerm: term(4) });
+    bench.receive(2, reset(1, 2));
+    const { thenSend } = persistOf(bench.receive(2, { ...probe, progressId: 1 }));
+    expect(thenSend).toMatchObject([{ message: { logStart: 1 } }]);
+  });
+
   it.each([probe, reset(9, 4)])('survives the $kind of an unannounced leader from outside the ISR', (message) => {
     const bench = isrBench({ log: [2, 2, 2] });
     assign(bench, { term: term(3), leader: { node: nodeId(3), incarnation: lifeOf(3) }, isr: [nodeId(1), nodeId(3)] });
