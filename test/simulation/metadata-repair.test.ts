@@ -206,3 +206,24 @@ it.each([[[]], [REBUILD]])(
       }
     }),
 );
+
+it('a donor with a shorter log rebuilds the lost snapshots beyond its own high watermark', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    const checkpoint = () => cluster.wait(Promise.all(cluster.nodes().map(({ store }) => store.checkpoint())));
+    await stage.topic('a');
+    await checkpoint();
+    await stage.topic('b');
+    await cluster.run(300);
+    for (const node of [1, 2]) await cluster.wait(cluster.node(node).node.metadata.replaceFiles());
+    cluster.kill(3);
+    await cluster.run(6000);
+    await stage.topic('c', { replicationFactor: 2 });
+    await cluster.run(300);
+    await checkpoint();
+    for (const node of [1, 2]) {
+      cluster.kill(node);
+      harm(stage, node, 'snapshot', DAMAGE.flipped);
+    }
+    await expectHealed(stage);
+  }));

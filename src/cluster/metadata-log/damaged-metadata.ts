@@ -63,11 +63,8 @@ export class DamagedMetadata {
     const lost = this.#lostSnapshot;
     const endMin = lost?.end ?? (integrity.holes[0] && offset(integrity.holes[0].base + 1));
     if (endMin === undefined) return null;
-    const snapshot = lost ?? this.#store.metadataSnapshots.newest()?.last;
-    const { highWatermark, logEnd } = recovered;
-    const committed =
-      snapshot !== undefined && snapshot.end > highWatermark ? snapshot : this.#positionAt(highWatermark);
-    return { committed, endMin, lastTerm: this.#positionAt(logEnd).term };
+    // A donor can only use a position that its log reaches.
+    return { committed: lost ?? this.#committed(), endMin, lastTerm: this.#positionAt(recovered.logEnd).term };
   }
 
   /** Resolves to the snapshot's position, or to null if it does not fit. After a success, inspect the log again. */
@@ -80,7 +77,7 @@ export class DamagedMetadata {
     const isForeign = clusterId !== null && clusterId !== (store.identity.clusterId ?? clusterId);
     const isPrefix = recoveredTermBefore(log.recovered, end) === term;
     // What this log has beyond a conflict with a committed position can never be committed.
-    const supersedes = end >= request.committed.end && isUpToDate(last, this.#positionAt(log.logEnd));
+    const supersedes = end >= this.#committed().end && isUpToDate(last, this.#positionAt(log.logEnd));
     if (isForeign || !isWanted(request, last) || !(isPrefix || supersedes)) return null;
     await store.metadataSnapshots.write(last, voters, state);
     // Appends go to a new file, and a later snapshot deletes the damaged one.
@@ -90,6 +87,12 @@ export class DamagedMetadata {
     // This makes the change durable, and the next `openLog` has it in `recovered`.
     await store.closeLog(METADATA_GROUP);
     return last;
+  }
+
+  #committed(): LogPosition {
+    const snapshot = this.#lostSnapshot ?? this.#store.metadataSnapshots.newest()?.last;
+    const { highWatermark } = this.#log.recovered;
+    return snapshot !== undefined && snapshot.end > highWatermark ? snapshot : this.#positionAt(highWatermark);
   }
 
   #positionAt(end: Offset): LogPosition {
