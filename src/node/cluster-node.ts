@@ -783,8 +783,8 @@ export class ClusterNode implements NodeServices {
       throttle: this.#throttle,
       sink: ports.log,
       snapshots: null,
-      maySkip: (hole, from) =>
-        this.image().featureLevel >= FeatureLevel.V5 && this.repairs.maySkip(spec.group, hole, from),
+      maySkip: (hole, from, followerStart) =>
+        this.image().featureLevel >= FeatureLevel.V5 && this.repairs.maySkip(spec.group, hole, from, followerStart),
       lacksReplicas: (use) => this.#dependsOn(spec.id, this.#withoutSpace.latest[use]),
       // After two heartbeat intervals.
       hasLeaderStopped: (use) =>

@@ -96,3 +96,29 @@ it.each([true, false])(
       );
     }),
 );
+
+it('a replica that a former leader has reset gets no hole mark from inside a batch', () =>
+  tell({ nodes: 4, voters: 1, settings: ['tail.max.bytes=0'] }, async (stage) => {
+    const { cluster } = stage;
+    const [former, next, behind] = [2, 3, 4];
+    const replicaOn = (node) => cluster.replica(node, 't', 0)?.replica;
+    await stage.topic('t', { assignments: [[former, next, behind]], configs: { 'min.insync.replicas': '1' } });
+    await cluster.run(300);
+    await cluster.wait(cluster.stop(behind));
+    await writeTwoBatches(stage);
+    await cluster.run(500);
+    // As if it had missed the new log start.
+    replicaOn(next).mayTrim = () => false;
+    cluster.replica(former, 't', 0).advanceLogStart(7);
+    for (const { store } of cluster.nodes()) await cluster.wait(store.checkpoint());
+    cluster.machine(next).disk.flipBit(segments(stage, next, 't')[0], 8 * 70);
+    cluster.startDead();
+    await cluster.until(() => replicaOn(behind)?.log.logStart === 7, 9000, 'the reset');
+    cluster.kill(former);
+    await cluster.run(10_000);
+    replicaOn(next).mayTrim = null;
+    cluster.startDead();
+    await untilFull(stage);
+    await cluster.run(10_000);
+    expect(replicaOn(behind).log.integrity.holes).toEqual([]);
+  }));

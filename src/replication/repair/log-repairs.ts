@@ -120,9 +120,10 @@ export class LogRepairs {
    * Whether a follower whose log ends at `from` may get a hole mark for this hole. A log that begins with a mark can never store a
    * batch that begins earlier, so that needs the batch to be lost.
    */
-  maySkip(group: GroupId, hole: OffsetRange, from: number): boolean {
+  maySkip(group: GroupId, hole: OffsetRange, from: number, followerStart: number): boolean {
     const log = this.#usableLog(group);
-    const maySplitBatch = from === log?.logStart && log.integrity.startsInHole;
+    const maySplitBatch =
+      from === log?.logStart ? log.integrity.startsInHole : hole.base < from && from <= followerStart;
     return this.isUnfilled(group, hole) && (!maySplitBatch || this.lasting(group).isLost);
   }
 

@@ -96,7 +96,7 @@ export interface ReplicaOptions extends OtherReplicas {
   /** Null for groups without snapshots. */
   readonly snapshots: SnapshotSender | null;
   /** Whether followers may get a hole mark in place of this hole. Default: they wait for its repair. */
-  readonly maySkip?: (hole: OffsetRange, from: Offset) => boolean;
+  readonly maySkip?: (hole: OffsetRange, from: Offset, followerStart: number) => boolean;
   readonly notify: (notice: Notice) => void;
   /** The core of `replica` wants a tick no later than `due`. */
   readonly onDue: (due: Millis, replica: Replica) => void;
@@ -488,8 +488,9 @@ export class Replica {
       (error: unknown) => {
         if (this.#closed) return;
         if (error instanceof RangeDamaged) {
-          const mark =
-            this.#options.maySkip?.(error.hole, from) === true ? holeMarkRun(this.#core, from, error.hole) : null;
+          const follower = this.status().peers.find(({ peer }) => peer === effect.peer);
+          const maySkip = this.#options.maySkip?.(error.hole, from, follower?.logStart ?? from);
+          const mark = maySkip === true ? holeMarkRun(this.#core, from, error.hole) : null;
           if (mark !== null) return this.#sendRun(effect, mark, reservation);
           reservation?.settle(0);
           return this.#nothingSent(effect);
