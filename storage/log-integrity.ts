@@ -52,9 +52,10 @@ export interface ReportedBatch {
   readonly end: number;
   readonly crc: number;
   readonly bytes: number;
-  /** See `batch-header.ts` for both. */
+  /** See `batch-header.ts` for these. A list entry has no lineage. */
   readonly isOriginal: boolean;
   readonly isDistinctive: boolean;
+  readonly lineage: number | null;
 }
 
 /** A header that a search of damaged bytes has found. Its batch would have the bytes `[from, to)`. */

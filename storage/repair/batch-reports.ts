@@ -45,7 +45,8 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
     entry = await cursor.at(entry.to)
   ) {
     const { base, end, crc, bytes, previous } = entry;
-    if (entry.term >= 0) listed.push({ base, end, crc, bytes, isOriginal: !log.set.hasGaps, isDistinctive: true });
+    if (entry.term >= 0)
+      listed.push({ base, end, crc, bytes, isOriginal: !log.set.hasGaps, isDistinctive: true, lineage: null });
     else if (!segment.isDoubted)
       for (const each of await searchHoles(log, segment))
         if (previous.to <= each.from && each.from < entry.to && isWanted(each)) found.push(each);

@@ -1,7 +1,7 @@
 /** Compares the batches of several replicas by their headers. */
 import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ReportedBatch } from '../log-integrity.ts';
-import { isDistinctive, isOriginal } from '../segment/batch-header.ts';
+import { isDistinctive, isOriginal, lineageOf } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 
 /** A producer can write any number of identical batches. */
@@ -10,7 +10,15 @@ const TWINS_MAX = 16;
 /** What another replica is told of this batch. */
 export function reportOf(header: BatchHeader): ReportedBatch {
   const { base, end, crc, bytes } = header;
-  return { base, end, crc, bytes, isOriginal: isOriginal(header), isDistinctive: isDistinctive(header) };
+  return {
+    base,
+    end,
+    crc,
+    bytes,
+    isOriginal: isOriginal(header),
+    isDistinctive: isDistinctive(header),
+    lineage: lineageOf(header),
+  };
 }
 
 /** Compaction changes a batch's CRC, but never its offsets. Empty batches can be split, and so conflict with nothing. */
@@ -18,7 +26,13 @@ export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean
   if (one.end <= other.base || other.end <= one.base) return false;
   if (one.isOriginal && other.isOriginal) return one.base !== other.base || one.crc !== other.crc;
   const areWhole = (one.isOriginal || one.isDistinctive) && (other.isOriginal || other.isDistinctive);
-  return areWhole && (one.base !== other.base || one.end !== other.end);
+  return areWhole && (one.base !== other.base || one.end !== other.end || differInLineage(one, other));
+}
+
+/** Whether both have records, and neither can be a compacted version of the other. */
+export function differInLineage(one: ReportedBatch, other: ReportedBatch): boolean {
+  const areKnown = one.isDistinctive && other.isDistinctive && one.lineage !== null && other.lineage !== null;
+  return areKnown && one.lineage !== other.lineage;
 }
 
 /** Batches by their offsets and by their CRC. */

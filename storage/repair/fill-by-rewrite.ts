@@ -269,11 +269,11 @@ export class RewritingFill {
   }
 }
 
-/** Shortens a hole that the next batch reaches into. */
+/** Shortens a hole that the next batch reaches into, and drops padding that it covers. */
 async function* withoutOverlaps(pieces: AsyncIterable<NewPiece>): AsyncGenerator<NewPiece> {
   let held: NewPiece | null = null;
   for await (const piece of pieces) {
-    if (held !== null) {
+    if (held !== null && !(held.bytes !== null && isEmptyBatch(held.bytes) && covers(piece, held))) {
       if (piece.base < (held.bytes === null ? held.base : held.end)) throw new RepairAbandoned('two batches overlap');
       if (piece.base > held.base) yield { ...held, end: offset(Math.min(held.end, piece.base)) };
     }

@@ -9,6 +9,7 @@ import { UNCOVERED_BYTES } from '../segment/batch-header.ts';
 import { SECTOR_BYTES } from '../segment/file-window.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
+import { differInLineage } from './batch-table.ts';
 
 /** A header is compared with at most this many that share an offset with it. A payload can hold any number. */
 export const RIVALS_MAX = 64;
@@ -124,7 +125,7 @@ const NO_PLACE = { from: 0, to: 0, isIntact: true, isAtEdge: false, gapFrom: Num
 
 /** The fields are named, because a spread is many times slower and larger. */
 function traced(
-  { base, end, crc, bytes, isOriginal, isDistinctive }: ReportedBatch,
+  { base, end, crc, bytes, isOriginal, isDistinctive, lineage }: ReportedBatch,
   { from, to, isIntact, isAtEdge, gapFrom, gapTo }: Omit<Sighting, keyof ReportedBatch>,
   replica: number,
   origin: Origin,
@@ -138,6 +139,7 @@ function traced(
     bytes,
     isOriginal,
     isDistinctive,
+    lineage,
     from,
     to,
     isIntact,
@@ -186,7 +188,7 @@ function compare(one: TracedHeader, other: TracedHeader): void {
   if (!isSame && (one.end !== other.end || (one.isOriginal && other.isOriginal))) return;
   const areTelling = isTelling(one) && isTelling(other);
   // Any two batches of one record have the same offsets.
-  if (!isSame && areTelling && one.end - one.base === 1) return;
+  if (!isSame && areTelling && (one.end - one.base === 1 || differInLineage(one, other))) return;
   one.isWitnessed = other.isWitnessed = true;
   one.isListed ||= isSame && other.isListed;
   if (!areTelling) return;

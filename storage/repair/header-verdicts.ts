@@ -4,7 +4,7 @@
  * Such a batch may have a rotted offset, or be another log's. Where two headers contradict each other, the one with less evidence is
  * refuted. A batch that remains is confirmed only by evidence from outside its file.
  */
-import type { ReportedBatch, Sighting } from '../log-integrity.ts';
+import type { OffsetRange, ReportedBatch, Sighting } from '../log-integrity.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
 import { areInConflict, BatchTable } from './batch-table.ts';
@@ -15,7 +15,7 @@ import type { Origin, TracedHeader } from './header-origins.ts';
 /** `unconfirmed`: nothing speaks for it or against it. `disputed`: it contradicts a header with as much evidence. */
 export type Verdict = 'listed' | 'confirmed' | 'unconfirmed' | 'disputed' | 'refuted';
 
-export interface JudgedLog {
+export interface JudgedSegment extends OffsetRange {
   readonly hasGaps: boolean;
   /** The whole file may be another log's, so only a link to a list confirms a batch. */
   readonly needsList: boolean;
@@ -41,10 +41,11 @@ type Objections = Map<TracedHeader | Origin, 'disputed' | 'refuted'>;
 export function* judgeHeaders(
   files: readonly (readonly Sighting[])[],
   listed: readonly ReportedBatch[],
-  { hasGaps, needsList }: JudgedLog,
+  { base, end, hasGaps, needsList }: JudgedSegment,
 ): Steps<Judgement> {
   const all = yield* traceOrigins(files, listed, hasGaps);
   const objections: Objections = new Map();
+  yield* eachItem(all, (header) => (header.end <= base || end <= header.base) && objections.set(header, 'refuted'));
   const isRefuted = (header: TracedHeader): boolean =>
     objections.get(header) === 'refuted' || objections.get(header.origin) === 'refuted';
   for (const check of [checkNeighbours, checkTwins, checkOrigins, checkRemaining, checkGaps]) {

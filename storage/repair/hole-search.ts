@@ -5,7 +5,7 @@ import type { ListEntry } from '../batch-list/list-entries.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import { misnamed } from '../segment/batch-place.ts';
+import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
@@ -25,6 +25,10 @@ async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: Segm
     for await (const position of headerLookalikes(window, from, Math.min(to, window.size))) {
       const header = position < payloadEnd ? null : await headerAt(window, position);
       if (header === null || isHoleMark(window.view(position, BATCH_HEADER_BYTES))) continue;
+      const before = found.at(-1);
+      const passesEnd = before?.to === position && before.end === hole.end && header.base === hole.end;
+      // A truncation inside the hole has left the rest behind. Those offsets now have other batches.
+      if (hole.kind === 'bytes' && passesEnd && header.term < termBefore(log.facts, hole.end + 1)) break;
       const next = position + header.bytes;
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;

@@ -48,7 +48,12 @@ export async function findUnproven(
   // The group record names the last batch.
   const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
   const entries = [...reports.flatMap((each) => each.listed), ...last];
-  const judging = judgeHeaders(found, entries, { hasGaps, needsList: segment.isDoubted });
+  const judging = judgeHeaders(found, entries, {
+    base: segment.base,
+    end: segment.end,
+    hasGaps,
+    needsList: segment.isDoubted,
+  });
   const judged = await WorkBudget.of(target.environment.clock).run(judging);
   const { listed, confirmed, unconfirmed, disputed, refuted } = judged.own;
   const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own);
@@ -68,7 +73,9 @@ export async function findUnproven(
   ];
   const fits = ({ base, end, kind, to: lastByte }: SegmentHole): boolean => {
     // A truncation inside a hole keeps all its bytes.
-    const to = kind === 'mark' || (lastByte === segment.bytes && segment.lastCrc === null) ? null : lastByte;
+    const mayBeTruncated =
+      lastByte === segment.bytes ? segment.lastCrc === null : log.facts.terms.some(({ start }) => start === end);
+    const to = kind === 'mark' || mayBeTruncated ? null : lastByte;
     const inside = doubtful.filter((batch) => base <= batch.base && batch.end <= end);
     return (
       inside.length === 0 || fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, inside, hasGaps)
@@ -80,7 +87,7 @@ export async function findUnproven(
   const used = [...listed.filter(isOpen), ...trusted.filter(isNeeded)].sort(
     (left, right) => left.base - right.base || left.from - right.from,
   );
-  const sure = new Set([...listed, ...trusted].filter(isOpen));
+  const sure = new Set([...listed, ...trusted]);
   // A gap may be wrong, so it never replaces a batch that some replica has.
   const gaps = judged.gaps
     .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))

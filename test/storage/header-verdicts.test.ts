@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { judgeHeaders } from '../../storage/repair/header-verdicts.ts';
 import { finish } from '../../storage/steps.ts';
 
+const SEGMENT = { base: 0, end: 1e6, needsList: false };
 const run = (records: number, ...bases: number[]) =>
   bases.map((base, at) => ({
     base,
@@ -19,7 +20,7 @@ const run = (records: number, ...bases: number[]) =>
 const moved = (headers, bytes) => headers.map((each) => ({ ...each, from: each.from + bytes, to: each.to + bytes }));
 const foreignRun = (...args) => run(...args).map((each) => ({ ...each, crc: -each.crc }));
 const judge = (files, { hasGaps = true, listed = [] } = {}) =>
-  Object.entries(finish(judgeHeaders(files, listed, { hasGaps, needsList: false })).own)
+  Object.entries(finish(judgeHeaders(files, listed, { hasGaps, ...SEGMENT })).own)
     .flatMap(([verdict, batches]) => batches.map((batch) => ({ ...batch, verdict })))
     .sort((left, right) => left.from - right.from);
 const verdicts = (...files) => judge(files).map(({ verdict }) => verdict);
@@ -108,15 +109,13 @@ it.each([301, 512])('a batch of %i bytes does not get the offset of the destroye
 });
 
 it('judges a long segment in many steps', () => {
-  expect([...judgeHeaders([ofSize(100, 20_000)], [], { hasGaps: false, needsList: false })].length).toBeGreaterThan(20);
+  expect([...judgeHeaders([ofSize(100, 20_000)], [], { hasGaps: false, ...SEGMENT })].length).toBeGreaterThan(20);
 });
 
 it('a marker that a peer also has shows the gap before it', () => {
   const [batch, marker] = run(1, 3, 4).map((each, at) => ({ ...each, isDistinctive: at === 0 }));
   const files = [[{ ...marker, gapFrom: 0 }], [batch, marker]];
-  expect(finish(judgeHeaders(files, [], { hasGaps: true, needsList: false })).gaps).toMatchObject([
-    { base: 0, end: 4 },
-  ]);
+  expect(finish(judgeHeaders(files, [], { hasGaps: true, ...SEGMENT })).gaps).toMatchObject([{ base: 0, end: 4 }]);
 });
 
 it('batches between gaps that two replicas have refute a foreign run without gaps', () => {
@@ -134,4 +133,19 @@ it('a confirmed run with gaps refutes a foreign one without', () => {
   const foreign = foreignRun(1, 12, 13, 14);
   expect(verdicts(genuine, foreign, [genuine[2]])).toEqual(Array(3).fill('confirmed'));
   expect(verdicts(foreign, genuine, [genuine[2]])).toEqual(Array(3).fill('refuted'));
+});
+
+it('a run outside the segment disputes nothing', () => {
+  const file = [...foreignRun(1, 2e6, 2e6 + 1), ...moved(run(1, 7, 8), 600)];
+  expect(verdicts(file)).toEqual(['refuted', 'refuted', 'unconfirmed', 'unconfirmed']);
+});
+
+it.each([
+  [1, 'confirmed'],
+  [null, 'confirmed'],
+  [2, 'refuted'],
+])("beside the peers' compacted batch with the lineage %s, a run of lineage 1 is %s", (lineage, verdict) => {
+  const own = run(4, 0, 4).map((each) => ({ ...each, lineage: 1 }));
+  const theirs = [{ ...own[1], crc: 9, isOriginal: false, lineage }];
+  expect(verdicts(own, theirs, theirs)).toEqual([verdict, verdict]);
 });

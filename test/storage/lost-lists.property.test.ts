@@ -2,6 +2,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
+import { stampBatch } from '../../storage/batch/index.ts';
+import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed } from './keyed-batches.ts';
 import { healAll, hex, ListedCopy } from './repair-rig.ts';
 
@@ -149,7 +151,10 @@ it('a batch that the hash has disproved is not used by a later attempt', async (
   expect(copy.holes).toEqual([[0, 22]]);
 });
 
-it('a truncation inside the hole does not keep its last copies from being used', async () => {
+it.each([0, 1])('the last copies in a hole are used after a truncation inside it and %i appends', async (count) => {
+  const { bytes, position } = keyed(48, 'later=1');
+  stampBatch(bytes, 48, 2);
+  const append = [{ bytes, position: { ...position, term: 2 } }].slice(0, count);
   const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
   for (const [replica, copy] of copies.entries()) {
     await copy.persist(copy.log, { logStart: 4 });
@@ -158,12 +163,54 @@ it('a truncation inside the hole does not keep its last copies from being used',
       overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(replica === 0 ? 40 : fileOf(OWN).length));
     });
     await copy.persist(copy.log, { truncateTo: 48 });
+    await copy.persist(copy.log, { append });
   }
   await healAll(copies);
-  for (const copy of copies) expect([copy.holes, await copy.contents(4)]).toEqual([[], hex(OWN.slice(1, 12))]);
+  for (const copy of copies) expect(copy.holes).toEqual([]);
+  for (const copy of copies) expect(await copy.contents(4)).toEqual(hex([...OWN.slice(1, 12), ...append]));
 });
 
 it('a block with exactly the missing offsets is not used at the wrong byte', async () => {
   const copies = await withMisplacedBlock(3, 2, 4, false);
   expect(copies[1].holes).toEqual([[12, 16]]);
+});
+
+/** Two replicas with a batch of two records for each key. The first has compacted its log. */
+async function withOneCompacted(keys: string) {
+  const batches = [...keys].map((key, at) => keyed(2 * at, `${key}=${at}`, `x=${at}`));
+  const segmentBytesMax = fileOf(batches.slice(0, -1)).length;
+  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
+  await copies[0].run(copies[0].log.compact(1e4, copies[0].log.logEnd, []));
+  return copies;
+}
+
+/** Zeroes batches of the first segment, and returns a function that restores them. */
+function zeroBatches({ disk, segments }, ...bases: number[]) {
+  const [path] = segments.toSorted();
+  const before = Buffer.from(disk.cachedBytes(path));
+  for (const { header, position } of scanSegmentBytes(before).batches)
+    if (bases.includes(header.base)) overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
+  return () => overwriteAtRest(disk, path, 0, before);
+}
+
+it('a batch below the log start shows the compaction gap after it', async () => {
+  const copies = await withOneCompacted('abbbcde');
+  for (const copy of copies) await copy.persist(copy.log, { logStart: 2 });
+  await copies[0].restart(() => (removeLists(copies[0]), zeroBatches(copies[0], 8)));
+  await copies[1].restart(() => zeroBatches(copies[1], 2, 4));
+  await healAll(copies);
+  expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
+});
+
+it("the padding after a hole gives way to a donor's batch", async () => {
+  const copies = await withOneCompacted('acbdbe');
+  const [compacted, donor] = copies;
+  let restore;
+  await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, 0)));
+  await donor.restart(() => (restore = zeroBatches(donor, 0, 4, 6)));
+  await donor.verify();
+  for (let attempt = 0; attempt < 5; attempt += 1) await compacted.heal(copies);
+  await donor.restart(restore);
+  await healAll(copies);
+  expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
 });
