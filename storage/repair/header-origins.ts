@@ -165,7 +165,7 @@ export function mayFollow(before: Sighting, after: Sighting, hasGaps: boolean): 
   return hasGaps ? before.end <= after.base : before.end === after.base;
 }
 
-function leadsTo(before: Sighting | undefined, after: Sighting | undefined, hasGaps = false): boolean {
+export function leadsTo(before: Sighting | undefined, after: Sighting | undefined, hasGaps = false): boolean {
   return before !== undefined && before.to === after?.from && mayFollow(before, after, hasGaps);
 }
 

@@ -4,18 +4,21 @@
  * Such a batch may have a rotted offset, or be another log's. Where two headers contradict each other, the one with less evidence is
  * refuted. A batch that remains is confirmed only by evidence from outside its file.
  */
+import { firstAbove } from '../batch-list/list-entries.ts';
 import type { OffsetRange, ReportedBatch, Sighting } from '../log-integrity.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
 import { areInConflict, BatchTable } from './batch-table.ts';
 import type { KnownSpan } from './exact-fit.ts';
-import { byBase, LISTS, mayFollow, RIVALS_MAX, traceOrigins } from './header-origins.ts';
+import { byBase, leadsTo, LISTS, mayFollow, RIVALS_MAX, traceOrigins } from './header-origins.ts';
 import type { Origin, TracedHeader } from './header-origins.ts';
 
 /** `unconfirmed`: nothing speaks for it or against it. `disputed`: it contradicts a header with as much evidence. */
 export type Verdict = 'listed' | 'confirmed' | 'unconfirmed' | 'disputed' | 'refuted';
 
 export interface JudgedSegment extends OffsetRange {
+  /** Those whose bytes and offsets are known to end together. */
+  readonly holes: readonly Pick<Sighting, 'from' | 'to' | 'end'>[];
   readonly hasGaps: boolean;
   /** The whole file may be another log's, so only a link to a list confirms a batch. */
   readonly needsList: boolean;
@@ -41,11 +44,12 @@ type Objections = Map<TracedHeader | Origin, 'disputed' | 'refuted'>;
 export function* judgeHeaders(
   files: readonly (readonly Sighting[])[],
   listed: readonly ReportedBatch[],
-  { base, end, hasGaps, needsList }: JudgedSegment,
+  segment: JudgedSegment,
 ): Steps<Judgement> {
+  const { hasGaps, needsList } = segment;
   const all = yield* traceOrigins(files, listed, hasGaps);
   const objections: Objections = new Map();
-  yield* eachItem(all, (header) => (header.end <= base || end <= header.base) && objections.set(header, 'refuted'));
+  yield* checkBounds(all, objections, segment);
   const isRefuted = (header: TracedHeader): boolean =>
     objections.get(header) === 'refuted' || objections.get(header.origin) === 'refuted';
   for (const check of [checkNeighbours, checkTwins, checkOrigins, checkRemaining, checkGaps]) {
@@ -115,6 +119,22 @@ function* neighbours(headers: Headers, test: (...pair: Pair) => boolean, distanc
     if (next?.replica === header.replica && test(header, next)) pairs.push([header, next]);
   });
   return pairs;
+}
+
+/** The bounds are recorded outside the file. No rotted offset explains a whole run that passes the end of its hole. */
+function* checkBounds(headers: Headers, objections: Objections, { base, end, holes }: JudgedSegment): Steps<void> {
+  const passesEnd = (header: TracedHeader): boolean => {
+    const hole = holes[firstAbove(holes.length, (at) => holes[at]?.to ?? 0, header.from)];
+    return (
+      hole !== undefined && hole.from <= header.from && hole.end <= (header.isIntact ? header.end - 1 : header.base)
+    );
+  };
+  let foreign: TracedHeader | undefined;
+  yield* eachItem(headers.toReversed(), (header) => {
+    const isUnknown = header.replica === 0 && !header.isWitnessed;
+    foreign = isUnknown && ((header.isIntact && leadsTo(header, foreign)) || passesEnd(header)) ? header : undefined;
+    if (foreign === header || header.end <= base || end <= header.base) objections.set(header, 'refuted');
+  });
 }
 
 const offsetEvidence = ({ isWitnessed, joints }: TracedHeader): number => Number(isWitnessed) + 2 * joints;

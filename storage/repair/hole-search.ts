@@ -5,7 +5,7 @@ import type { ListEntry } from '../batch-list/list-entries.ts';
 import { isHoleMark } from '../batch/index.ts';
 import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import { misnamed, termBefore } from '../segment/batch-place.ts';
+import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
@@ -15,20 +15,26 @@ import type { RepairedLog } from './repaired-log.ts';
 /** The rest is searched once a rewrite has taken these out. */
 const SIGHTINGS_MAX = 1 << 20;
 
+/** A truncation inside a hole keeps all its bytes, and lists them as unknown. The next batch is of a later term. */
+export function mayBeTruncated({ facts }: RepairedLog['log'], segment: Segment, hole: SegmentHole): boolean {
+  if (hole.kind === 'mark') return false;
+  if (hole.to === segment.bytes) return segment.lastCrc === null;
+  return segment.list?.isDamaged === false && facts.terms.some(({ start }) => start === hole.end);
+}
+
 /** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
 async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: SegmentHole): Promise<readonly Sighting[]> {
   const [from, to] = [hole.from, hole.to === segment.bytes ? Infinity : hole.to];
   const window = await FileWindow.open(log.set.ports, segment.path);
   return window.use(async () => {
     const found: Sighting[] = [];
+    const mayHaveRest = mayBeTruncated(log, segment, hole);
     let payloadEnd = from;
     for await (const position of headerLookalikes(window, from, Math.min(to, window.size))) {
       const header = position < payloadEnd ? null : await headerAt(window, position);
       if (header === null || isHoleMark(window.view(position, BATCH_HEADER_BYTES))) continue;
       const before = found.at(-1);
-      const passesEnd = before?.to === position && before.end === hole.end && header.base === hole.end;
-      // A truncation inside the hole has left the rest behind. Those offsets now have other batches.
-      if (hole.kind === 'bytes' && passesEnd && header.term < termBefore(log.facts, hole.end + 1)) break;
+      if (before?.to === position && before.end === hole.end && header.base === hole.end && mayHaveRest) break;
       const next = position + header.bytes;
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;

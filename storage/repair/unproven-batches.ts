@@ -15,7 +15,7 @@ import type { RangeReport } from './batch-reports.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { fitsExactly } from './exact-fit.ts';
 import { judgeHeaders } from './header-verdicts.ts';
-import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
+import { candidatesIn, isUnproven, mayBeTruncated, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -48,9 +48,11 @@ export async function findUnproven(
   // The group record names the last batch.
   const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
   const entries = [...reports.flatMap((each) => each.listed), ...last];
+  const exact = segment.holes.filter((hole) => hole.kind !== 'mark' && !mayBeTruncated(log, segment, hole));
   const judging = judgeHeaders(found, entries, {
     base: segment.base,
     end: segment.end,
+    holes: exact,
     hasGaps,
     needsList: segment.isDoubted,
   });
@@ -71,11 +73,9 @@ export async function findUnproven(
     ...judged.gaps,
     ...(hasGaps ? served.map(({ base, end }) => ({ base, end, bytes: 0 })) : []),
   ];
-  const fits = ({ base, end, kind, to: lastByte }: SegmentHole): boolean => {
-    // A truncation inside a hole keeps all its bytes.
-    const mayBeTruncated =
-      lastByte === segment.bytes ? segment.lastCrc === null : log.facts.terms.some(({ start }) => start === end);
-    const to = kind === 'mark' || mayBeTruncated ? null : lastByte;
+  const fits = (hole: SegmentHole): boolean => {
+    const { base, end } = hole;
+    const to = exact.includes(hole) ? hole.to : null;
     const inside = doubtful.filter((batch) => base <= batch.base && batch.end <= end);
     return (
       inside.length === 0 || fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, inside, hasGaps)

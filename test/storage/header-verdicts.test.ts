@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { judgeHeaders } from '../../storage/repair/header-verdicts.ts';
 import { finish } from '../../storage/steps.ts';
 
-const SEGMENT = { base: 0, end: 1e6, needsList: false };
+const SEGMENT = { base: 0, end: 1e6, holes: [], needsList: false };
 const run = (records: number, ...bases: number[]) =>
   bases.map((base, at) => ({
     base,

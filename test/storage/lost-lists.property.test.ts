@@ -151,10 +151,14 @@ it('a batch that the hash has disproved is not used by a later attempt', async (
   expect(copy.holes).toEqual([[0, 22]]);
 });
 
+function inNextTerm(base: number) {
+  const { bytes, position } = keyed(base, 'later=1');
+  stampBatch(bytes, base, 2);
+  return { bytes, position: { ...position, term: 2 } };
+}
+
 it.each([0, 1])('the last copies in a hole are used after a truncation inside it and %i appends', async (count) => {
-  const { bytes, position } = keyed(48, 'later=1');
-  stampBatch(bytes, 48, 2);
-  const append = [{ bytes, position: { ...position, term: 2 } }].slice(0, count);
+  const append = [inNextTerm(48)].slice(0, count);
   const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
   for (const [replica, copy] of copies.entries()) {
     await copy.persist(copy.log, { logStart: 4 });
@@ -213,4 +217,26 @@ it("the padding after a hole gives way to a donor's batch", async () => {
   await donor.restart(restore);
   await healAll(copies);
   expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
+});
+
+it.each([
+  [1, 100, 0],
+  [3, 0, 0],
+  [3, 0, 1],
+])('a run that passes the end of its hole is not used (%i replicas, %i bytes late, %i appends)', async (...args) => {
+  const [replicas, late, appends] = args;
+  const copies = await ListedCopy.many(replicas, OWN, { segmentBytesMax: 1e6 });
+  const strays = Array.from({ length: 10 }, (_, at) => keyed((late > 0 ? 46 : 44) + 2 * at, `stray${at}=1`, 'x=1'));
+  for (const copy of copies) {
+    await copy.restart(() => {
+      const { path, at } = copy.find(OWN[11]);
+      removeLists(copy);
+      overwriteAtRest(copy.disk, path, at, Buffer.alloc(fileOf(OWN.slice(11)).length));
+      if (copy === copies[0]) overwriteAtRest(copy.disk, path, at + late, fileOf(strays));
+    });
+    await copy.persist(copy.log, { append: [inNextTerm(56)].slice(0, appends) });
+  }
+  await healAll(copies);
+  for (let round = 0; round < 2; round += 1) await copies[0].run(copies[0].log.integrity.salvage());
+  for (const copy of copies) expect(copy.holes).toEqual([[44, 56]]);
 });
