@@ -178,13 +178,16 @@ describe('partition recover', () => {
     const { context, output } = rig({ leader: 3, failed: [] });
     const loss = { topic: 'orders', partition: 0, node: 3, leader: 3, logEnd: 9, damage: null, aside: [], unasked: [] };
     context.access.post = async (_admin, path) => {
-      if (path.endsWith('assess-loss')) return { ...loss, lost: { from: 2, to: 5 } };
+      if (path.endsWith('assess-loss')) return { ...loss, lost: { from: 2, to: 5 }, mayRestore: true };
       throw new CliError(65, 'node 3 leads it: there is no loss to accept');
     };
     await recoverPartition(context, 'orders', 0, yes);
     expect(JSON.parse(output())).toMatchObject({ lost: { from: 9, to: 9 }, gaps: [], unconfirmed: { from: 2, to: 5 } });
     await recoverPartition({ ...context, format: 'table' }, 'orders', 0, yes);
     expect(output()).toMatch(/none in this run\nunconfirmed +2 to 4: restored, or given up by another recovery/);
+    expect(output()).not.toContain('may be restored');
+    await expect(recoverPartition({ ...context, format: 'table' }, 'orders', 0, {})).rejects.toThrow('discards');
+    expect(output()).toContain('may be restored');
   });
 
   it('is refused while a leader has lost nothing', async () => {

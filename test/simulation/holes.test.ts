@@ -1,5 +1,6 @@
 /** Whole clusters whose replicas are all damaged, or have a batch that no replica can provide. */
 import { describe, expect, it } from 'vitest';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/index.ts';
 import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { segments } from './damage.ts';
 import { spoil, UNCACHED } from './gap-rig.ts';
@@ -193,4 +194,20 @@ it('elects the shortest log if two voters have different tails that are damaged 
       logOf(node)?.integrity.holes.length === 0 && cluster.replica(node, 't', 0).highWatermark > 5;
     await cluster.until(() => REPLICAS.every(isWhole), 60_000, 'a leader commits');
     expect(REPLICAS.filter((node) => TEXTS.every((text) => has(node, text)))).toEqual(REPLICAS);
+  }));
+
+it('an assessment says that intact batches without a list may be restored', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { replicationFactor: 1 });
+    await hands(stage).write(TEXTS);
+    await cluster.wait(cluster.stop(1));
+    const [{ disk }, [path]] = [cluster.machine(1), segments(stage, 1, 't')];
+    removeAtRest(disk, path.replace(/log$/, 'batches'));
+    overwriteAtRest(disk, path, 0, Buffer.alloc(40));
+    await cluster.startAll();
+    await cluster.run(3000);
+    const recover = (options) => cluster.wait(cluster.node(1).node.losses.accept('t', 0, options));
+    expect((await recover({ isDryRun: true })).accepted).toMatchObject({ mayRestore: true });
+    expect((await recover({})).accepted.lost).toEqual({ from: 0, to: 1 });
   }));

@@ -86,6 +86,7 @@ function lossTable(loss: Loss): string {
       'unconfirmed',
       unconfirmed ? [`${unconfirmed.from} to ${unconfirmed.to - 1}: restored, or given up by another recovery`] : [],
     ),
+    ...rows('may be restored', loss.mayRestore ? ['intact batches among these offsets, by --accept-loss'] : []),
     ...rows('aborted', aborted),
     ...rows('schedules at risk', loss.schedules ?? []),
     ...rows(
@@ -141,6 +142,7 @@ export async function recoverPartition(
       gaps: [],
       withheld: [],
       schedules: [],
+      mayRestore: undefined,
       unconfirmed: loss.lost,
     };
   })) as Loss;

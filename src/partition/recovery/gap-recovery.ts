@@ -84,6 +84,7 @@ export interface GapRecoveryPorts {
 interface Damage {
   readonly holes: readonly Hole[];
   readonly unasked: readonly NodeId[];
+  readonly hasUnproven?: boolean;
 }
 
 const changed = (): LossOutcome =>
@@ -175,7 +176,8 @@ export class GapRecovery {
     const plan = planFrom(whole, release?.base ?? 0);
     if (plan === null) return refused(409, 'a transaction was open at the damage: run `flotilla partition recover`');
     const loss = { ...describeLoss(self.node, partition, damage, plan), ...(schedules.length > 0 && { schedules }) };
-    if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
+    if (request.isDryRun === true)
+      return { kind: 'accepted', accepted: damage.hasUnproven === true ? { ...loss, mayRestore: true } : loss };
     if ((await release?.confirm(plan)) === false)
       return refused(503, 'an index may hold the last copy of the damaged range, or the range is still needed');
     if (partition.leading?.term !== term) return changed();
@@ -242,6 +244,7 @@ export class GapRecovery {
     return {
       holes: repair.holes.filter(({ end }) => end <= (release?.end ?? end)),
       unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
+      hasUnproven: log.integrity.hasUnproven || repair.unproven !== undefined,
     };
   }
 

@@ -34,6 +34,8 @@ export interface LossAccepted {
   readonly withheld: readonly (LostRange & { readonly producerId: number; readonly records: number })[];
   /** Schedules that a queue index has, and whose last record may be lost. Absent if there are none. */
   readonly schedules?: readonly string[];
+  /** Only in an assessment: the gaps include intact batches without a list entry, which an acceptance may restore. */
+  readonly mayRestore?: true;
   /** Replicas that could not be asked for their copy. */
   readonly unasked: readonly number[];
 }
