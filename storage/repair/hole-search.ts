@@ -15,26 +15,16 @@ import type { RepairedLog } from './repaired-log.ts';
 /** The rest is searched once a rewrite has taken these out. */
 const SIGHTINGS_MAX = 1 << 20;
 
-/** A truncation inside a hole keeps all its bytes, and lists them as unknown. The next batch is of a later term. */
-export function mayBeTruncated({ facts }: RepairedLog['log'], segment: Segment, hole: SegmentHole): boolean {
-  if (hole.kind === 'mark') return false;
-  if (hole.to === segment.bytes) return segment.lastCrc === null;
-  return segment.list?.isDamaged === false && facts.terms.some(({ start }) => start === hole.end);
-}
-
 /** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
 async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: SegmentHole): Promise<readonly Sighting[]> {
   const [from, to] = [hole.from, hole.to === segment.bytes ? Infinity : hole.to];
   const window = await FileWindow.open(log.set.ports, segment.path);
   return window.use(async () => {
     const found: Sighting[] = [];
-    const mayHaveRest = mayBeTruncated(log, segment, hole);
     let payloadEnd = from;
     for await (const position of headerLookalikes(window, from, Math.min(to, window.size))) {
       const header = position < payloadEnd ? null : await headerAt(window, position);
       if (header === null || isHoleMark(window.view(position, BATCH_HEADER_BYTES))) continue;
-      const before = found.at(-1);
-      if (before?.to === position && before.end === hole.end && header.base === hole.end && mayHaveRest) break;
       const next = position + header.bytes;
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;

@@ -15,7 +15,7 @@ import type { RangeReport } from './batch-reports.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { fitsExactly } from './exact-fit.ts';
 import { judgeHeaders } from './header-verdicts.ts';
-import { candidatesIn, isUnproven, mayBeTruncated, searchHoles } from './hole-search.ts';
+import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -48,7 +48,10 @@ export async function findUnproven(
   // The group record names the last batch.
   const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
   const entries = [...reports.flatMap((each) => each.listed), ...last];
-  const exact = segment.holes.filter((hole) => hole.kind !== 'mark' && !mayBeTruncated(log, segment, hole));
+  // A truncation inside a hole keeps all its bytes, and ends the segment.
+  const exact = segment.holes.filter(
+    ({ kind, to }) => kind !== 'mark' && (to < segment.bytes || segment.lastCrc !== null),
+  );
   const judging = judgeHeaders(found, entries, {
     base: segment.base,
     end: segment.end,

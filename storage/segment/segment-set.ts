@@ -188,7 +188,7 @@ export class SegmentSet {
     if (physical && !segment.isDoubted) await this.#cutFile(segment, cut.bytes);
     segment.cuts += 1;
     if (listed !== null) list?.truncate(listed.kept);
-    if (listed?.hole != null) list?.add(listed.hole);
+    if (listed?.hole != null) list?.add(listed.hole.entry);
     segment.bytes = cut.bytes;
     segment.lastBatch = cut.lastBatch;
     segment.lastCrc = cut.lastCrc;
@@ -198,6 +198,9 @@ export class SegmentSet {
     segment.holes = segment.holes
       .filter(({ from }) => from < segment.bytes)
       .map((hole) => ({ ...hole, to: Math.min(hole.to, segment.bytes), end: offset(Math.min(hole.end, segment.end)) }));
+    // No read may have found it yet. The next append must not follow its leftover bytes.
+    if (listed?.hole != null && !segment.endsInHole)
+      segment.setHoles({ ...listed.hole.range, holes: [listed.hole.range] });
     segment.offsets.truncate(cut.bytes);
     segment.times.truncate(to - segment.base);
     await this.#removeIndex(segment);

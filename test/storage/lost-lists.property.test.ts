@@ -157,22 +157,30 @@ function inNextTerm(base: number) {
   return { bytes, position: { ...position, term: 2 } };
 }
 
-it.each([0, 1])('the last copies in a hole are used after a truncation inside it and %i appends', async (count) => {
-  const append = [inNextTerm(48)].slice(0, count);
-  const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
-  for (const [replica, copy] of copies.entries()) {
-    await copy.persist(copy.log, { logStart: 4 });
-    await copy.restart(() => {
-      removeLists(copy);
-      overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(replica === 0 ? 40 : fileOf(OWN).length));
-    });
-    await copy.persist(copy.log, { truncateTo: 48 });
-    await copy.persist(copy.log, { append });
-  }
-  await healAll(copies);
-  for (const copy of copies) expect(copy.holes).toEqual([]);
-  for (const copy of copies) expect(await copy.contents(4)).toEqual(hex([...OWN.slice(1, 12), ...append]));
-});
+it.each([
+  [0, false],
+  [1, false],
+  [1, true],
+])(
+  'last copies are used after a truncation in their hole and %i appends (lists lost again: %s)',
+  async (count, again) => {
+    const append = [inNextTerm(48)].slice(0, count);
+    const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
+    for (const [replica, copy] of copies.entries()) {
+      await copy.persist(copy.log, { logStart: 4 });
+      await copy.restart(() => {
+        removeLists(copy);
+        overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(replica === 0 ? 40 : fileOf(OWN).length));
+      });
+      await copy.persist(copy.log, { truncateTo: 48 });
+      await copy.persist(copy.log, { append });
+      if (again) await copy.restart(() => removeLists(copy));
+    }
+    await healAll(copies);
+    for (const copy of copies) expect(copy.holes).toEqual([]);
+    for (const copy of copies) expect(await copy.contents(4)).toEqual(hex([...OWN.slice(1, 12), ...append]));
+  },
+);
 
 it('a block with exactly the missing offsets is not used at the wrong byte', async () => {
   const copies = await withMisplacedBlock(3, 2, 4, false);
