@@ -100,7 +100,7 @@ export class CopyBudget extends Budget {
   mayDamage(node: number, partition: PartitionLedger, range: ByteRange): boolean {
     if (this.isSpared(node, range.path)) return false;
     if (!this.isDetectable(node, partition, range)) return false;
-    const others = this.#stayingReplicas(partition).filter((other) => other !== node);
+    const others = this.stayingReplicas(partition).filter((other) => other !== node);
     const stored = copiesInLog(this.#cluster.machine(node).disk, partition);
     const spared = stored.filter(({ path, from, to }) => path !== range.path || to <= range.from || range.to <= from);
     if (others.length === 0 || spared.length === stored.length) return false;
@@ -143,7 +143,7 @@ export class CopyBudget extends Budget {
     return torn < 0 ? copies : copies.slice(0, torn);
   }
 
-  #stayingReplicas({ id }: PartitionLedger): readonly number[] {
+  stayingReplicas({ id }: PartitionLedger): readonly number[] {
     const record = this.ledger.image?.topicsById.get(id.topicId)?.partitions[id.index];
     if (record?.reassignment === undefined) return record?.replicas ?? [];
     const { original, target } = record.reassignment;

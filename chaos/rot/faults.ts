@@ -236,7 +236,12 @@ function everyCopy(context: RotContext): void {
     budget.targets().filter(({ id }) => id.topic in GAP_TOPICS),
   );
   if (partition === null) return;
-  const batch = pick(random, partition.committed);
+  // This cannot reach a copy that is still in memory. On a leaving replica, that would become the last one after the move's check.
+  const staying = budget.stayingReplicas(partition);
+  const batch = pick(
+    random,
+    partition.committed.filter(({ pending }) => [...pending].every((node) => staying.includes(node))),
+  );
   const copies = cluster.numbers().flatMap((node) => {
     const { disk } = cluster.machine(node);
     // Also those that a misdirected write has put into another segment, and those of an unfinished rewrite.
