@@ -168,7 +168,7 @@ export class RewritingFill {
       if (piece.bytes === null) await this.#requireMayStay(segment, piece);
       yield piece.bytes !== null || piece.base === missingEnd
         ? piece
-        : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }) };
+        : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }, piece.base) };
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
     }
@@ -186,7 +186,7 @@ export class RewritingFill {
       throw new RepairAbandoned('the segment may have the last copy of a batch');
   }
 
-  async #remainsOf(segment: Segment, { kind, from, to }: SegmentHole): Promise<Buffer> {
+  async #remainsOf(segment: Segment, { kind, base, from, to }: SegmentHole, markBase: Offset): Promise<Buffer> {
     const window = await FileWindow.open(this.#target.environment.ports, segment.path);
     const remains = await window.use(() => {
       const end = kind === 'foreign' ? from : Math.min(to, window.size);
@@ -198,8 +198,10 @@ export class RewritingFill {
     // A hole mark has no entries. So the batches that are ruled out lose their magic byte, and no later search finds them.
     const isRuledOut = (each: Candidate): boolean =>
       isUnproven(each) ? segment === this.#segment && this.#refuted?.has(each.batch.from) === true : !isListed(each);
+    // So do those that the new file has earlier. A truncation removes the mark without a search, so it must not keep their copies.
+    const isEarlier = ({ batch }: Candidate): boolean => base <= batch.base && batch.end <= markBase;
     for (const each of this.#candidates ?? [])
-      if (from <= each.batch.from && each.batch.to <= to && isRuledOut(each))
+      if (from <= each.batch.from && each.batch.to <= to && (isRuledOut(each) || isEarlier(each)))
         remains[each.batch.from - from + MAGIC_AT] = 0;
     return remains;
   }

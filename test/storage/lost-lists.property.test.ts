@@ -248,3 +248,16 @@ it.each([
   for (let round = 0; round < 2; round += 1) await copies[0].run(copies[0].log.integrity.salvage());
   for (const copy of copies) expect(copy.holes).toEqual([[44, 56]]);
 });
+
+it('a hole mark, which a truncation may remove, keeps no copy of an earlier batch', async () => {
+  const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
+  const [copy, donor] = copies;
+  await donor.persist(donor.log, { truncateTo: 52 });
+  await copy.restart(() => (removeLists(copy), zeroBatches(copy, 52)));
+  await healAll(copies);
+  const file = Buffer.from(copy.disk.cachedBytes(copy.find(OWN[0]).path));
+  expect(copy.holes).toEqual([[52, 56]]);
+  expect(OWN.slice(0, -1).map(({ bytes }) => file.lastIndexOf(bytes))).toEqual(
+    OWN.slice(0, -1).map(({ bytes }) => fileOf(OWN).indexOf(bytes)),
+  );
+});
