@@ -236,12 +236,16 @@ function everyCopy(context: RotContext): void {
     budget.targets().filter(({ id }) => id.topic in GAP_TOPICS),
   );
   if (partition === null) return;
-  // This cannot reach a copy that is still in memory. On a leaving replica, that would become the last one after the move's check.
+  // A copy that survived on a leaving replica could become the last one after the move's check. So it must be in a segment already.
   const staying = budget.stayingReplicas(partition);
-  const batch = pick(
-    random,
-    partition.committed.filter(({ pending }) => [...pending].every((node) => staying.includes(node))),
-  );
+  let reachable = partition.committed;
+  for (const node of cluster.numbers().filter((each) => !staying.includes(each))) {
+    const { disk } = cluster.machine(node);
+    if (disk.find(`${LOGS}/${partition.directory}`) === null) continue;
+    const stored = new Set(copiesInLog(disk, partition).map((copy) => copy.batch));
+    reachable = reachable.filter((each) => !each.nodes.has(node) || stored.has(each));
+  }
+  const batch = pick(random, reachable);
   const copies = cluster.numbers().flatMap((node) => {
     const { disk } = cluster.machine(node);
     // Also those that a misdirected write has put into another segment, and those of an unfinished rewrite.
@@ -253,7 +257,13 @@ function everyCopy(context: RotContext): void {
   });
   if (!copies.every(({ node, copy }) => budget.isDetectable(node, partition, copy))) return;
   for (const { node, copy } of copies) {
-    const damage = (random.below(2) === 0 ? headerBit : bodyBit)(context, node, copy, partition);
+    // A leaving replica could restore a header from its list.
+    const damage = (random.below(2) === 0 && staying.includes(node) ? headerBit : bodyBit)(
+      context,
+      node,
+      copy,
+      partition,
+    );
     if (damage !== null) act(damage.deed);
   }
   // A segment whose list was lost has left a copy in the quarantine.
