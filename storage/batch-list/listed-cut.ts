@@ -4,7 +4,7 @@ import type { Offset } from '../../raft/index.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt } from '../segment/header-search.ts';
-import type { Segment, SegmentCut, SegmentHole } from '../segment/segment.ts';
+import type { Segment, SegmentCut } from '../segment/segment.ts';
 import type { SurveyedLog } from '../segment/survey.ts';
 import type { BatchList } from './batch-list.ts';
 import { ListCursor, whyNoBatch } from './list-cursor.ts';
@@ -16,8 +16,8 @@ type CutLog = SurveyedLog & { readonly isRepairable: () => boolean };
 export interface ListedCut extends Omit<SegmentCut, 'largest'> {
   readonly kept: ListPrefix;
   readonly isInHole?: true;
-  /** A hole that reached beyond the truncation and its entry, both shortened. */
-  readonly hole: { readonly range: SegmentHole; readonly entry: ListedBatch } | null;
+  /** The entry of a hole that reached beyond the truncation, shortened. */
+  readonly hole: ListedBatch | null;
 }
 
 /**
@@ -41,10 +41,7 @@ export async function findListedCut(
   if (reason === null || !set.isRepairable())
     throw new DamageError(segment.path, previous.to, reason ?? `a batch spans the truncation offset ${to}`);
   const before: ListedCut = { ...cutAfter(previous), lastBatch: previous.to, isInHole: true };
-  if (inHole === 'drop') return before;
-  const kind = entry.term === UNKNOWN_TERM ? 'bytes' : 'mark';
-  const range: SegmentHole = { kind, from: previous.to, to: entry.to, base: before.end, end: to, reason };
-  return { ...before, end: to, bytes: entry.to, hole: { range, entry: { ...entry, end: to, crc: 0 } } };
+  return inHole === 'drop' ? before : { ...before, end: to, bytes: entry.to, hole: { ...entry, end: to, crc: 0 } };
 }
 
 function cutAfter(kept: ListPrefix, last?: ListEntry): ListedCut {

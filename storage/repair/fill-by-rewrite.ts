@@ -23,7 +23,7 @@ import type { Steps } from '../steps.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
-import { candidatesIn, isListed, isUnproven } from './hole-search.ts';
+import { candidatesIn, isListed, isUnproven, SIGHTINGS_MAX } from './hole-search.ts';
 import type { Candidate } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -162,13 +162,16 @@ export class RewritingFill {
     const isCompared =
       segment === this.#segment && this.#holes.some(({ from, to }) => from === hole.from && to === hole.to);
     let missingEnd: Offset | null = null;
+    const written = new Map<number, number>();
     const missing: Piece = { ...hole, bytes: null };
     for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       if (piece.bytes === null) await this.#requireMayStay(segment, piece);
+      else if (this.#effort !== 'whole' && written.size < SIGHTINGS_MAX)
+        written.set(piece.base, readBatchHeader(piece.bytes).crc);
       yield piece.bytes !== null || piece.base === missingEnd
         ? piece
-        : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }, piece.base) };
+        : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }, written) };
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
     }
@@ -186,7 +189,12 @@ export class RewritingFill {
       throw new RepairAbandoned('the segment may have the last copy of a batch');
   }
 
-  async #remainsOf(segment: Segment, { kind, base, from, to }: SegmentHole, markBase: Offset): Promise<Buffer> {
+  /** @param written the CRCs of the batches that have filled the hole so far, by their base offset */
+  async #remainsOf(
+    segment: Segment,
+    { kind, from, to }: SegmentHole,
+    written: ReadonlyMap<number, number>,
+  ): Promise<Buffer> {
     const window = await FileWindow.open(this.#target.environment.ports, segment.path);
     const remains = await window.use(() => {
       const end = kind === 'foreign' ? from : Math.min(to, window.size);
@@ -199,7 +207,7 @@ export class RewritingFill {
     const isRuledOut = (each: Candidate): boolean =>
       isUnproven(each) ? segment === this.#segment && this.#refuted?.has(each.batch.from) === true : !isListed(each);
     // So do those that the new file has earlier. A truncation removes the mark without a search, so it must not keep their copies.
-    const isEarlier = ({ batch }: Candidate): boolean => base <= batch.base && batch.end <= markBase;
+    const isEarlier = ({ batch }: Candidate): boolean => written.get(batch.base) === batch.crc;
     for (const each of this.#candidates ?? [])
       if (from <= each.batch.from && each.batch.to <= to && (isRuledOut(each) || isEarlier(each)))
         remains[each.batch.from - from + MAGIC_AT] = 0;

@@ -13,7 +13,7 @@ import { reportOf } from './batch-table.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
 /** The rest is searched once a rewrite has taken these out. */
-const SIGHTINGS_MAX = 1 << 20;
+export const SIGHTINGS_MAX = 1 << 20;
 
 /** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
 async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: SegmentHole): Promise<readonly Sighting[]> {

@@ -188,7 +188,7 @@ export class SegmentSet {
     if (physical && !segment.isDoubted) await this.#cutFile(segment, cut.bytes);
     segment.cuts += 1;
     if (listed !== null) list?.truncate(listed.kept);
-    if (listed?.hole != null) list?.add(listed.hole.entry);
+    if (listed?.hole != null) list?.add(listed.hole);
     segment.bytes = cut.bytes;
     segment.lastBatch = cut.lastBatch;
     segment.lastCrc = cut.lastCrc;
@@ -198,9 +198,6 @@ export class SegmentSet {
     segment.holes = segment.holes
       .filter(({ from }) => from < segment.bytes)
       .map((hole) => ({ ...hole, to: Math.min(hole.to, segment.bytes), end: offset(Math.min(hole.end, segment.end)) }));
-    // No read may have found it yet. The next append must not follow its leftover bytes.
-    if (listed?.hole != null && !segment.endsInHole)
-      segment.setHoles({ ...listed.hole.range, holes: [listed.hole.range] });
     segment.offsets.truncate(cut.bytes);
     segment.times.truncate(to - segment.base);
     await this.#removeIndex(segment);
@@ -326,6 +323,8 @@ export class SegmentSet {
   #run(active: Segment, batches: readonly StoredBatch[]): number {
     // After a restart, nothing would show where the damage ends and the new batches begin.
     if (active.holes.length > 0 && active.endsInHole) return 0;
+    // The same holds after a truncation inside a hole that no read has found.
+    if (active.lastCrc === null && active.list !== null && active.bytes > 0) return 0;
     if (active.wasClosed && active.bytes > 0) return 0;
     let bytes = active.bytes;
     let count = 0;

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
+import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
 import { stampBatch } from '../../storage/batch/index.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed } from './keyed-batches.ts';
@@ -161,26 +162,27 @@ it.each([
   [0, false],
   [1, false],
   [1, true],
-])(
-  'last copies are used after a truncation in their hole and %i appends (lists lost again: %s)',
-  async (count, again) => {
-    const append = [inNextTerm(48)].slice(0, count);
-    const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
-    for (const [replica, copy] of copies.entries()) {
-      await copy.persist(copy.log, { logStart: 4 });
-      await copy.restart(() => {
-        removeLists(copy);
-        overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(replica === 0 ? 40 : fileOf(OWN).length));
-      });
-      await copy.persist(copy.log, { truncateTo: 48 });
-      await copy.persist(copy.log, { append });
-      if (again) await copy.restart(() => removeLists(copy));
-    }
-    await healAll(copies);
-    for (const copy of copies) expect(copy.holes).toEqual([]);
-    for (const copy of copies) expect(await copy.contents(4)).toEqual(hex([...OWN.slice(1, 12), ...append]));
-  },
-);
+])('last copies are used after a truncation in their hole and %i appends (all twice: %s)', async (count, again) => {
+  const append = [inNextTerm(48)].slice(0, count);
+  const copies = await ListedCopy.many(2, OWN, { segmentBytesMax: 1e6 });
+  for (const [replica, copy] of copies.entries()) {
+    await copy.persist(copy.log, { logStart: 4 });
+    await copy.restart(() => {
+      removeLists(copy);
+      overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(replica === 0 ? 40 : fileOf(OWN).length));
+    });
+    await copy.persist(copy.log, { truncateTo: 48 });
+    await copy.persist(copy.log, { append });
+    if (!again) continue;
+    await copy.restart();
+    await copy.persist(copy.log, { truncateTo: 48 });
+    await copy.persist(copy.log, { append });
+    await copy.restart(() => removeLists(copy));
+  }
+  await healAll(copies);
+  for (const copy of copies) expect(copy.holes).toEqual([]);
+  for (const copy of copies) expect(await copy.contents(4)).toEqual(hex([...OWN.slice(1, 12), ...append]));
+});
 
 it('a block with exactly the missing offsets is not used at the wrong byte', async () => {
   const copies = await withMisplacedBlock(3, 2, 4, false);
@@ -260,4 +262,28 @@ it('a hole mark, which a truncation may remove, keeps no copy of an earlier batc
   expect(OWN.slice(0, -1).map(({ bytes }) => file.lastIndexOf(bytes))).toEqual(
     OWN.slice(0, -1).map(({ bytes }) => fileOf(OWN).indexOf(bytes)),
   );
+});
+
+it('a hole mark keeps the part of a foreign run that refutes the rest', async () => {
+  const copies = await ListedCopy.many(2, BATCHES, { segmentBytesMax: 1e6 });
+  const [copy, donor] = copies;
+  const strays = [6, 8, 10, 12].map((base) => keyed(base, 'x=1', 'y=1'));
+  await copy.restart(() => {
+    const { path, at } = copy.find(BATCHES[3]);
+    removeLists(copy);
+    overwriteAtRest(copy.disk, path, 0, Buffer.alloc(fileOf(BATCHES.slice(0, -1)).length));
+    overwriteAtRest(copy.disk, path, at + 7, fileOf(strays));
+  });
+  await donor.restart(() => {
+    overwriteAtRest(
+      donor.disk,
+      donor.segments[0].replace(/log$/, 'batches'),
+      5 * LIST_ENTRY_BYTES,
+      Buffer.alloc(LIST_ENTRY_BYTES),
+    );
+    zeroBatches(donor, 10, 12);
+  });
+  for (const each of copies) await each.persist(each.log, { truncateTo: 20 });
+  await healAll(copies);
+  expect(donor.holes).toEqual([[10, 14]]);
 });
