@@ -84,7 +84,7 @@ async function readHeaders(
   if (wanted > LOST_MAX) return null;
   const headers: RawHeader[] = [];
   for (let position = previous.to; position < to;) {
-    const header = headers.length < wanted ? await readHeader(window, position, to) : null;
+    const header = headers.length < wanted ? await readHeader(window, position, to, previous.end) : null;
     if (header === null) return null;
     headers.push(header);
     position += header.bytes;
@@ -93,11 +93,20 @@ async function readHeaders(
 }
 
 /** If neither its CRC nor the next header confirms its length, it reaches to the next header. */
-async function readHeader(window: FileWindow, position: number, limit: number): Promise<RawHeader | null> {
+async function readHeader(
+  window: FileWindow,
+  position: number,
+  limit: number,
+  floor: number,
+): Promise<RawHeader | null> {
   const head = await window.read(position, BATCH_HEADER_BYTES);
   if (typeof head === 'string') return null;
-  const { base, end, term, crc, bytes: stated } = readBatchHeader(head, 0);
-  const [rawBase, offsets] = [head.readBigUInt64BE(0), head.readInt32BE(23) + 1];
+  const { term, crc, bytes: stated } = readBatchHeader(head, 0);
+  const rawBase = head.readBigUInt64BE(0);
+  const offsets = head.readInt32BE(23) + 1;
+  // A segment has fewer than 2^32 offsets, and the hash covers only their low 32 bits.
+  const base = floor + Number(BigInt.asUintN(32, rawBase - BigInt(floor)));
+  const end = base + offsets;
   const bytesMax = Math.min(limit - position, BATCH_BYTES_MAX);
   const withLength = async (bytes: number): Promise<RawHeader | null> => {
     const batch = bytes < BATCH_HEADER_BYTES || bytes > bytesMax ? '' : await window.read(position, bytes);
