@@ -244,7 +244,7 @@ export class GapRecovery {
     return {
       holes: repair.holes.filter(({ end }) => end <= (release?.end ?? end)),
       unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
-      hasUnproven: log.integrity.hasUnproven || repair.unproven !== undefined,
+      hasUnproven: repair.hasUnproven === true,
     };
   }
 

@@ -48,6 +48,8 @@ export interface RepairOutcome {
   readonly lacking: readonly NodeId[];
   /** The nodes with intact batches in their holes, which no repair has used or refused yet. */
   readonly unproven?: readonly NodeId[];
+  /** The same holds for this node, or for one of those. */
+  readonly hasUnproven?: true;
   /** What this node's disk refused. */
   readonly error: string | null;
 }
@@ -205,6 +207,7 @@ export class LogRepairs {
       lacking: [...lacking],
       error,
       ...(unproven.size > 0 && { unproven: [...unproven] }),
+      ...((unproven.size > 0 || log.integrity.hasUnproven) && { hasUnproven: true }),
     };
   }
 
@@ -266,19 +269,19 @@ export class LogRepairs {
     damage.unfilled = outcome.holes.filter((hole) => outside([hole], tried).length === 0);
     const backoff = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** damage.failures);
     const rest = damage.failures < 3 ? 0 : Math.min(SLOW_RETRY_MAX_MS, 4 * (clock.now() - began));
-    const hasUnproven = outcome.unproven !== undefined || this.#usableLog(group)?.integrity.hasUnproven === true;
     damage.failures += 1;
-    damage.answered = outcome.unasked.length === 0 && outcome.error === null && !hasUnproven ? damage.answered + 1 : 0;
+    damage.answered =
+      outcome.unasked.length === 0 && outcome.error === null && !outcome.hasUnproven ? damage.answered + 1 : 0;
     if (this.#holesOf(group).length === 0) this.#damage.delete(group);
     else this.#schedule(group, damage, Math.max(backoff, rest));
     if (damage.unfilled.length > 0) {
-      this.#warn(group, damage, outcome, hasUnproven);
+      this.#warn(group, damage, outcome);
       onUnfilled?.(group, outcome);
     }
     this.#startDue();
   }
 
-  #warn(group: GroupId, damage: Damage, { unasked, error }: RepairOutcome, hasUnproven: boolean): void {
+  #warn(group: GroupId, damage: Damage, { unasked, error, hasUnproven }: RepairOutcome): void {
     const asked = unasked.length === 0 ? '' : `; node ${unasked.join(', ')} could not be asked`;
     const reason = error ?? `${hasUnproven ? UNPROVEN : 'no replica has provided an intact copy'}${asked}`;
     if (damage.warning === reason) return;
