@@ -63,11 +63,15 @@ export interface Sighting extends ReportedBatch {
   readonly from: number;
   readonly to: number;
   readonly isIntact: boolean;
-  /** It begins or ends where its hole does, in bytes and in offsets. */
-  readonly isAtEdge: boolean;
-  /** Its offsets, widened by the compaction gaps between it and the edges of its hole that it touches. */
-  readonly gapFrom: number;
-  readonly gapTo: number;
+  /** The last byte before it at which a hole mark begins or ends, in its hole. */
+  readonly markEdge?: number | undefined;
+}
+
+/** The offsets and bytes of a hole in its file. */
+export interface SearchedHole extends Pick<Sighting, 'base' | 'end' | 'from' | 'to'> {
+  /** Its first batch began at `from`, and its last one ended at `to`. */
+  readonly startsExactly: boolean;
+  readonly endsExactly: boolean;
 }
 
 /** What a replica knows of the batches in a range. */
@@ -76,8 +80,9 @@ export interface BatchReport {
   readonly isServed: boolean;
   /** The batches that it serves, or that its list names. */
   readonly listed: readonly ReportedBatch[];
-  /** Where its list names none. */
+  /** Where its list names none, with their neighbours in the file. */
   readonly found: readonly Sighting[];
+  readonly hole?: SearchedHole;
 }
 
 /** Called with the bytes that were read. False stops the work. */

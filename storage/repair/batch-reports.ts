@@ -1,6 +1,5 @@
 /** Both ends of a request for what another replica knows of the batches in a range. It sends no records. */
 import { offset } from '../../raft/index.ts';
-import type { Offset } from '../../raft/index.ts';
 import { ListCursor } from '../batch-list/list-cursor.ts';
 import type { ListedBatch } from '../batch-list/list-entries.ts';
 import { asBuffer } from '../int64.ts';
@@ -17,7 +16,7 @@ import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { segmentFor } from '../segment/segment-read.ts';
 import { reportOf } from './batch-table.ts';
 import { donate, firstTermOf } from './donations.ts';
-import { searchHoles } from './hole-search.ts';
+import { describeHole, searchHoles } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -29,16 +28,17 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   const response = await donate(target, request);
   if (response.kind === 'batches') {
     const listed = scanSegmentBytes(asBuffer(response.bytes)).batches.map(({ header }) => reportOf(header));
-    return limited({ end: response.end, isServed: true, listed, found: [] });
+    return limited({ base: request.base, end: response.end, isServed: true, listed, found: [] });
   }
   const { log, holes } = target;
   const segment = segmentFor(log.set.segments, request.base);
   if (response.kind !== 'missing' || segment?.list == null || request.base < log.facts.logStart) return response;
   const { cuts } = holes;
+  const hole = segment.holes.find(({ end }) => end > request.base);
   const cursor = new ListCursor(segment.list);
   const listed: ReportedBatch[] = [];
   const found: Sighting[] = [];
-  const isWanted = ({ base, end }: ListedBatch | Sighting): boolean => request.base < end && base < response.end;
+  const isWanted = ({ base, end }: ListedBatch): boolean => request.base < end && base < response.end;
   for (
     let entry = await cursor.seek(request.base);
     entry && isWanted(entry) && listed.length <= REPORTED_MAX;
@@ -49,22 +49,30 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
       listed.push({ base, end, crc, bytes, isOriginal: !log.set.hasGaps, isDistinctive: true, lineage: null });
     else if (!segment.isDoubted)
       for (const each of await searchHoles(log, segment))
-        if (previous.to <= each.from && each.from < entry.to && isWanted(each)) found.push(each);
+        if (previous.to <= each.from && each.from < entry.to) found.push(each);
   }
   // An empty report would let the other replica guess.
   if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
-  return limited({ end: response.end, isServed: false, listed, found });
+  const report = { base: request.base, end: response.end, isServed: false, listed, found };
+  return limited(hole === undefined ? report : { ...report, hole: describeHole(segment, hole) });
 }
 
-function limited({ end, isServed, listed, found }: BatchReport & { readonly end: Offset }): CopyResponse {
-  const foundEnd = found.map((each) => each.end).sort((left, right) => left - right)[REPORTED_MAX - 1] ?? end;
+/** @param report has all headers of the hole, whatever their offsets */
+function limited({ base, end, listed, found, ...rest }: RangeReport): CopyResponse {
+  const isBelow = (limit: number, each: Sighting | undefined): boolean =>
+    each !== undefined && base < each.end && each.base < limit;
+  const ends = found.filter((each) => isBelow(end, each)).map((each) => each.end);
+  const foundEnd = ends.sort((left, right) => left - right)[REPORTED_MAX - 1] ?? end;
   const reached = offset(Math.min(end, listed[REPORTED_MAX]?.base ?? end, foundEnd));
-  const [someListed, someFound] = [page(listed, reached), page(found, reached)];
-  return { kind: 'missing', end: reached, report: { isServed, listed: someListed, found: someFound } };
-}
-
-function page<Batch extends ReportedBatch>(batches: readonly Batch[], end: number): readonly Batch[] {
-  return batches.filter(({ base }) => base < end).slice(0, 2 * REPORTED_MAX);
+  const near = found.filter(
+    (each, at) => isBelow(reached, each) || isBelow(reached, found[at - 1]) || isBelow(reached, found[at + 1]),
+  );
+  const report = {
+    ...rest,
+    listed: listed.filter((each) => each.base < reached),
+    found: near.slice(0, 2 * REPORTED_MAX),
+  };
+  return { kind: 'missing', end: reached, report };
 }
 
 export type RangeReport = BatchReport & OffsetRange;

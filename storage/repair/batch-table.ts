@@ -30,7 +30,7 @@ export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean
 }
 
 /** Whether both have records, and neither can be a compacted version of the other. */
-export function differInLineage(one: ReportedBatch, other: ReportedBatch): boolean {
+function differInLineage(one: ReportedBatch, other: ReportedBatch): boolean {
   const areKnown = one.isDistinctive && other.isDistinctive && one.lineage !== null && other.lineage !== null;
   return areKnown && one.lineage !== other.lineage;
 }

@@ -20,6 +20,7 @@ import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { BuriedBatches } from '../unlisted/buried-batches.ts';
 import { listSegments } from '../unlisted/first-list.ts';
 import { fillUnlisted } from '../unlisted/unlisted-fill.ts';
+import { findUnproven } from '../unproven/unproven-batches.ts';
 import { reportBatches } from './batch-reports.ts';
 import { donate, Donations } from './donations.ts';
 import type { PieceSource } from './donations.ts';
@@ -36,7 +37,6 @@ import { LogVerifier } from './log-verifier.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
-import { findUnproven } from './unproven-batches.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
@@ -54,8 +54,8 @@ export class DiskIntegrity implements LogIntegrity {
   #isLossNear = false;
   /** As of the last attempt. */
   readonly #hasUnproven = new WeakMap<Segment, boolean>();
-  /** The segments whose unproven batches this attempt has used or refused, by their base. */
-  readonly #judged = new Set<number>();
+  /** The segments whose unproven batches this attempt has judged, by their base, and whether some wait for an operator. */
+  readonly #judged = new Map<number, boolean>();
   /** The positions of the unproven batches that this attempt has refuted. */
   #refuted = new WeakMap<Segment, ReadonlySet<number>>();
 
@@ -146,10 +146,12 @@ export class DiskIntegrity implements LogIntegrity {
     this.#refuted = new WeakMap();
     const reached = new Set<Donor>();
     const missed = new Set<Donor>();
+    const withUnproven = new Set<Donor>();
     const donors = given.map((ask) => {
       const donor: Donor = async (request) => {
         const response = await ask(request);
         (response === null ? missed : reached).add(donor);
+        if (response?.kind === 'missing' && response.hasUnproven === true) withUnproven.add(donor);
         return response;
       };
       return donor;
@@ -173,13 +175,15 @@ export class DiskIntegrity implements LogIntegrity {
         await this.#useLastCopies(base, donors, this.#isLossNear, mayGuess());
       await this.#fillPartly(donors, 'partial');
       const answering = donors.filter((donor) => !missed.has(donor));
-      if (log.set.hasGaps && mayGuess()) await this.#fillPartly(answering, 'last-resort');
+      // A donor's unproven batches may have a tombstone.
+      if (log.set.hasGaps && mayGuess() && (this.#isLossNear || withUnproven.size === 0))
+        await this.#fillPartly(answering, 'last-resort');
     }
     this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of this.#damagedSegments())
       this.#hasUnproven.set(
         segment,
-        !this.#judged.has(segment.base) && (await candidatesIn(log, segment)).some(isUnproven),
+        this.#judged.get(segment.base) ?? (await candidatesIn(log, segment)).some(isUnproven),
       );
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
@@ -219,7 +223,7 @@ export class DiskIntegrity implements LogIntegrity {
       if (segment?.list == null) return false;
       const { holes, list } = segment;
       const fill = (source: PieceSource): Promise<void> =>
-        new RewritingFill(target, segment, source, 'partial').run(holes, isFinal, this.#refuted.get(segment));
+        new RewritingFill(target, segment, source, 'partial').run(holes, () => isFinal, this.#refuted.get(segment));
       return unlessAbandoned(Promise.resolve(find(segment, list)).then(fill));
     };
     const listed = ({ path }: Segment, list: BatchList): PieceSource => new ListedCopies(target, path, list, donors);
@@ -227,15 +231,17 @@ export class DiskIntegrity implements LogIntegrity {
     await rewrite(listed, false);
     const left = this.#damagedSegments().find((each) => each.base === base);
     if (!mayGuess || left === undefined) return;
-    if (!isLossNear && !(await candidatesIn(target.log, left)).some(isUnproven)) return;
+    if (!(await candidatesIn(target.log, left)).some(isUnproven)) return;
     const asked = isLossNear ? donors : donors.map(mustAnswer);
+    let hasWaiting = false;
     const unproven = async (segment: Segment, list: BatchList): Promise<PieceSource> => {
       const source = await findUnproven(target, segment, asked, isLossNear);
       // Only then does the quarantine get a copy of them.
       if (list.isDamaged) this.#refuted.set(segment, new Set(source.refuted.map(({ from }) => from)));
+      ({ hasWaiting } = source);
       return source;
     };
-    if (await rewrite(unproven, true)) this.#judged.add(base);
+    if (await rewrite(unproven, true)) this.#judged.set(base, hasWaiting);
     if (isLossNear || this.#judged.has(base)) await rewrite(listed, true);
   }
 
@@ -282,7 +288,7 @@ export class DiskIntegrity implements LogIntegrity {
     // A rewrite moves the doubtful ones away from their neighbours and from the edges of their hole.
     const isWaiting = buried.hasDoubtful && !this.#isLossNear && this.#failures.count < ATTEMPTS_FOR_PROOF;
     const isDone = await unlessAbandoned(
-      new RewritingFill(this.#target, segment, buried, 'partial').run(searched, false),
+      new RewritingFill(this.#target, segment, buried, 'partial').run(searched, () => false),
     );
     return isDone && !isWaiting ? searched : null;
   }
@@ -299,7 +305,7 @@ export class DiskIntegrity implements LogIntegrity {
       await unlessAbandoned(
         new RewritingFill(this.#target, segment, source, effort, fallback).run(
           searched,
-          this.#isLossNear || this.#judged.has(base),
+          (each) => this.#isLossNear || this.#judged.has(each.base),
           this.#refuted.get(segment),
         ),
       );

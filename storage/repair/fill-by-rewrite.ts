@@ -55,10 +55,10 @@ export class RewritingFill {
   #remainsBytes = 0;
   #hasAdjusted = false;
   #hasGapBatches = false;
-  #isLossNear = false;
+  #isSettled: (segment: Segment) => boolean = () => false;
   #refuted: ReadonlySet<number> | undefined;
   /** In the holes of the segment that is being rewritten. */
-  #candidates: readonly Candidate[] | null = null;
+  #candidates: readonly Candidate[] = [];
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -71,12 +71,16 @@ export class RewritingFill {
 
   /**
    * @param searched the holes for whose batches the segment's hole marks have been searched
-   * @param isLossNear holes may stay although the segment has unproven batches
+   * @param isSettled whether holes may stay in a segment although it has unproven batches
    * @param refuted the positions of the unproven batches that do not belong in the log
    */
-  async run(searched: readonly OffsetRange[], isLossNear: boolean, refuted?: ReadonlySet<number>): Promise<void> {
+  async run(
+    searched: readonly OffsetRange[],
+    isSettled: (segment: Segment) => boolean,
+    refuted?: ReadonlySet<number>,
+  ): Promise<void> {
     this.#refuted = refuted;
-    this.#isLossNear = isLossNear;
+    this.#isSettled = isSettled;
     if (!(await this.#canShrinkAHole())) return;
     const { log, cleaner } = this.#target;
     const segment = this.#segment;
@@ -144,7 +148,6 @@ export class RewritingFill {
   }
 
   #rewrite(files: Compactable, segment: Segment): Promise<void> {
-    this.#candidates = null;
     const isChanged = (): boolean => this.#hasGapBatches || segment.end >= this.#addsFrom;
     return rewriteSegment(this.#target, files, segment, withoutOverlaps(this.#contents(segment)), () => ({
       compactedEnd: offset(Math.max(this.#donations.compactedEnd, this.#fallback?.compactedEnd ?? 0)),
@@ -153,7 +156,9 @@ export class RewritingFill {
   }
 
   async *#contents(segment: Segment): AsyncGenerator<NewPiece> {
-    for (const stretch of stretchesOf(segment))
+    const stretches = stretchesOf(segment);
+    this.#candidates = this.#effort === 'whole' ? [] : await candidatesIn(this.#target.log, segment);
+    for (const stretch of stretches)
       yield* stretch.hole === null ? this.#adjusted(segment, stretch) : this.#filled(segment, stretch.hole);
   }
 
@@ -166,8 +171,8 @@ export class RewritingFill {
     const missing: Piece = { ...hole, bytes: null };
     for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
-      if (piece.bytes === null) await this.#requireMayStay(segment, piece);
-      else if (this.#effort !== 'whole' && written.size < SIGHTINGS_MAX)
+      if (piece.bytes === null) this.#requireMayStay(segment, piece);
+      else if (this.#candidates.length > 0 && written.size < SIGHTINGS_MAX)
         written.set(piece.base, readBatchHeader(piece.bytes).crc);
       yield piece.bytes !== null || piece.base === missingEnd
         ? piece
@@ -178,14 +183,13 @@ export class RewritingFill {
   }
 
   /** The new file would lack what can still prove a batch, or a gap between two: the entries, their hash and the neighbours. */
-  async #requireMayStay(segment: Segment, { base, end }: OffsetRange): Promise<void> {
+  #requireMayStay(segment: Segment, { base, end }: OffsetRange): void {
     if (this.#effort === 'whole') throw new RepairAbandoned('no donor has all batches');
     const { log } = this.#target;
-    this.#candidates ??= await candidatesIn(log, segment);
     const isInside = ({ batch }: Candidate): boolean => batch.base < end && base < batch.end;
     const isNeeded = (each: Candidate): boolean =>
       isUnproven(each) ? log.set.hasGaps || isInside(each) : isListed(each) && isInside(each);
-    if (!this.#isLossNear && this.#candidates.some(isNeeded))
+    if (!this.#isSettled(segment) && this.#candidates.some(isNeeded))
       throw new RepairAbandoned('the segment may have the last copy of a batch');
   }
 
@@ -208,7 +212,7 @@ export class RewritingFill {
       isUnproven(each) ? segment === this.#segment && this.#refuted?.has(each.batch.from) === true : !isListed(each);
     // So do those that the new file has earlier. A truncation removes the mark without a search, so it must not keep their copies.
     const isEarlier = ({ batch }: Candidate): boolean => written.get(batch.base) === batch.crc;
-    for (const each of this.#candidates ?? [])
+    for (const each of this.#candidates)
       if (from <= each.batch.from && each.batch.to <= to && (isRuledOut(each) || isEarlier(each)))
         remains[each.batch.from - from + MAGIC_AT] = 0;
     return remains;

@@ -1,9 +1,10 @@
 /** Searches the damaged bytes of a segment for headers. What it finds is not known to belong to the log. */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ListEntry } from '../batch-list/list-entries.ts';
 import { isHoleMark } from '../batch/index.ts';
-import type { OffsetRange, Sighting } from '../log-integrity.ts';
+import type { OffsetRange, SearchedHole, Sighting } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -22,23 +23,22 @@ async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: Segm
   return window.use(async () => {
     const found: Sighting[] = [];
     let payloadEnd = from;
+    let markEdge: number | undefined;
+    const markEnds: number[] = [];
     for await (const position of headerLookalikes(window, from, Math.min(to, window.size))) {
       const header = position < payloadEnd ? null : await headerAt(window, position);
-      if (header === null || isHoleMark(window.view(position, BATCH_HEADER_BYTES))) continue;
+      if (header === null) continue;
       const next = position + header.bytes;
+      while ((markEnds.at(-1) ?? Infinity) <= position) markEdge = markEnds.pop();
+      if (isHoleMark(window.view(position, BATCH_HEADER_BYTES))) {
+        markEdge = position;
+        markEnds.push(Math.min(next, markEnds.at(-1) ?? next));
+        continue;
+      }
       const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
       if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;
       const isIntact = hasValidCrc && misnamed(header, log.facts) === null;
-      const { base, end } = header;
-      const [isFirst, isLast] = [position === from, next === hole.to && hole.kind === 'bytes'];
-      const sighting = Object.assign(reportOf(header), {
-        from: position,
-        to: next,
-        isIntact,
-        isAtEdge: (isFirst && base === hole.base) || (isLast && end === hole.end),
-        gapFrom: isFirst && log.set.hasGaps ? hole.base : base,
-        gapTo: isLast && log.set.hasGaps ? hole.end : end,
-      });
+      const sighting = Object.assign(reportOf(header), { from: position, to: next, isIntact, markEdge });
       if (found.push(sighting) === SIGHTINGS_MAX) break;
     }
     return found;
@@ -60,6 +60,26 @@ export function searchHoles(log: RepairedLog['log'], segment: Segment): Promise<
   SEARCHES.set(holes, searched);
   searched.catch(() => SEARCHES.delete(holes));
   return searched;
+}
+
+/** The part of {@link searchHoles} that lies in one hole. */
+export function foundIn(found: readonly Sighting[], segment: Segment, { from, to }: SegmentHole): readonly Sighting[] {
+  const indexAt = (position: number): number => firstAbove(found.length, (at) => found[at]?.from ?? 0, position - 1);
+  return found.slice(indexAt(from), to === segment.bytes ? found.length : indexAt(to));
+}
+
+/** Which edges of the hole are those of a batch. */
+export function describeHole(segment: Segment, { kind, base, end, from, to }: SegmentHole): SearchedHole {
+  const startsExactly = kind === 'bytes';
+  // A truncation inside a hole keeps all its bytes, and ends the segment.
+  return {
+    base,
+    end,
+    from,
+    to,
+    startsExactly,
+    endsExactly: startsExactly && (to < segment.bytes || segment.lastCrc !== null),
+  };
 }
 
 /** An intact batch with offsets that the segment lacks, and the entry for its first offset. */

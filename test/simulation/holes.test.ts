@@ -211,3 +211,28 @@ it('an assessment says that intact batches without a list may be restored', () =
     expect((await recover({ isDryRun: true })).accepted).toMatchObject({ mayRestore: true });
     expect((await recover({})).accepted.lost).toEqual({ from: 0, to: 1 });
   }));
+
+it('a batch that needs the operator holds up neither the rest of its segment nor a move', () =>
+  tell({ ...UNCACHED, ...CLUSTER }, async (stage) => {
+    const { cluster } = stage;
+    const { write, has } = hands(stage);
+    await stage.topic('t', { assignments: [REPLICAS] });
+    await write(TEXTS);
+    for (const node of REPLICAS) {
+      await cluster.wait(cluster.stop(node));
+      const [{ disk }, [path]] = [cluster.machine(node), segments(stage, node, 't')];
+      const [first, second] = TEXTS.map((text) => Buffer.from(disk.cachedBytes(path)).indexOf(text) + text.length + 1);
+      const from = node === 3 ? first : 0;
+      removeAtRest(disk, path.replace(/log$/, 'batches'));
+      overwriteAtRest(disk, path, from, Buffer.alloc(second - from));
+    }
+    await cluster.startAll();
+    await cluster.run(5000);
+    await cluster.wait(
+      new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [3, 4] }]),
+    );
+    await cluster.until(() => cluster.record('t', 0).replicas.length === 2, 60_000, 'the move ends');
+    const { accepted } = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
+    await cluster.run(10_000);
+    expect([accepted.lost, has(4, '<first>')]).toEqual([{ from: 1, to: 2 }, true]);
+  }));

@@ -1,9 +1,18 @@
 /** Which headers are trusted where no replica has a list. */
 import { expect, it } from 'vitest';
-import { judgeHeaders } from '../../storage/repair/header-verdicts.ts';
+import { judgeHeaders } from '../../storage/unproven/header-verdicts.ts';
 import { finish } from '../../storage/steps.ts';
 
-const SEGMENT = { base: 0, end: 1e6, holes: [], needsList: false };
+const HOLE = { base: 0, end: 1e6, from: -1, to: 1e9, startsExactly: false, endsExactly: false };
+const evidence = (files, { hasGaps = true, listed = [], hole = {} } = {}) => ({
+  base: 0,
+  end: 1e6,
+  logStart: 0,
+  hasGaps,
+  listed,
+  served: [],
+  holes: files.map((found, replica) => ({ ...HOLE, ...hole, replica, found })),
+});
 const run = (records: number, ...bases: number[]) =>
   bases.map((base, at) => ({
     base,
@@ -13,14 +22,13 @@ const run = (records: number, ...bases: number[]) =>
     from: 100 * at,
     to: 100 * (at + 1),
     isIntact: true,
-    isAtEdge: false,
     isOriginal: true,
     isDistinctive: true,
   }));
 const moved = (headers, bytes) => headers.map((each) => ({ ...each, from: each.from + bytes, to: each.to + bytes }));
 const foreignRun = (...args) => run(...args).map((each) => ({ ...each, crc: -each.crc }));
-const judge = (files, { hasGaps = true, listed = [] } = {}) =>
-  Object.entries(finish(judgeHeaders(files, listed, { hasGaps, ...SEGMENT })).own)
+const judge = (...args) =>
+  Object.entries(finish(judgeHeaders(evidence(...args))).own)
     .flatMap(([verdict, batches]) => batches.map((batch) => ({ ...batch, verdict })))
     .sort((left, right) => left.from - right.from);
 const verdicts = (...files) => judge(files).map(({ verdict }) => verdict);
@@ -39,11 +47,11 @@ it.each([312, 300])('a confirmation ends where the next CRC is in another sector
   expect(verdicts(own.with(2, { ...own[2], bytes: 90 }), run(2, 0))).toEqual(Array(3).fill('confirmed'));
 });
 
-it("another log's block is refuted by its torn last header, or by its place in the file", () => {
+it("another log's block is ruled out by its torn last header, or by its place in the file", () => {
   const [batch, torn] = foreignRun(1, 5, 6);
   const later = run(1, 6, 7);
-  expect(verdicts([batch, { ...torn, isIntact: false, bytes: 90 }], later, later)).toEqual(['refuted']);
-  expect(verdicts([...later, ...moved([batch], 600)], later)).toEqual(['confirmed', 'confirmed', 'refuted']);
+  expect(chosen([batch, { ...torn, isIntact: false, bytes: 90 }], later, later)).toEqual([]);
+  expect(chosen([...later, ...moved([batch], 600)], later)).toEqual([6, 7]);
 });
 
 it("another log's block does not cost the only replica a long run", () => {
@@ -68,11 +76,9 @@ it.each([false, true])('one flipped bit in any offset costs no other batch (gaps
   for (const [at, victim] of whole.entries())
     for (let bit = 0; bit < 7; bit += 1) {
       const base = victim.base ^ (1 << bit);
-      const found = whole.with(at, { ...victim, base, end: base + 2 }).map((each) => ({
-        ...each,
-        isAtEdge: (each.from === 0 && each.base === 22) || (each.to === 600 && each.end === 34),
-      }));
-      const inHole = possible([found], { hasGaps }).filter((each) => each.base >= 22 && each.end <= 34);
+      const found = whole.with(at, { ...victim, base, end: base + 2 });
+      const hole = { base: 22, end: 34, from: 0, to: 600, startsExactly: true, endsExactly: true };
+      const inHole = possible([found], { hasGaps, hole }).filter((each) => each.base >= 22 && each.end <= 34);
       expect(inHole, `${victim.base} as ${base}`).toMatchObject(found.toSpliced(at, 1));
     }
 });
@@ -109,30 +115,29 @@ it.each([301, 512])('a batch of %i bytes does not get the offset of the destroye
 });
 
 it('judges a long segment in many steps', () => {
-  expect([...judgeHeaders([ofSize(100, 20_000)], [], { hasGaps: false, ...SEGMENT })].length).toBeGreaterThan(20);
+  expect([...judgeHeaders(evidence([ofSize(100, 20_000)]))].length).toBeGreaterThan(20);
 });
 
 it('a marker that a peer also has shows the gap before it', () => {
   const [batch, marker] = run(1, 3, 4).map((each, at) => ({ ...each, isDistinctive: at === 0 }));
-  const files = [[{ ...marker, gapFrom: 0 }], [batch, marker]];
-  expect(finish(judgeHeaders(files, [], { hasGaps: true, ...SEGMENT })).gaps).toMatchObject([{ base: 0, end: 4 }]);
+  const files = [moved([marker], -100), moved([batch, marker], 300)];
+  expect(finish(judgeHeaders(evidence(files, { hole: { from: 0 } }))).gaps).toMatchObject([{ base: 0, end: 4 }]);
 });
 
-it('batches between gaps that two replicas have refute a foreign run without gaps', () => {
+it('two replicas may have the same foreign block, so they overrule a run only if they leave no offset missing', () => {
   const genuine = run(4, 4, 12);
-  expect(verdicts([...genuine, ...moved(foreignRun(1, 6, 7), 600)], genuine)).toEqual([
-    'confirmed',
-    'confirmed',
-    'refuted',
-    'refuted',
-  ]);
+  const files = [[...genuine, ...moved(foreignRun(1, 6, 7), 600)], genuine];
+  expect(verdicts(...files)).toEqual(['unconfirmed', 'unconfirmed', 'disputed', 'disputed']);
+  const listed = [...run(4, 0), ...run(4, 16)];
+  const { own } = finish(judgeHeaders({ ...evidence(files, { listed }), served: listed, end: 20 }));
+  expect([own.confirmed, own.refuted.length]).toEqual([genuine, 2]);
 });
 
-it('a confirmed run with gaps refutes a foreign one without', () => {
+it('a witnessed run with gaps wins over a foreign one without', () => {
   const genuine = run(4, 4, 12, 20);
   const foreign = foreignRun(1, 12, 13, 14);
-  expect(verdicts(genuine, foreign, [genuine[2]])).toEqual(Array(3).fill('confirmed'));
-  expect(verdicts(foreign, genuine, [genuine[2]])).toEqual(Array(3).fill('refuted'));
+  expect(chosen(genuine, foreign, [genuine[2]])).toEqual([4, 12, 20]);
+  expect(chosen(foreign, genuine, [genuine[2]])).toEqual([]);
 });
 
 it('a run outside the segment disputes nothing', () => {
@@ -143,9 +148,23 @@ it('a run outside the segment disputes nothing', () => {
 it.each([
   [1, 'confirmed'],
   [null, 'confirmed'],
-  [2, 'refuted'],
+  [2, 'disputed'],
 ])("beside the peers' compacted batch with the lineage %s, a run of lineage 1 is %s", (lineage, verdict) => {
   const own = run(4, 0, 4).map((each) => ({ ...each, lineage: 1 }));
   const theirs = [{ ...own[1], crc: 9, isOriginal: false, lineage }];
   expect(verdicts(own, theirs, theirs)).toEqual([verdict, verdict]);
+});
+
+it.each([
+  [42, 300],
+  [301, 10],
+])('in a long run with gaps, the offset %i rotted to %i costs no neighbour', (base, rotted) => {
+  const whole = run(1, ...Array.from({ length: 300 }, (_, at) => 7 * at));
+  const own = whole.map((each) => (each.base === base ? { ...each, base: rotted, end: rotted + 1 } : each));
+  expect(possible([own])).toMatchObject(whole.filter((each) => each.base !== base));
+});
+
+it("a peer's damaged header shows that an offset has rotted within a gap", () => {
+  const [first, second] = run(1, 7, 8);
+  expect(chosen([first, { ...second, base: 9, end: 10 }], [first, { ...second, isIntact: false }])).toEqual([7]);
 });

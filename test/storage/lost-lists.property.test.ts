@@ -4,8 +4,9 @@ import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
 import { stampBatch } from '../../storage/batch/index.ts';
+import { lineageOf } from '../../storage/segment/batch-header.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
-import { keyed } from './keyed-batches.ts';
+import { keyed, records } from './keyed-batches.ts';
 import { healAll, hex, ListedCopy } from './repair-rig.ts';
 
 const BATCHES = Array.from({ length: 12 }, (_, at) => keyed(2 * at, `a${at}=${'v'.repeat(at)}`, `b${at}=1`));
@@ -286,4 +287,100 @@ it('a hole mark keeps the part of a foreign run that refutes the rest', async ()
   for (const each of copies) await each.persist(each.log, { truncateTo: 20 });
   await healAll(copies);
   expect(donor.holes).toEqual([[10, 14]]);
+});
+
+it.each([0, 1, 2, 3, 4, 5, 6, 7])('the hash corrects byte %i of a rotted offset without a peer', async (byte) => {
+  const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
+  await copy.restart(() => (removeLists(copy), copy.flip(OWN[5], byte)));
+  await healAll([copy]);
+  expect(copy.holes).toEqual([]);
+  expect(await copy.contents()).toEqual(hex(OWN));
+});
+
+it.each([
+  ['contradicts the last copies', 'abcdefgh'],
+  ['lies in a compaction gap', 'aaaabcde'],
+])('a foreign block that two replicas have is not used if it %s', async (_what, keys) => {
+  const batches = [...keys].map((key, at) => keyed(2 * at, `${key}=${'v'.repeat(at + 60)}`, `x=${at}`));
+  const segmentBytesMax = fileOf(batches.slice(0, -1)).length;
+  const copies = await ListedCopy.many(3, batches, { compact: true, segmentBytesMax });
+  const [compacted, ...others] = copies;
+  await compacted.run(compacted.log.compact(1e4, compacted.log.logEnd, []));
+  const live = await records(compacted, compacted.log);
+  await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, 10)));
+  const block = Buffer.concat([fileOf([0, 1, 2].map((base) => keyed(base, 'stray=1')))], 512);
+  for (const copy of others)
+    await copy.restart(
+      () => (removeLists(copy), zeroBatches(copy, 8), overwriteAtRest(copy.disk, copy.segments[0], 0, block)),
+    );
+  await healAll(copies);
+  expect(copies.map(({ holes }) => holes)).toEqual([[], [], []]);
+  for (const copy of copies)
+    expect((await records(copy, copy.log)).filter((each) => !each.includes(':x='))).toEqual(
+      live.filter((each) => !each.includes(':x=')),
+    );
+});
+
+it('compaction keeps the lineage of a batch', async () => {
+  const copies = await withOneCompacted('abcd');
+  const [compacted, whole] = copies.map(({ disk, segments }) =>
+    scanSegmentBytes(Buffer.from(disk.cachedBytes(segments.toSorted()[0]))).batches.map(({ header }) => header),
+  );
+  expect(compacted[0].crc).not.toBe(whole[0].crc);
+  expect(compacted.map(lineageOf)).toEqual(whole.map(lineageOf));
+  expect(new Set(whole.map(lineageOf)).size).toBe(3);
+});
+
+async function salvaged(copy) {
+  await copy.verify();
+  await copy.run(copy.log.integrity.salvage());
+  return copy.holes;
+}
+
+it('a rotted term below the log start casts no doubt on the other batches', async () => {
+  const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
+  await copy.persist(copy.log, { logStart: 8 });
+  await copy.restart(() => (removeLists(copy), copy.flip(OWN[0], 15, 0)));
+  expect(await salvaged(copy)).toEqual([]);
+});
+
+it('the bytes of a hole mark cost no batch when the list is lost again', async () => {
+  const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
+  const destroy = (batch) => overwriteAtRest(copy.disk, copy.find(batch).path, copy.find(batch).at, Buffer.alloc(40));
+  await copy.restart(() => (removeLists(copy), destroy(OWN[1]), copy.flip(OWN[5])));
+  const holes = await salvaged(copy);
+  await copy.restart(() => (removeLists(copy), destroy(OWN[11])));
+  expect([holes.length, await salvaged(copy)]).toEqual([2, [...holes, [44, 48]]]);
+});
+
+it('a deleted key does not return while its tombstone is unproven, or once it is restored', async () => {
+  const later = Array.from({ length: 28 }, (_, at) => keyed(at + 2, at === 18 ? 'a=' : `k${at}=1`));
+  const batches = [keyed(0, 'a=1', 'b=1'), ...later];
+  const copies = await ListedCopy.many(2, batches, {
+    compact: true,
+    segmentBytesMax: fileOf(batches.slice(0, 14)).length + 5,
+  });
+  const [compacted, donor] = copies;
+  for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
+  const destroy = (copy, ...offsets) => {
+    for (const { path, at } of offsets.map((each) => copy.find(later[each - 2])))
+      overwriteAtRest(copy.disk, path, at, Buffer.alloc(61));
+  };
+  await compacted.restart(() => {
+    const [first, second] = compacted.segments.toSorted();
+    compacted.disk.flipBit(first, 62 * 8);
+    destroy(compacted, 24, 25, 26);
+    overwriteAtRest(
+      compacted.disk,
+      second.replace(/log$/, 'batches'),
+      8 * LIST_ENTRY_BYTES,
+      Buffer.alloc(4 * LIST_ENTRY_BYTES),
+    );
+  });
+  await donor.restart(() => (removeLists(donor), destroy(donor, 24, 26)));
+  await healAll(copies);
+  expect(compacted.find(batches[0]) === undefined || compacted.find(later[18]) !== undefined).toBe(true);
+  await donor.run(donor.log.integrity.narrow());
+  await healAll(copies);
+  for (const copy of copies) expect([copy.holes[0], copy.find(later[18]) !== undefined]).toEqual([[24, 25], true]);
 });

@@ -2,33 +2,34 @@
  * The last resort where no replica has a list or can rebuild one: makes a new list from the intact batches in a segment's holes.
  * The alternative is to give them up.
  */
-import { offset, present } from '../../raft/index.ts';
+import { offset } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
 import { emptyBatch } from '../batch/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
+import type { Piece, PieceSource } from '../repair/donations.ts';
+import { candidatesIn, isUnproven, searchHoles } from '../repair/hole-search.ts';
+import { RepairAbandoned } from '../repair/repaired-log.ts';
+import type { RepairedLog } from '../repair/repaired-log.ts';
 import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { Segment } from '../segment/segment.ts';
 import { WorkBudget } from '../work-budget.ts';
-import { askForReports, reportBatches } from './batch-reports.ts';
-import type { RangeReport } from './batch-reports.ts';
-import type { Piece, PieceSource } from './donations.ts';
-import { fitsExactly } from './exact-fit.ts';
+import type { Span } from './claims.ts';
+import { gatherEvidence } from './evidence.ts';
 import { judgeHeaders } from './header-verdicts.ts';
-import { candidatesIn, isUnproven, searchHoles } from './hole-search.ts';
-import { RepairAbandoned } from './repaired-log.ts';
-import type { RepairedLog } from './repaired-log.ts';
-
-type Span = Pick<Sighting, 'base' | 'end'>;
+import type { Gap } from './header-verdicts.ts';
+import { without } from './spans.ts';
 
 export interface UnprovenSource extends PieceSource {
   /** No later attempt may use these, although the rewrite removes the evidence against them. */
   readonly refuted: readonly Sighting[];
+  /** The holes that stay have batches that wait for an operator. */
+  readonly hasWaiting: boolean;
 }
 
 /**
- * The source is valid until the holes of the segment change. Unless a loss is near, a batch that remains in doubt abandons the
- * repair, because a rewrite would destroy the evidence.
+ * The source is valid until the holes of the segment change. Unless a loss is near, a dispute abandons the repair,
+ * because a rewrite would destroy the evidence.
  */
 export async function findUnproven(
   target: RepairedLog,
@@ -37,87 +38,63 @@ export async function findUnproven(
   isLossNear: boolean,
 ): Promise<UnprovenSource> {
   const { log } = target;
-  const { hasGaps } = log.set;
   const [own, candidates] = await Promise.all([searchHoles(log, segment), candidatesIn(log, segment)]);
-  const ask = async (donor: Donor): Promise<readonly RangeReport[]> =>
-    (candidates.some(isUnproven) ? await askForReports(target, donor, segment) : null) ?? [];
-  const byDonor = await Promise.all(donors.map(ask));
-  const theirs = byDonor.flat();
-  const reports = [...(await ask((request) => reportBatches(target, request))), ...theirs];
-  const found = [own, ...byDonor.map((each) => each.flatMap((report) => report.found))];
-  // The group record names the last batch.
-  const last = found.flat().filter(({ end, crc }) => end === segment.end && crc === segment.lastCrc);
-  const entries = [...reports.flatMap((each) => each.listed), ...last];
-  // A truncation inside a hole keeps all its bytes, and ends the segment.
-  const exact = segment.holes.filter(
-    ({ kind, to }) => kind !== 'mark' && (to < segment.bytes || segment.lastCrc !== null),
-  );
-  const judging = judgeHeaders(found, entries, {
-    base: segment.base,
-    end: segment.end,
-    holes: exact,
-    hasGaps,
-    needsList: segment.isDoubted,
-  });
-  const judged = await WorkBudget.of(target.environment.clock).run(judging);
-  const { listed, confirmed, unconfirmed, disputed, refuted } = judged.own;
-  const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own);
+  const evidence = await gatherEvidence(target, segment, own, donors);
+  const { served } = evidence;
+  const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
+  const { listed, confirmed, unconfirmed, disputed } = judged.own;
+  const refuted = evidence.isForeign ? own : judged.own.refuted;
+  const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own, log.facts.logStart);
   if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
   const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
   // What a replica serves needs no trust.
-  const served = theirs.filter(({ isServed }) => isServed);
   const unserved = without(served);
   const isOpen = ({ from }: Sighting): boolean => open.has(from);
   const isNeeded = (batch: Sighting): boolean => isOpen(batch) && unserved(batch).length > 0;
-  const doubtful = unconfirmed.filter(isNeeded);
-  const known = [
-    ...judged.standing,
-    ...entries,
-    ...judged.gaps,
-    ...(hasGaps ? served.map(({ base, end }) => ({ base, end, bytes: 0 })) : []),
-  ];
-  const fits = (hole: SegmentHole): boolean => {
-    const { base, end } = hole;
-    const to = exact.includes(hole) ? hole.to : null;
-    const inside = doubtful.filter((batch) => base <= batch.base && batch.end <= end);
-    return (
-      inside.length === 0 || fitsExactly({ base: Math.max(base, log.facts.logStart), end, to }, known, inside, hasGaps)
-    );
-  };
-  if (!isLossNear && (disputed.some(isNeeded) || !segment.holes.every(fits)))
-    throw new RepairAbandoned('nothing confirms an intact batch');
-  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : doubtful);
-  const used = [...listed.filter(isOpen), ...trusted.filter(isNeeded)].sort(
+  const doubtful = new Set(disputed.concat(unconfirmed));
+  const unknown = without([...served, ...judged.standing, ...judged.gaps.filter(({ isConfirmed }) => isConfirmed)]);
+  const isGapInDoubt = (gap: Gap): boolean =>
+    gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > log.facts.logStart);
+  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
+  // A peer may have compacted away a tombstone or marker that this log's earlier records still need.
+  const isUsed = (batch: Sighting): boolean =>
+    log.set.hasGaps && !doubtful.has(batch) ? isOpen(batch) : isNeeded(batch);
+  const used = [...listed.filter(isOpen), ...trusted.filter(isUsed)].sort(
     (left, right) => left.base - right.base || left.from - right.from,
   );
+  const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);
+  const needsEvidence = waiting.length > 0 && (judged.hasDispute || !areInPlace(segment, used.concat(waiting)));
+  if (needsEvidence || (!isLossNear && judged.gaps.some(isGapInDoubt)))
+    throw new RepairAbandoned('nothing confirms an intact batch');
   const sure = new Set([...listed, ...trusted]);
-  // A gap may be wrong, so it never replaces a batch that some replica has.
+  // A misplaced block may touch the edge of a hole, so a gap there replaces no batch that some replica has.
+  const withoutCopy = without([...served, ...judged.standing]);
   const gaps = judged.gaps
     .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))
-    .flatMap(without([...served, ...judged.standing]));
+    .flatMap((gap) => (gap.isConfirmed && gap.shownBy.length === 2 ? gap : withoutCopy(gap)));
   const outsideGaps = without(gaps);
   return {
     compactedEnd: offset(0),
     isOwn: true,
+    hasWaiting: waiting.length > 0,
     refuted: isSuspect ? confirmed.concat(unconfirmed) : refuted.concat(disputed.filter(isNeeded)),
     read: (range) => read(target, segment, used, outsideGaps, range),
   };
 }
 
-/** Returns a function that gives the parts of a span that none of `others` covers. */
-function without(others: readonly Span[]): (span: Span) => readonly Span[] {
-  const free = [{ base: -Infinity, end: Infinity }];
-  for (const { base, end } of others.toSorted((left, right) => left.base - right.base)) {
-    const last = present(free.pop(), 'the offsets after the others');
-    if (last.base < base) free.push({ base: last.base, end: base });
-    free.push({ base: Math.max(last.base, end), end: Infinity });
-  }
-  const indexAt = (at: number): number => firstAbove(free.length, (index) => free[index]?.end ?? 0, at);
-  return (span) =>
-    free
-      .slice(indexAt(span.base), indexAt(span.end) + 1)
-      .map(({ base, end }) => ({ base: Math.max(base, span.base), end: Math.min(end, span.end) }))
-      .filter(({ base, end }) => base < end);
+/** Whether they lie in order, each in the hole that has its offsets. Only then does a hole mark keep those that are not used. */
+function areInPlace({ holes }: Segment, batches: readonly Sighting[]): boolean {
+  return batches
+    .toSorted((left, right) => left.base - right.base)
+    .every(({ base, from, to }, at, all) => {
+      const hole = holes[firstAbove(holes.length, (index) => holes[index]?.end ?? 0, base)];
+      return (
+        hole !== undefined &&
+        hole.kind !== 'foreign' &&
+        Math.max(hole.from, all[at - 1]?.to ?? 0) <= from &&
+        to <= hole.to
+      );
+    });
 }
 
 async function* read(
@@ -172,12 +149,13 @@ async function* read(
 }
 
 /** The holes look undamaged, yet the list could not be rebuilt from them. So some batch is wrong, and nothing shows which. */
-function isDisprovedByHash({ list, holes }: Segment, found: readonly Sighting[]): boolean {
+function isDisprovedByHash({ list, holes }: Segment, found: readonly Sighting[], logStart: number): boolean {
   const bytesOf = (ranges: readonly { readonly from: number; readonly to: number }[]): number =>
     ranges.reduce((sum, { from, to }) => sum + to - from, 0);
   return (
     list?.isDamaged === true &&
     bytesOf(found) === bytesOf(holes) &&
-    found.every(({ isIntact, base }, at) => isIntact && base >= (found[at - 1]?.end ?? 0))
+    // Below the log start, a rotted term looks undamaged too.
+    found.every(({ isIntact, base, end }, at) => isIntact && end > logStart && base >= (found[at - 1]?.end ?? 0))
   );
 }
