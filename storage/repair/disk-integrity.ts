@@ -12,6 +12,7 @@ import type {
   Verified,
 } from '../log-integrity.ts';
 import { failureOf, LogFailed } from '../log/log-failed.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { searchHole } from '../unlisted/next-boundary.ts';
@@ -76,7 +77,9 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   get hasUnproven(): boolean {
-    return this.#damagedSegments().some((each) => this.#hasUnproven.get(each) ?? each.list?.isDamaged === true);
+    const hasRemains = ({ kind, from, to }: SegmentHole): boolean => kind === 'mark' && to - from > BATCH_HEADER_BYTES;
+    const mayHave = ({ list, holes }: Segment): boolean => list !== null && (list.isDamaged || holes.some(hasRemains));
+    return this.#damagedSegments().some((each) => this.#hasUnproven.get(each) ?? mayHave(each));
   }
 
   verify(range: OffsetRange, bytesMax: number): Promise<Verified> {

@@ -14,7 +14,7 @@ import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch, isGapBatch, readBatchHeader, storedRecords, walkRawRecords } from '../batch/index.ts';
 import { covers } from '../log-integrity.ts';
-import type { OffsetRange } from '../log-integrity.ts';
+import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { MAGIC_AT } from '../segment/header-search.ts';
@@ -23,7 +23,7 @@ import type { Steps } from '../steps.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
-import { candidatesIn, isListed, isUnproven, SIGHTINGS_MAX } from './hole-search.ts';
+import { candidatesIn, isListed, isUnproven, searchHoles, SIGHTINGS_MAX } from './hole-search.ts';
 import type { Candidate } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -32,6 +32,8 @@ import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
+/** Beyond this, the holes of a listed segment keep only their intact batches. */
+const LISTED_REMAINS_BYTES = REMAINS_BYTES_MAX / 2;
 
 /**
  * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor that is damaged where the
@@ -53,6 +55,8 @@ export class RewritingFill {
   #addsFrom = Infinity;
   #holes: readonly SegmentHole[] = [];
   #remainsBytes = 0;
+  /** The last hole mark has only the intact batches of its own offsets. */
+  #keepsIntactOnly = false;
   #hasAdjusted = false;
   #hasGapBatches = false;
   #isSettled: (segment: Segment) => boolean = () => false;
@@ -141,10 +145,19 @@ export class RewritingFill {
   async #needsAdjusting(segment: Segment): Promise<boolean> {
     if (segment.bytes === 0 || segment.end <= this.#target.log.facts.logStart) return false;
     await surveyWhole(this.#target, segment);
+    await this.#requireAdjustable(segment);
     this.#hasAdjusted = false;
     for (const stretch of stretchesOf(segment).filter(({ hole }) => hole === null))
       for await (const _piece of this.#adjusted(segment, stretch)) if (this.#hasAdjusted) return true;
     return this.#hasAdjusted;
+  }
+
+  /** Unproven batches cannot be adjusted, and would be restored as they are unless the donor replaces them. */
+  async #requireAdjustable(segment: Segment): Promise<void> {
+    if (this.#isSettled(segment) || !(await candidatesIn(this.#target.log, segment)).some(isUnproven)) return;
+    for (const hole of segment.holes)
+      for await (const { bytes } of this.#donations.read(hole))
+        if (bytes === null) throw new RepairAbandoned('another segment has unproven batches');
   }
 
   #rewrite(files: Compactable, segment: Segment): Promise<void> {
@@ -174,9 +187,10 @@ export class RewritingFill {
       if (piece.bytes === null) this.#requireMayStay(segment, piece);
       else if (this.#candidates.length > 0 && written.size < SIGHTINGS_MAX)
         written.set(piece.base, readBatchHeader(piece.bytes).crc);
-      yield piece.bytes !== null || piece.base === missingEnd
+      const kept = { ...hole, ...piece.within };
+      yield piece.bytes !== null || (piece.base === missingEnd && !this.#keepsIntactOnly)
         ? piece
-        : { ...piece, remains: await this.#remainsOf(segment, { ...hole, ...piece.within }, written) };
+        : { ...piece, remains: await this.#remainsOf(segment, kept, piece, written) };
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
     }
@@ -197,25 +211,40 @@ export class RewritingFill {
   async #remainsOf(
     segment: Segment,
     { kind, from, to }: SegmentHole,
+    missing: OffsetRange,
     written: ReadonlyMap<number, number>,
   ): Promise<Buffer> {
-    const window = await FileWindow.open(this.#target.environment.ports, segment.path);
-    const remains = await window.use(() => {
-      const end = kind === 'foreign' ? from : Math.min(to, window.size);
-      this.#remainsBytes += Math.max(0, end - from);
-      if (this.#remainsBytes > REMAINS_BYTES_MAX)
-        throw new RepairAbandoned('too many damaged bytes would have to be kept');
-      return window.salvage(from, end);
-    });
     // A hole mark has no entries. So the batches that are ruled out lose their magic byte, and no later search finds them.
     const isRuledOut = (each: Candidate): boolean =>
       isUnproven(each) ? segment === this.#segment && this.#refuted?.has(each.batch.from) === true : !isListed(each);
     // So do those that the new file has earlier. A truncation removes the mark without a search, so it must not keep their copies.
     const isEarlier = ({ batch }: Candidate): boolean => written.get(batch.base) === batch.crc;
-    for (const each of this.#candidates)
-      if (from <= each.batch.from && each.batch.to <= to && (isRuledOut(each) || isEarlier(each)))
-        remains[each.batch.from - from + MAGIC_AT] = 0;
-    return remains;
+    const inside = this.#candidates.filter(({ batch }) => from <= batch.from && batch.to <= to);
+    const window = await FileWindow.open(this.#target.environment.ports, segment.path);
+    const keep = (start: number, end: number): Promise<Buffer> => {
+      this.#remainsBytes += Math.max(0, end - start);
+      if (this.#remainsBytes > REMAINS_BYTES_MAX)
+        throw new RepairAbandoned('too many damaged bytes would have to be kept');
+      return window.salvage(start, end);
+    };
+    return window.use(async () => {
+      const end = kind === 'foreign' ? from : Math.min(to, window.size);
+      const isLarge = segment.list !== null && this.#remainsBytes + end - from > LISTED_REMAINS_BYTES;
+      this.#keepsIntactOnly = isLarge && (await searchHoles(this.#target.log, segment)).length < SIGHTINGS_MAX;
+      if (this.#keepsIntactOnly) {
+        const wanted = inside.filter(
+          (each) => each.batch.end > missing.base && each.batch.base < missing.end && !isRuledOut(each),
+        );
+        return intactOnly(
+          wanted.map(({ batch }) => batch),
+          keep,
+        );
+      }
+      const remains = await keep(from, end);
+      for (const each of inside)
+        if (isRuledOut(each) || isEarlier(each)) remains[each.batch.from - from + MAGIC_AT] = 0;
+      return remains;
+    });
   }
 
   async *#adjusted(segment: Segment, stretch: Stretch): AsyncGenerator<Piece> {
@@ -281,6 +310,17 @@ export class RewritingFill {
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
   }
+}
+
+/** Batches that did not touch stay a byte apart, or they would show a compaction gap. */
+async function intactOnly(
+  batches: readonly Sighting[],
+  read: (from: number, to: number) => Promise<Buffer>,
+): Promise<Buffer> {
+  const parts: Buffer[] = [];
+  for (const [at, { from, to }] of batches.entries())
+    parts.push(Buffer.alloc(Number(batches[at - 1]?.to !== from)), await read(from, to));
+  return Buffer.concat(parts);
 }
 
 /** Shortens a hole that the next batch reaches into, and drops padding that it covers. */

@@ -63,8 +63,10 @@ export async function findUnproven(
     (left, right) => left.base - right.base || left.from - right.from,
   );
   const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);
-  const needsEvidence = waiting.length > 0 && (judged.hasDispute || !areInPlace(segment, used.concat(waiting)));
-  if (needsEvidence || (!isLossNear && judged.gaps.some(isGapInDoubt)))
+  // In a compacted log, a later fill could not align the batches that a hole mark keeps.
+  const mayWaitInMark = (): boolean =>
+    !log.set.hasGaps && !judged.hasDispute && areInPlace(segment, used.concat(waiting));
+  if ((waiting.length > 0 && !mayWaitInMark()) || (!isLossNear && judged.gaps.some(isGapInDoubt)))
     throw new RepairAbandoned('nothing confirms an intact batch');
   const sure = new Set([...listed, ...trusted]);
   // A misplaced block may touch the edge of a hole, so a gap there replaces no batch that some replica has.

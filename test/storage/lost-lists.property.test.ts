@@ -103,6 +103,9 @@ it.each([false, true])('a last copy that nothing confirms waits for the operator
     });
   await healAll(copies);
   expect([copies[0].log.integrity.hasUnproven, copies[1].holes]).toEqual([true, [[0, 12]]]);
+  await copies[0].restart();
+  await copies[0].verify();
+  expect(copies[0].log.integrity.hasUnproven).toBe(true);
   await copies[0].run(copies[0].log.integrity.narrow());
   await healAll(copies);
   for (const copy of copies) expect([copy.holes, copy.find(OWN[0])?.at]).toEqual([[[8, 12]], 0]);
@@ -379,8 +382,32 @@ it('a deleted key does not return while its tombstone is unproven, or once it is
   });
   await donor.restart(() => (removeLists(donor), destroy(donor, 24, 26)));
   await healAll(copies);
-  expect(compacted.find(batches[0]) === undefined || compacted.find(later[18]) !== undefined).toBe(true);
+  expect(compacted.holes[0]).toEqual([0, 2]);
   await donor.run(donor.log.integrity.narrow());
   await healAll(copies);
   for (const copy of copies) expect([copy.holes[0], copy.find(later[18]) !== undefined]).toEqual([[24, 25], true]);
+});
+
+it('a fill does not drop a tombstone while its value is unproven', async () => {
+  const batches = Array.from({ length: 30 }, (_, at) => keyed(at, { 3: 'a=1', 20: 'a=' }[at] ?? `k${at}=1`));
+  const segmentBytesMax = fileOf(batches.slice(0, 14)).length;
+  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
+  const [copy, compacted] = copies;
+  for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
+  await copy.restart(() => (removeLists(copy), zeroBatches(copy, 8), copy.flip(batches[20])));
+  await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, 8)));
+  await healAll(copies);
+  expect(copy.holes).toEqual([[8, 9]]);
+  expect(copy.find(batches[3])).toBeUndefined();
+});
+
+it('a zeroed segment gets all that its peer has, however many holes stay', async () => {
+  const batches = Array.from({ length: 140 }, (_, at) => keyed(at, `k=${'v'.repeat(8000 + at)}`));
+  const [copy, donor] = await ListedCopy.many(2, batches, { segmentBytesMax: 1e7 });
+  const bases = [...batches.keys()];
+  await copy.restart(() => (removeLists(copy), zeroBatches(copy, ...bases)));
+  await donor.restart(() => (removeLists(donor), zeroBatches(donor, ...bases.filter((base) => base % 2 === 0))));
+  const holes = await salvaged(donor);
+  await copy.heal([donor]);
+  expect([holes.length, copy.holes]).toEqual([70, holes]);
 });
