@@ -28,7 +28,7 @@ import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
-import { candidatesIn, isUnproven } from './hole-search.ts';
+import { candidatesIn, hasStrayCopy, isUnproven } from './hole-search.ts';
 import type { Candidate } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
 import { repairList } from './list-repair.ts';
@@ -38,6 +38,7 @@ import { LogVerifier } from './log-verifier.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
+import { surveyWhole } from './segment-rewrite.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
@@ -203,6 +204,7 @@ export class DiskIntegrity implements LogIntegrity {
   async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
     if (segment.list === null || segment.isDoubted) return;
     const { log } = this.#target;
+    await this.#findOtherHoles(segment);
     // It could be overwritten before it is copied. In a compacted log, so could an earlier version in a restored file.
     const isDisplaced = ({ batch, entry }: Candidate): boolean =>
       entry.term >= 0 &&
@@ -213,6 +215,17 @@ export class DiskIntegrity implements LogIntegrity {
     await unlessAbandoned(
       fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.path, segment.list, donors)),
     );
+  }
+
+  /**
+   * A misdirected write may have put the last copy of a batch elsewhere in its segment. So the whole segment is surveyed before such
+   * a copy is overwritten, and once if a hole lasts, because no scrub reads below the log start.
+   */
+  async #findOtherHoles(segment: Segment): Promise<void> {
+    const isLasting =
+      this.#failures.count === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < this.#target.log.facts.logStart;
+    if (isLasting || (await hasStrayCopy(this.#target.log, segment)))
+      await unlessAbandoned(surveyWhole(this.#target, segment));
   }
 
   /** Rewrites a listed segment with the batches that could not be written in place, and as a last resort with the unproven ones. */

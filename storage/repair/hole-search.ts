@@ -104,6 +104,20 @@ export async function candidatesIn(log: RepairedLog['log'], segment: Segment): P
   return candidates;
 }
 
+/** Whether bytes that a fill would overwrite have a listed batch whose own place is not known to be damaged. */
+export async function hasStrayCopy(log: RepairedLog['log'], segment: Segment): Promise<boolean> {
+  const { list, holes } = segment;
+  if (list === null) return false;
+  for (const batch of await searchHoles(log, segment)) {
+    if (!batch.isIntact || batch.base < segment.base || batch.end > segment.end) continue;
+    if (holes.some(({ base, end }) => base <= batch.base && batch.end <= end)) continue;
+    const [entry] = await list.find('end', batch.base);
+    const [place] = entry !== undefined && isListed({ batch, entry }) ? await list.find('to', batch.from) : [];
+    if (place !== undefined && place.term >= 0) return true;
+  }
+  return false;
+}
+
 /** The list does not know the batches at its offset. */
 export function isUnproven({ entry }: Candidate): boolean {
   return entry.term < 0;
