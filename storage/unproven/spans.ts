@@ -1,4 +1,4 @@
-/** Subtracts offset ranges. Pure. */
+/** Subtracts a set of offset ranges, which may overlap, from any number of others. Pure. */
 import { present } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
 import type { Span } from './claims.ts';
