@@ -28,8 +28,8 @@ import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
-import { candidatesIn, hasStrayCopy, isUnproven } from './hole-search.ts';
-import type { Candidate } from './hole-search.ts';
+import { candidatesIn, isInHole, isUnproven, straysIn } from './hole-search.ts';
+import type { Candidate, Stray } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
 import { repairList } from './list-repair.ts';
 import { ListedCopies } from './listed-copies.ts';
@@ -60,6 +60,8 @@ export class DiskIntegrity implements LogIntegrity {
   readonly #judged = new Map<number, boolean>();
   /** The positions of the unproven batches that this attempt has refuted. */
   #refuted = new WeakMap<Segment, ReadonlySet<number>>();
+  /** The segments that this attempt leaves as they are. */
+  readonly #spared = new Set<Segment>();
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -99,7 +101,11 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   repair(donors: readonly Donor[]): Promise<void> {
-    return this.#changes.run(() => this.#guarded(() => this.#repair(donors).finally(() => (this.#isLossNear = false))));
+    const reset = (): void => {
+      this.#isLossNear = false;
+      this.#spared.clear();
+    };
+    return this.#changes.run(() => this.#guarded(() => this.#repair(donors).finally(reset)));
   }
 
   narrow(mayGuess = true): Promise<void> {
@@ -164,6 +170,7 @@ export class DiskIntegrity implements LogIntegrity {
     await log.pipeline.barrier(() => undefined);
     const damaged = this.#damagedSegments();
     for (const segment of damaged) await this.#refreshList(segment, donors);
+    await this.#spareStrays(damaged);
     for (const segment of damaged) await this.#fillListed(segment, donors);
     await this.#fillUnlisted(donors);
     await this.#recheck();
@@ -202,9 +209,8 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
-    if (segment.list === null || segment.isDoubted) return;
+    if (segment.list === null || segment.isDoubted || this.#spared.has(segment)) return;
     const { log } = this.#target;
-    await this.#findOtherHoles(segment);
     // It could be overwritten before it is copied. In a compacted log, so could an earlier version in a restored file.
     const isDisplaced = ({ batch, entry }: Candidate): boolean =>
       entry.term >= 0 &&
@@ -218,14 +224,23 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   /**
-   * A misdirected write may have put the last copy of a batch elsewhere in its segment. So the whole segment is surveyed before such
-   * a copy is overwritten, and once if a hole lasts, because no scrub reads below the log start.
+   * A misdirected write may have put the last copy of a batch elsewhere in its log. So its own segment is surveyed first, and if that
+   * lacks it, the replicas get some attempts to take the copy before it is overwritten.
    */
-  async #findOtherHoles(segment: Segment): Promise<void> {
-    const isLasting =
-      this.#failures.count === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < this.#target.log.facts.logStart;
-    if (isLasting || (await hasStrayCopy(this.#target.log, segment)))
-      await unlessAbandoned(surveyWhole(this.#target, segment));
+  async #spareStrays(damaged: readonly Segment[]): Promise<void> {
+    const { log } = this.#target;
+    const failures = (): number => (this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count);
+    for (const segment of damaged.filter(({ list }) => list !== null)) {
+      // No scrub reads below the log start.
+      if (failures() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < log.facts.logStart)
+        await unlessAbandoned(surveyWhole(this.#target, segment));
+      const strays = await straysIn(log, segment);
+      for (const home of new Set(strays.filter((each) => !isInHole(each.home, each.batch)).map((each) => each.home)))
+        await unlessAbandoned(surveyWhole(this.#target, home));
+      const isWanted = ({ batch, home }: Stray): boolean =>
+        home !== segment && !this.#spared.has(home) && isInHole(home, batch);
+      if (!this.#isLossNear && failures() < ATTEMPTS_BEFORE_GUESS && strays.some(isWanted)) this.#spared.add(segment);
+    }
   }
 
   /** Rewrites a listed segment with the batches that could not be written in place, and as a last resort with the unproven ones. */
@@ -236,7 +251,7 @@ export class DiskIntegrity implements LogIntegrity {
       isFinal: boolean,
     ): Promise<boolean> => {
       const segment = this.#damagedSegments().find((each) => each.base === base);
-      if (segment?.list == null) return false;
+      if (segment?.list == null || this.#spared.has(segment)) return false;
       const { holes, list } = segment;
       const fill = (source: PieceSource): Promise<void> =>
         new RewritingFill(target, segment, source, 'partial').run(holes, () => isFinal, this.#refuted.get(segment));
@@ -317,7 +332,7 @@ export class DiskIntegrity implements LogIntegrity {
     searched: readonly OffsetRange[] = [],
   ): Promise<void> {
     const segment = this.#damagedSegments().find((each) => each.base === base);
-    if (segment !== undefined)
+    if (segment !== undefined && !this.#spared.has(segment))
       await unlessAbandoned(
         new RewritingFill(this.#target, segment, source, effort, fallback).run(
           searched,

@@ -59,10 +59,8 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
     if (!(error instanceof RangeDamaged)) throw error;
     const traces = request.crcs && (await tracesOf(log, error.hole.path, request));
     const end = offset(Math.min(range.end, error.hole.end));
-    const segment = log.set.segments.find(({ path }) => path === error.hole.path);
-    if (request.wantsFound !== true || segment === undefined)
-      return { kind: 'missing', end, ...(traces && { traces }) };
-    return { kind: 'missing', ...(await readFound(log, segment, { base: range.base, end }, COPY_BYTES)) };
+    if (request.wantsFound !== true) return { kind: 'missing', end, ...(traces && { traces }) };
+    return { kind: 'missing', ...(await readFound(log, { base: range.base, end }, COPY_BYTES)) };
   }
   const found = batchesOf(run).flatMap((batch) => {
     const { base, end } = readBatchHeader(asBuffer(batch), 0);

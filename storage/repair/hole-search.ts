@@ -9,6 +9,7 @@ import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt, headerLookalikes } from '../segment/header-search.ts';
+import { segmentFor } from '../segment/segment-read.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { reportOf } from './batch-table.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -95,8 +96,7 @@ export async function candidatesIn(log: RepairedLog['log'], segment: Segment): P
   const candidates: Candidate[] = [];
   let entry: ListEntry | undefined;
   for (const batch of await searchHoles(log, segment)) {
-    const isMissing = holes.some(({ base, end }) => base <= batch.base && batch.end <= end);
-    if (!batch.isIntact || !isMissing || batch.end <= log.facts.logStart) continue;
+    if (!batch.isIntact || !isInHole({ holes }, batch) || batch.end <= log.facts.logStart) continue;
     if (entry === undefined || batch.base < entry.base || batch.base >= entry.end)
       [entry] = await list.find('end', batch.base);
     if (entry !== undefined) candidates.push({ batch, entry });
@@ -104,18 +104,34 @@ export async function candidatesIn(log: RepairedLog['log'], segment: Segment): P
   return candidates;
 }
 
-/** Whether bytes that a fill would overwrite have a listed batch whose own place is not known to be damaged. */
-export async function hasStrayCopy(log: RepairedLog['log'], segment: Segment): Promise<boolean> {
-  const { list, holes } = segment;
-  if (list === null) return false;
-  for (const batch of await searchHoles(log, segment)) {
-    if (!batch.isIntact || batch.base < segment.base || batch.end > segment.end) continue;
-    if (holes.some(({ base, end }) => base <= batch.base && batch.end <= end)) continue;
-    const [entry] = await list.find('end', batch.base);
-    const [place] = entry !== undefined && isListed({ batch, entry }) ? await list.find('to', batch.from) : [];
-    if (place !== undefined && place.term >= 0) return true;
+/** An intact batch in a hole, which may be a copy of one that belongs elsewhere in the log: in `home`. */
+export interface Stray {
+  readonly batch: Sighting;
+  readonly home: Segment;
+}
+
+/** Those in the bytes that a fill would overwrite, apart from the segment's own {@link candidatesIn}. */
+export async function straysIn(log: RepairedLog['log'], segment: Segment): Promise<readonly Stray[]> {
+  const strays: Stray[] = [];
+  for (const batch of segment.list === null ? [] : await searchHoles(log, segment)) {
+    const home =
+      batch.isIntact && batch.end > log.facts.logStart ? segmentFor(log.set.segments, batch.base) : undefined;
+    if (home?.list == null || isInHole(segment, batch)) continue;
+    if (
+      home === segment &&
+      segment.holes.some(({ kind, from, to }) => kind === 'mark' && from <= batch.from && batch.to <= to)
+    )
+      continue;
+    const [entry] = await home.list.find('end', batch.base);
+    if (entry !== undefined && (isListed({ batch, entry }) || isUnproven({ batch, entry })))
+      strays.push({ batch, home });
   }
-  return false;
+  return strays;
+}
+
+/** Whether the segment is known to lack the offsets of the batch. */
+export function isInHole({ holes }: Pick<Segment, 'holes'>, batch: Sighting): boolean {
+  return holes.some(({ base, end }) => base <= batch.base && batch.end <= end);
 }
 
 /** The list does not know the batches at its offset. */
@@ -127,26 +143,35 @@ export function isListed({ batch, entry }: Candidate): boolean {
   return entry.term >= 0 && entry.base === batch.base && entry.crc === batch.crc;
 }
 
-/** The intact batches in the holes that end in `range`, for a replica whose list can judge them. Stops after about `bytesMax`. */
+/** The intact batches in the log's holes that end in `range`, for a replica whose list can judge them. Stops after about `bytesMax`. */
 export async function readFound(
   log: RepairedLog['log'],
-  segment: Segment,
   range: OffsetRange,
   bytesMax: number,
 ): Promise<{ readonly end: Offset; readonly bytes: Buffer }> {
-  const found = (await searchHoles(log, segment)).filter(
-    ({ isIntact, end }) => isIntact && range.base < end && end <= range.end,
-  );
-  const window = await FileWindow.open(log.set.ports, segment.path);
-  return window.use(async () => {
-    const batches: Buffer[] = [];
-    let [bytes, reached] = [0, range.base];
-    for (const { from, to, end } of found.sort((left, right) => left.end - right.end)) {
-      if (bytes >= bytesMax && end > reached) return { end: reached, bytes: Buffer.concat(batches) };
-      const header = await window.batchAt(from, to);
-      if (typeof header !== 'string') batches.push(Buffer.from(window.view(from, header.bytes)));
-      [bytes, reached] = [bytes + to - from, offset(end)];
+  const found: { readonly batch: Sighting; readonly path: string }[] = [];
+  for (const segment of log.set.segments.filter(({ holes }) => holes.length > 0))
+    for (const batch of await searchHoles(log, segment))
+      if (batch.isIntact && range.base < batch.end && batch.end <= range.end) found.push({ batch, path: segment.path });
+  const byPath = new Map<string, Sighting[]>();
+  let [bytes, reached, end] = [0, range.base, range.end];
+  for (const { batch, path } of found.sort((left, right) => left.batch.end - right.batch.end)) {
+    if (bytes >= bytesMax && batch.end > reached) {
+      end = reached;
+      break;
     }
-    return { end: range.end, bytes: Buffer.concat(batches) };
-  });
+    if (byPath.get(path)?.push(batch) === undefined) byPath.set(path, [batch]);
+    [bytes, reached] = [bytes + batch.bytes, offset(batch.end)];
+  }
+  const batches: Buffer[] = [];
+  for (const [path, places] of byPath) {
+    const window = await FileWindow.open(log.set.ports, path);
+    await window.use(async () => {
+      for (const { from, to } of places) {
+        const header = await window.batchAt(from, to);
+        if (typeof header !== 'string') batches.push(Buffer.from(window.view(from, header.bytes)));
+      }
+    });
+  }
+  return { end, bytes: Buffer.concat(batches) };
 }

@@ -487,20 +487,27 @@ it('the headers of a long hole are reported in pages', async () => {
   expect(copies[0].holes).toEqual([]);
 });
 
-it.each([0, 8])('a misdirected write that has become the last copy is used (log start %i)', async (logStart) => {
-  const batches = Array.from({ length: 16 }, (_, at) => keyed(at, `k=${'v'.repeat(100 + at)}`));
-  const copies = await ListedCopy.many(2, batches, { segmentBytesMax: 1e6 });
-  const [copy] = copies;
-  for (const each of copies) {
-    await each.persist(each.log, { logStart });
-    await each.restart(() => each.flip(batches[12]));
-  }
-  await copy.restart(() =>
-    overwriteAtRest(copy.disk, copy.segments[0], copy.find(batches[2]).at + 9, batches[12].bytes),
-  );
-  await copy.run(copy.log.integrity.verify({ base: logStart, end: logStart + 5 }, Infinity));
-  await copy.run(copy.log.integrity.repair(copy.donors(copies)));
-  await healAll(copies);
-  expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
-  for (const each of copies) expect(await each.contents(logStart)).toEqual(hex(batches.slice(logStart)));
-});
+it.each([
+  [0, 1e6],
+  [8, 1e6],
+  [0, 1500],
+])(
+  'a misdirected write that has become the last copy is used (log start %i, %i bytes)',
+  async (logStart, segmentBytesMax) => {
+    const batches = Array.from({ length: 16 }, (_, at) => keyed(at, `k=${'v'.repeat(100 + at)}`));
+    const copies = await ListedCopy.many(2, batches, { segmentBytesMax });
+    const [copy] = copies;
+    for (const each of copies) {
+      await each.persist(each.log, { logStart });
+      await each.restart(() => each.flip(batches[12]));
+    }
+    await copy.restart(() =>
+      overwriteAtRest(copy.disk, copy.find(batches[2]).path, copy.find(batches[2]).at + 9, batches[12].bytes),
+    );
+    await copy.run(copy.log.integrity.verify({ base: logStart, end: logStart + 5 }, Infinity));
+    await copy.run(copy.log.integrity.repair(copy.donors(copies)));
+    await healAll(copies);
+    expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
+    for (const each of copies) expect(await each.contents(logStart)).toEqual(hex(batches.slice(logStart)));
+  },
+);
