@@ -71,8 +71,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     await acceptLosses(stage, BOUNDS.controller);
     await replicasBecomeWhole(cluster, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
     const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));
-    await stage.end({ patience: shape.timeouts, topics });
-    await gaps?.audit();
+    await stage.end({ patience: shape.timeouts, topics }, gaps?.audit.bind(gaps));
   } catch (error) {
     const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
     failure = failureOf(error, world.now(), `${schedule.lines().join('\n')}\n${what}\n${describeCluster(cluster)}`);

@@ -124,7 +124,7 @@ export class Stage extends BareStage<SimCluster> {
   }
 
   /** Heals everything, starts the dead, and checks all that must hold then. */
-  async end(expected: Expectations = {}): Promise<Recovery> {
+  async end(expected: Expectations = {}, audit?: () => Promise<void>): Promise<Recovery> {
     const { cluster } = this;
     this.heal();
     if (expected.dead === undefined) cluster.startDead();
@@ -137,6 +137,8 @@ export class Stage extends BareStage<SimCluster> {
     await this.quiet();
     const second = await allIsWell(cluster, this.history, expected, this.invariants.chains);
     this.judgedMetadata = judgeMetadata(this.metadata.operations());
+    // The world must not run on with closed clients: their pending calls would fail.
+    await audit?.();
     cluster.stopClients();
     return first ?? second;
   }
