@@ -171,7 +171,11 @@ export class DiskIntegrity implements LogIntegrity {
     const damaged = this.#damagedSegments();
     for (const segment of damaged) await this.#refreshList(segment, donors);
     await this.#spareStrays(damaged);
-    for (const segment of damaged) await this.#fillListed(segment, donors);
+    for (const segment of this.#damagedSegments()) await this.#fillListed(segment, donors);
+    const spared = [...this.#spared];
+    if (spared.length > 0) await this.#recheck();
+    await this.#spareStrays(spared);
+    for (const segment of spared) await this.#fillListed(segment, donors);
     await this.#fillUnlisted(donors);
     await this.#recheck();
     for (const { base } of this.#damagedSegments())
@@ -224,19 +228,24 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   /**
-   * A misdirected write may have put the last copy of a batch elsewhere in its log. So its own segment is surveyed first, and if that
-   * lacks it, the replicas get some attempts to take the copy before it is overwritten.
+   * A misdirected write may have put the last copy of a batch elsewhere in its log. So its own place is read first, and if that
+   * is damaged, the replicas get some attempts to take the copy before it is overwritten.
    */
   async #spareStrays(damaged: readonly Segment[]): Promise<void> {
-    const { log } = this.#target;
+    const { log, holes } = this.#target;
+    this.#spared.clear();
     const failures = (): number => (this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count);
     for (const segment of damaged.filter(({ list }) => list !== null)) {
       // No scrub reads below the log start.
       if (failures() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < log.facts.logStart)
         await unlessAbandoned(surveyWhole(this.#target, segment));
       const strays = await straysIn(log, segment);
-      for (const home of new Set(strays.filter((each) => !isInHole(each.home, each.batch)).map((each) => each.home)))
-        await unlessAbandoned(surveyWhole(this.#target, home));
+      for (const home of new Set(strays.map((each) => each.home))) {
+        const unread = strays.filter((each) => each.home === home && !isInHole(home, each.batch));
+        const from = unread.reduce((least, { batch }) => Math.min(least, batch.base), Infinity);
+        const until = unread.reduce((most, { batch }) => Math.max(most, batch.end), 0);
+        if (from < until) await holes.survey(home, { from, isUncached: true, visit: ({ end }) => end < until });
+      }
       const isWanted = ({ batch, home }: Stray): boolean =>
         home !== segment && !this.#spared.has(home) && isInHole(home, batch);
       if (!this.#isLossNear && failures() < ATTEMPTS_BEFORE_GUESS && strays.some(isWanted)) this.#spared.add(segment);

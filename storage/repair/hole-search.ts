@@ -16,6 +16,8 @@ import type { RepairedLog } from './repaired-log.ts';
 
 /** The rest is searched once a rewrite has taken these out. */
 export const SIGHTINGS_MAX = 1 << 20;
+/** Of the holes of other segments, a request searches this much. It must not time out. */
+const OTHER_BYTES_MAX = 16 << 20;
 
 /** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
 async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: SegmentHole): Promise<readonly Sighting[]> {
@@ -150,7 +152,11 @@ export async function readFound(
   bytesMax: number,
 ): Promise<{ readonly end: Offset; readonly bytes: Buffer }> {
   const found: { readonly batch: Sighting; readonly path: string }[] = [];
-  for (const segment of log.set.segments.filter(({ holes }) => holes.length > 0))
+  let budget = OTHER_BYTES_MAX;
+  const isSearched = ({ base, end, holes }: Segment): boolean =>
+    (base < range.end && range.base < end) ||
+    (holes.length > 0 && holes.every(({ from, to }) => (budget -= to - from) >= 0));
+  for (const segment of log.set.segments.filter(isSearched))
     for (const batch of await searchHoles(log, segment))
       if (batch.isIntact && range.base < batch.end && batch.end <= range.end) found.push({ batch, path: segment.path });
   const byPath = new Map<string, Sighting[]>();

@@ -506,6 +506,7 @@ it.each([
     );
     await copy.run(copy.log.integrity.verify({ base: logStart, end: logStart + 5 }, Infinity));
     await copy.run(copy.log.integrity.repair(copy.donors(copies)));
+    expect(copy.holes).toEqual(logStart === 0 ? [] : [[12, 13]]);
     await healAll(copies);
     expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
     for (const each of copies) expect(await each.contents(logStart)).toEqual(hex(batches.slice(logStart)));
