@@ -29,7 +29,9 @@ export function copiesInFile(disk: SimDisk, ledger: PartitionLedger, path: strin
     const header = intactHeader(batch);
     if (typeof header === 'string') continue;
     const known = ledger.identify(header, batch);
-    if (known !== null) copies.push({ ...known, path, from, to: from + next.size });
+    // Another log's batch stays intact if a repair overwrites its last bytes with the same values, so a copy may begin inside it.
+    if (known === null) continue;
+    copies.push({ ...known, path, from, to: from + next.size });
     magic += next.size - 1;
   }
   return copies;
