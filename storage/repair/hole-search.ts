@@ -115,7 +115,7 @@ export interface Stray {
 /** Those in the bytes that a fill would overwrite, apart from the segment's own {@link candidatesIn}. */
 export async function straysIn(log: RepairedLog['log'], segment: Segment): Promise<readonly Stray[]> {
   const strays: Stray[] = [];
-  for (const batch of segment.list === null ? [] : await searchHoles(log, segment)) {
+  for (const batch of await searchHoles(log, segment)) {
     const home =
       batch.isIntact && batch.end > log.facts.logStart ? segmentFor(log.set.segments, batch.base) : undefined;
     if (home?.list == null || isInHole(segment, batch)) continue;

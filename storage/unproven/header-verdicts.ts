@@ -45,8 +45,12 @@ interface Searched {
 export function* judgeHeaders(evidence: Evidence): Steps<Judgement> {
   const first = yield* search(evidence);
   const needless = yield* needlessIn(first, evidence);
-  const holes = evidence.holes.map((hole) => ({ ...hole, found: hole.found.filter((each) => !needless.has(each)) }));
-  const { claims, leadOf, gaps } = needless.size === 0 ? first : yield* search({ ...evidence, holes });
+  const pruned = (hole: ReplicaHole): ReplicaHole => ({
+    ...hole,
+    found: hole.found.filter((each) => !needless.has(each)),
+  });
+  const { claims, leadOf, gaps } =
+    needless.size === 0 ? first : yield* search({ ...evidence, holes: evidence.holes.map(pruned) });
   const standing = claims.filter((claim) => claim.batch !== null && claim.hasCopy && leadOf(claim) > LEAD_MIN);
   // Otherwise the layouts that are close behind only add batches that do not fit.
   const isInDoubt = standing.some((claim) => leadOf(claim) < DECISIVE_LEAD);

@@ -19,7 +19,7 @@ interface Decision {
   readonly isAccepted: boolean;
   readonly score: number;
   readonly previous: Decision | null;
-  /** The next best way, if it is close. */
+  /** Another way to the same state, whose score is close to the best. */
   rival: Decision | null;
 }
 

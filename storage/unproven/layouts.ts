@@ -135,7 +135,7 @@ export class LayoutScores {
 
   /**
    * Call it before the first claim on the offset `base`.
-   * @param listedEnd the end of the last listed batch, or in the end of the segment
+   * @param listedEnd the end of the last listed batch, or of the segment after the last claim
    */
   advance({ score, covered, open, cursors }: Layout, base: number, listedEnd: number): Layout {
     const mayBeInGap = ({ header: { claim, next } }: Cursor): boolean =>

@@ -52,7 +52,9 @@ export async function findUnproven(
   const isOpen = ({ from }: Sighting): boolean => open.has(from);
   const isNeeded = (batch: Sighting): boolean => isOpen(batch) && unserved(batch).length > 0;
   const doubtful = new Set(disputed.concat(unconfirmed));
-  const unknown = without([...served, ...judged.standing, ...judged.gaps.filter(({ isConfirmed }) => isConfirmed)]);
+  const withoutCopy = without([...served, ...judged.standing]);
+  const outsideConfirmed = without(judged.gaps.filter(({ isConfirmed }) => isConfirmed));
+  const unknown = (gap: Gap): readonly Span[] => withoutCopy(gap).flatMap(outsideConfirmed);
   const isGapInDoubt = (gap: Gap): boolean =>
     gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > log.facts.logStart);
   const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
@@ -70,7 +72,6 @@ export async function findUnproven(
     throw new RepairAbandoned('nothing confirms an intact batch');
   const sure = new Set([...listed, ...trusted]);
   // A misplaced block may touch the edge of a hole, so a gap there replaces no batch that some replica has.
-  const withoutCopy = without([...served, ...judged.standing]);
   const gaps = judged.gaps
     .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))
     .flatMap((gap) => (gap.isConfirmed && gap.shownBy.length === 2 ? gap : withoutCopy(gap)));

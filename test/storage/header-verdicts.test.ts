@@ -50,8 +50,8 @@ it.each([312, 300])('a confirmation ends where the next CRC is in another sector
 it("another log's block is ruled out by its torn last header, or by its place in the file", () => {
   const [batch, torn] = foreignRun(1, 5, 6);
   const later = run(1, 6, 7);
-  expect(chosen([batch, { ...torn, isIntact: false, bytes: 90 }], later, later)).toEqual([]);
-  expect(chosen([...later, ...moved([batch], 600)], later)).toEqual([6, 7]);
+  expect(verdicts([batch, { ...torn, isIntact: false, bytes: 90 }], later, later)).toEqual(['disputed']);
+  expect(verdicts([...later, ...moved([batch], 600)], later)).toEqual(['unconfirmed', 'unconfirmed', 'disputed']);
 });
 
 it("another log's block does not cost the only replica a long run", () => {
@@ -136,8 +136,8 @@ it('two replicas may have the same foreign block, so they overrule a run only if
 it('a witnessed run with gaps wins over a foreign one without', () => {
   const genuine = run(4, 4, 12, 20);
   const foreign = foreignRun(1, 12, 13, 14);
-  expect(chosen(genuine, foreign, [genuine[2]])).toEqual([4, 12, 20]);
-  expect(chosen(foreign, genuine, [genuine[2]])).toEqual([]);
+  expect(verdicts(genuine, foreign, [genuine[2]])).toEqual(Array(3).fill('unconfirmed'));
+  expect(verdicts(foreign, genuine, [genuine[2]])).toEqual(Array(3).fill('disputed'));
 });
 
 it('a run outside the segment disputes nothing', () => {
