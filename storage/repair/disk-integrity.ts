@@ -28,8 +28,8 @@ import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
-import { candidatesIn, isInHole, isUnproven, straysIn } from './hole-search.ts';
-import type { Candidate, Stray } from './hole-search.ts';
+import { candidatesIn, isUnproven } from './hole-search.ts';
+import type { Candidate } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
 import { repairList } from './list-repair.ts';
 import { ListedCopies } from './listed-copies.ts';
@@ -39,6 +39,7 @@ import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
 import { surveyWhole } from './segment-rewrite.ts';
+import { surveyStrayHomes } from './stray-batches.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
@@ -150,6 +151,11 @@ export class DiskIntegrity implements LogIntegrity {
     return this.holes.reduce((sum, { base, end }) => sum + end - base, 0);
   }
 
+  /** New damage resets the count. */
+  #failedAttempts(): number {
+    return this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count;
+  }
+
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
     this.#judged.clear();
@@ -180,8 +186,8 @@ export class DiskIntegrity implements LogIntegrity {
     await this.#recheck();
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
-    if (this.#damagedOffsets() > this.#failures.offsets) this.#failures.count = 0;
-    const failures = this.#failures.count;
+    const failures = this.#failedAttempts();
+    this.#failures.count = failures;
     const mayGuess = (): boolean => this.#isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
     if (reached.size > 0) {
       await this.#narrow();
@@ -227,28 +233,16 @@ export class DiskIntegrity implements LogIntegrity {
     );
   }
 
-  /**
-   * A misdirected write may have put the last copy of a batch elsewhere in its log. So its own place is read first, and if that
-   * is damaged, the replicas get some attempts to take the copy before it is overwritten.
-   */
+  /** Gives the replicas some attempts to take a misplaced copy of a missing batch, before it is overwritten. */
   async #spareStrays(damaged: readonly Segment[]): Promise<void> {
-    const { log, holes } = this.#target;
     this.#spared.clear();
-    const failures = (): number => (this.#damagedOffsets() > this.#failures.offsets ? 0 : this.#failures.count);
     for (const segment of damaged.filter(({ list }) => list !== null)) {
       // No scrub reads below the log start.
-      if (failures() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < log.facts.logStart)
+      if (this.#failedAttempts() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < this.#target.log.facts.logStart)
         await unlessAbandoned(surveyWhole(this.#target, segment));
-      const strays = await straysIn(log, segment);
-      for (const home of new Set(strays.map((each) => each.home))) {
-        const unread = strays.filter((each) => each.home === home && !isInHole(home, each.batch));
-        const from = unread.reduce((least, { batch }) => Math.min(least, batch.base), Infinity);
-        const until = unread.reduce((most, { batch }) => Math.max(most, batch.end), 0);
-        if (from < until) await holes.survey(home, { from, isUncached: true, visit: ({ end }) => end < until });
-      }
-      const isWanted = ({ batch, home }: Stray): boolean =>
-        home !== segment && !this.#spared.has(home) && isInHole(home, batch);
-      if (!this.#isLossNear && failures() < ATTEMPTS_BEFORE_GUESS && strays.some(isWanted)) this.#spared.add(segment);
+      const lacking = await surveyStrayHomes(this.#target, segment);
+      const mayWait = !this.#isLossNear && this.#failedAttempts() < ATTEMPTS_BEFORE_GUESS;
+      if (mayWait && lacking.some((home) => !this.#spared.has(home))) this.#spared.add(segment);
     }
   }
 

@@ -9,7 +9,6 @@ import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt, headerLookalikes } from '../segment/header-search.ts';
-import { segmentFor } from '../segment/segment-read.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { reportOf } from './batch-table.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -104,31 +103,6 @@ export async function candidatesIn(log: RepairedLog['log'], segment: Segment): P
     if (entry !== undefined) candidates.push({ batch, entry });
   }
   return candidates;
-}
-
-/** An intact batch in a hole, which may be a copy of one that belongs elsewhere in the log: in `home`. */
-export interface Stray {
-  readonly batch: Sighting;
-  readonly home: Segment;
-}
-
-/** Those in the bytes that a fill would overwrite, apart from the segment's own {@link candidatesIn}. */
-export async function straysIn(log: RepairedLog['log'], segment: Segment): Promise<readonly Stray[]> {
-  const strays: Stray[] = [];
-  for (const batch of await searchHoles(log, segment)) {
-    const home =
-      batch.isIntact && batch.end > log.facts.logStart ? segmentFor(log.set.segments, batch.base) : undefined;
-    if (home?.list == null || isInHole(segment, batch)) continue;
-    if (
-      home === segment &&
-      segment.holes.some(({ kind, from, to }) => kind === 'mark' && from <= batch.from && batch.to <= to)
-    )
-      continue;
-    const [entry] = await home.list.find('end', batch.base);
-    if (entry !== undefined && (isListed({ batch, entry }) || isUnproven({ batch, entry })))
-      strays.push({ batch, home });
-  }
-  return strays;
 }
 
 /** Whether the segment is known to lack the offsets of the batch. */
