@@ -401,6 +401,27 @@ it('a fill does not drop a tombstone while its value is unproven', async () => {
   expect(copy.find(batches[3])).toBeUndefined();
 });
 
+it('a judged segment does not drop a tombstone while its value waits in another', async () => {
+  const batches = Array.from({ length: 30 }, (_, at) => keyed(at, { 3: 'a=1', 20: 'a=' }[at] ?? `k${at}=1`));
+  const segmentBytesMax = fileOf(batches.slice(0, 14)).length;
+  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
+  const [copy, compacted] = copies;
+  for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
+  const destroy = (each, ...offsets) => {
+    removeLists(each);
+    for (const { path, at } of offsets.map((base) => each.find(batches[base])))
+      overwriteAtRest(each.disk, path, at, Buffer.alloc(61));
+  };
+  await copy.restart(() => destroy(copy, 7, 8, 10, 11, 20, 25));
+  await compacted.restart(() => destroy(compacted, 7, 8, 9, 10, 11, 25));
+  await healAll([compacted, copy]);
+  expect(copy.holes).toEqual([
+    [0, 14],
+    [20, 21],
+    [25, 26],
+  ]);
+});
+
 it('a zeroed segment gets all that its peer has, however many holes stay', async () => {
   const batches = Array.from({ length: 140 }, (_, at) => keyed(at, `k=${'v'.repeat(8000 + at)}`));
   const [copy, donor] = await ListedCopy.many(2, batches, { segmentBytesMax: 1e7 });
