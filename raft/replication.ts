@@ -107,10 +107,10 @@ function noteSent(state: CoreState, progress: Progress): void {
 
 /**
  * The next batch has not left, perhaps because it is damaged. Its term still lets the follower truncate a conflicting tail.
- * Otherwise two voters with damaged tails would win the elections in turn, and neither could commit.
+ * Otherwise two replicas with damaged tails would lead in turn, and neither could commit.
  */
-function isStalled({ config, log }: CoreState, { kind, next, inflights }: Progress): boolean {
-  return config.policy === 'quorum' && kind === 'replicate' && next < log.end && inflights.appends.length === 0;
+function isStalled({ log }: CoreState, { kind, next, inflights }: Progress): boolean {
+  return kind !== 'snapshot' && next < log.end && inflights.appends.length === 0;
 }
 
 /** An append without batches, at once: a heartbeat, a probe, the bearer of a round or a high watermark. */

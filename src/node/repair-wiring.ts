@@ -6,7 +6,7 @@ import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { workerNodeId } from '../config/index.ts';
-import { deletedElsewhere, isServedElsewhere, isUncommitted, partitionOf } from '../partition/index.ts';
+import { deletedElsewhere, hasShorterSuccessor, isServedElsewhere, partitionOf } from '../partition/index.ts';
 import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -95,12 +95,13 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     const record = node.image().topicsById.get(topicId)?.partitions[index];
     const partition = node.hosting.partition(topicId, index);
     if (record === undefined || partition?.leading == null) return;
-    if (isUncommitted(record, partition.highWatermark, outcome))
+    const { peers } = statusOf(partition.replica.core);
+    if (hasShorterSuccessor(record, partition.highWatermark, outcome, peers))
       return node.hosting.stepAside(group, 'an uncommitted batch is damaged, and no other replica has it');
     const others = countingReplicas(node.image(), record).filter((peer) => peer !== config.node);
     const now = ports.clock.now();
     for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
-    const peerStart = deletedElsewhere(others, outcome, statusOf(partition.replica.core).peers);
+    const peerStart = deletedElsewhere(others, outcome, peers);
     const isDeleted = peerStart !== undefined;
     if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome, (peer) => isOlder(node, peer)))) return;
     recent.set(group, now);

@@ -196,6 +196,28 @@ it('elects the shortest log if two voters have different tails that are damaged 
     expect(REPLICAS.filter((node) => TEXTS.every((text) => has(node, text)))).toEqual(REPLICAS);
   }));
 
+it('truncates the different tails of two eligible replicas that are damaged and uncommitted', () =>
+  tell({ ...UNCACHED, ...CLUSTER }, async (stage) => {
+    const { cluster } = stage;
+    const { write, flip, has, holes } = hands(stage);
+    await stage.topic('t', { assignments: [[2, 3]], configs: { 'min.insync.replicas': '2' } });
+    await write(TEXTS);
+    cluster.replica(3, 't', 0).replica.receive = () => undefined;
+    for (const node of [2, 3]) {
+      await cluster.until(() => cluster.leader('t', 0) === node, 10_000, 'it leads');
+      await write([`<tail ${node}>`], 1);
+      cluster.kill(node);
+      flip(node, `<tail ${node}>`);
+    }
+    cluster.startDead();
+    await cluster.until(() => holes(2) === 1 && holes(3) === 1, 10_000, 'the damage is found');
+    const isWhole = () => holes(2) === 0 && holes(3) === 0 && cluster.record('t', 0).isr.length === 2;
+    await cluster.until(isWhole, 60_000, 'both tails are truncated');
+    await write(['<later>']);
+    expect([2, 3].filter((node) => TEXTS.every((text) => has(node, text)))).toEqual([2, 3]);
+    expect(cluster.image().uncleanElections).toBe(0);
+  }));
+
 it('an assessment says that intact batches without a list may be restored', () =>
   tell({ nodes: 1 }, async (stage) => {
     const { cluster } = stage;

@@ -13,6 +13,20 @@ export function isUncommitted(record: PartitionRecord, highWatermark: Offset, ou
   return voters.filter(({ node }) => lacking.includes(node)).length > voters.length / 2;
 }
 
+/**
+ * {@link isUncommitted}, counting only the replicas that have matched this leader's log. They have truncated any conflicting
+ * tail, which might be damaged too. So their logs are shorter, and leaders cannot step aside for each other for ever.
+ */
+export function hasShorterSuccessor(
+  record: PartitionRecord,
+  highWatermark: Offset,
+  outcome: RepairOutcome,
+  peers: Status['peers'],
+): boolean {
+  const lacking = outcome.lacking.filter((node) => peers.some(({ peer, verified }) => peer === node && verified));
+  return isUncommitted(record, highWatermark, { ...outcome, lacking });
+}
+
 /** Whether an in-sync replica may serve the range although this one cannot copy it: its disk refuses, or that node is too old. */
 export function isServedElsewhere(
   others: readonly NodeId[],
