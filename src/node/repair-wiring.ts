@@ -1,12 +1,19 @@
 /** Connects the repair of damaged logs to a node's store, metadata and partitions. */
-import { METADATA_GROUP, statusOf } from '../../raft/index.ts';
+import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
 import { StartupRepair } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { workerNodeId } from '../config/index.ts';
-import { deletedElsewhere, hasShorterSuccessor, isServedElsewhere, partitionOf } from '../partition/index.ts';
+import {
+  deletedElsewhere,
+  electorsOf,
+  hasShorterSuccessor,
+  isServedElsewhere,
+  majorityOf,
+  partitionOf,
+} from '../partition/index.ts';
 import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -18,6 +25,7 @@ import type { ClusterNodeOptions } from './node-options.ts';
 
 /** The next leader may have the same trouble. */
 const GIVE_WAY_INTERVAL_MS = 60_000;
+const UNCOMMITTED = 'an uncommitted batch is damaged, and no other replica has it';
 
 interface RepairingNode {
   readonly options: ClusterNodeOptions;
@@ -62,8 +70,10 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     peersOf,
     mayAsk: (peer) => node.transport.status(peer)?.connected === true && !isOlder(node, peer),
     onUnfilled: (group, outcome) => {
-      if (group === METADATA_GROUP && node.metadata !== null)
+      if (group === METADATA_GROUP && node.metadata !== null) {
         void node.startupRepair.skipHole(node.metadata, peersOf(group));
+        return resignIfUncommitted(node, node.metadata, outcome);
+      }
       const partition = node.hosting.partition(...partitionOf(group));
       partition?.queueHooks?.onHoles();
       const { holes, isLost } = repairs.lasting(group);
@@ -87,6 +97,13 @@ function isOlder({ transport }: RepairingNode, peer: NodeId): boolean {
   return (transport.status(peer)?.identity?.software.maxLevel ?? Infinity) < FeatureLevel.V5;
 }
 
+function resignIfUncommitted({ options }: RepairingNode, { replica }: MetadataGroup, outcome: RepairOutcome): void {
+  const status = replica.status();
+  if (!replica.leads || !hasShorterSuccessor(majorityOf(status.voters ?? []), status, outcome)) return;
+  options.ports.log.log('error', 'controller resigning: the metadata log is damaged', { reason: UNCOMMITTED });
+  replica.input({ kind: 'resign' });
+}
+
 function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome) => void {
   const { config, ports } = node.options;
   const recent = new Map<GroupId, number>();
@@ -95,13 +112,12 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     const record = node.image().topicsById.get(topicId)?.partitions[index];
     const partition = node.hosting.partition(topicId, index);
     if (record === undefined || partition?.leading == null) return;
-    const { peers } = statusOf(partition.replica.core);
-    if (hasShorterSuccessor(record, partition.highWatermark, outcome, peers))
-      return node.hosting.stepAside(group, 'an uncommitted batch is damaged, and no other replica has it');
+    const status = partition.replica.status();
+    if (hasShorterSuccessor(electorsOf(record), status, outcome)) return node.hosting.stepAside(group, UNCOMMITTED);
     const others = countingReplicas(node.image(), record).filter((peer) => peer !== config.node);
     const now = ports.clock.now();
     for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
-    const peerStart = deletedElsewhere(others, outcome, peers);
+    const peerStart = deletedElsewhere(others, outcome, status.peers);
     const isDeleted = peerStart !== undefined;
     if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome, (peer) => isOlder(node, peer)))) return;
     recent.set(group, now);

@@ -45,7 +45,13 @@ export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
 export { windowBatches } from './producers/producer-window.ts';
 export { ProducerExchange } from './producers/producer-exchange.ts';
-export { deletedElsewhere, hasShorterSuccessor, isServedElsewhere } from './recovery/unfilled-holes.ts';
+export {
+  deletedElsewhere,
+  electorsOf,
+  hasShorterSuccessor,
+  isServedElsewhere,
+  majorityOf,
+} from './recovery/unfilled-holes.ts';
 export { GapRecovery } from './recovery/gap-recovery.ts';
 export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';

@@ -227,3 +227,29 @@ it('a donor with a shorter log rebuilds the lost snapshots beyond its own high w
     }
     await expectHealed(stage);
   }));
+
+it('a controller resigns if its only copy of an uncommitted batch is damaged', () =>
+  tell({ settings: ['tail.max.bytes=0'] }, async (stage) => {
+    const { cluster } = stage;
+    const replicaOf = (node) => cluster.node(node).node.metadata.replica;
+    const first = cluster.numbers().find((node) => replicaOf(node).leads);
+    const others = cluster.numbers().filter((node) => node !== first);
+    await cluster.run(1000);
+    for (const replica of others.map(replicaOf)) {
+      const receive = replica.receive.bind(replica);
+      replica.receive = (from, message, bytes) => message.batches?.length > 0 || receive(from, message, bytes);
+    }
+    cluster.kill(first);
+    await cluster.until(() => others.some((node) => replicaOf(node).leads), 10_000, 'another controller');
+    await cluster.run(30);
+    const second = others.find((node) => replicaOf(node).leads);
+    const { log } = replicaOf(second);
+    await cluster.wait(cluster.node(second).store.checkpoint());
+    flipBatch(stage, second, -1);
+    await cluster.wait(log.integrity.verify({ base: log.logStart, end: log.logEnd }, Infinity));
+    expect(log.integrity.holes).toMatchObject([{ base: replicaOf(second).highWatermark }]);
+    for (const node of others) delete replicaOf(node).receive;
+    cluster.startDead();
+    await cluster.until(() => log.integrity.holes.length === 0, 30_000, 'the batch is truncated');
+    await stage.topic('later', { replicationFactor: 2 });
+  }));

@@ -28,7 +28,7 @@ import type { GapWriter } from './gap-writer.ts';
 import { refused } from './loss-outcome.ts';
 import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
 import { areWithin, findInterrupted, planFrom, planGaps } from './plan-gaps.ts';
-import { isUncommitted } from './unfilled-holes.ts';
+import { electorsOf, isUncommitted } from './unfilled-holes.ts';
 
 const STEP_BYTES = 8 << 20;
 
@@ -236,7 +236,7 @@ export class GapRecovery {
     if (unasked.has(self.node) || !areWithin(repair.holes, tried)) return changed();
     // As a gap, the range would commit, and a producer's retry would be acknowledged as its duplicate.
     const record = this.#ports.image().topicsById.get(request.topicId)?.partitions[request.index];
-    if (record !== undefined && isUncommitted(record, partition.highWatermark, repair))
+    if (record !== undefined && isUncommitted(electorsOf(record), partition.highWatermark, repair))
       return refused(
         503,
         'a damaged batch is uncommitted, and the next leader will truncate it: nothing was given up, retry',

@@ -4,27 +4,40 @@ import { partitionVoters } from '../../cluster/metadata/index.ts';
 import type { Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { RepairOutcome } from '../../replication/repair/index.ts';
 
+/** Who chooses the next leader of a log: any `needed` of these nodes can lead without the others. */
+export interface Electors {
+  readonly nodes: readonly NodeId[];
+  readonly needed: number;
+}
+
+export function majorityOf(voters: readonly { readonly node: NodeId }[]): Electors {
+  return { nodes: voters.map(({ node }) => node), needed: Math.floor(voters.length / 2) + 1 };
+}
+
+export function electorsOf(record: PartitionRecord): Electors {
+  if (record.replication === 'quorum') return majorityOf(partitionVoters(record));
+  return { nodes: [...record.isr, ...record.elr], needed: 1 };
+}
+
 /** Whether replicas that can lead without this one have never received the hole, so that it was never acknowledged. */
-export function isUncommitted(record: PartitionRecord, highWatermark: Offset, outcome: RepairOutcome): boolean {
+export function isUncommitted({ nodes, needed }: Electors, highWatermark: Offset, outcome: RepairOutcome): boolean {
   const { holes, lacking } = outcome;
-  if (holes.every(({ end }) => end <= highWatermark)) return false;
-  if (record.replication === 'isr') return [...record.isr, ...record.elr].some((node) => lacking.includes(node));
-  const voters = partitionVoters(record);
-  return voters.filter(({ node }) => lacking.includes(node)).length > voters.length / 2;
+  return (
+    holes.some(({ end }) => end > highWatermark) && nodes.filter((node) => lacking.includes(node)).length >= needed
+  );
 }
 
 /**
  * {@link isUncommitted}, counting only the replicas that have matched this leader's log. They have truncated any conflicting
- * tail, which might be damaged too. So their logs are shorter, and leaders cannot step aside for each other for ever.
+ * tail. If that were damaged too, two leaders would step aside for each other for ever.
  */
 export function hasShorterSuccessor(
-  record: PartitionRecord,
-  highWatermark: Offset,
+  electors: Electors,
+  { highWatermark, peers }: Status,
   outcome: RepairOutcome,
-  peers: Status['peers'],
 ): boolean {
   const lacking = outcome.lacking.filter((node) => peers.some(({ peer, verified }) => peer === node && verified));
-  return isUncommitted(record, highWatermark, { ...outcome, lacking });
+  return isUncommitted(electors, highWatermark, { ...outcome, lacking });
 }
 
 /** Whether an in-sync replica may serve the range although this one cannot copy it: its disk refuses, or that node is too old. */
