@@ -146,3 +146,18 @@ export interface LogIntegrity {
    */
   replace(range: OffsetRange, batches: readonly Uint8Array[]): Promise<void>;
 }
+
+/** They bound the memory and the pauses of a search in damaged bytes, but not how much it finds. */
+export interface HoleSearchLimits {
+  readonly sectionBytes: number;
+  /** For each segment. The other sections are read again when they are needed. */
+  readonly keptHeaders: number;
+  /** About this many of each replica are judged together. */
+  readonly judgedHeaders: number;
+}
+
+export const HOLE_SEARCH_LIMITS: HoleSearchLimits = {
+  sectionBytes: 256 << 10,
+  keptHeaders: 1 << 15,
+  judgedHeaders: 1 << 14,
+};

@@ -5,6 +5,7 @@ import type { GroupId, NodeId, Random } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
 import type { Disk } from './disk.ts';
 import type { KeyValueOpener } from './key-value.ts';
+import type { HoleSearchLimits } from './log-integrity.ts';
 import type { Store, StoreRefusal } from './store.ts';
 
 export type Warn = (message: string, fields: Readonly<Record<string, string | number>>) => void;
@@ -53,6 +54,7 @@ export interface StoreLimits {
   readonly laggingBytesMax?: number | undefined;
   /** flush=always: in a journal round of this size, large batches are synced in their segments (`log/reference-policy.ts`). */
   readonly referenceBytesMin: number;
+  readonly holeSearch?: HoleSearchLimits;
 }
 
 export type OpenStore = (options: StoreOptions) => Promise<Store | StoreRefusal>;

@@ -119,6 +119,7 @@ export class BatchList {
   /** Allows another attempt to rebuild it: a read error may have passed, or a file may have been restored. */
   retry(): void {
     this.#mayRebuild = true;
+    this.#file?.forgetLost();
   }
 
   rebuildWith(known: KnownEntries): Promise<void> {

@@ -38,6 +38,12 @@ interface KnownBlock {
   block: ListBlock | null;
 }
 
+/** The prefixes around damaged entries. */
+interface LostEntries {
+  readonly from: ListPrefix;
+  readonly to: ListPrefix;
+}
+
 /** The cached blocks of each store, oldest first. */
 const CACHES = new WeakMap<BufferPool, KnownBlock[]>();
 
@@ -52,6 +58,8 @@ export class ListFile {
   readonly #path: string;
   readonly #key: ListKey;
   readonly #known = new Map<number, KnownBlock>();
+  /** The runs of a block or more, ascending. Each lookup would otherwise read all of their blocks. */
+  #lost: readonly LostEntries[] = [];
 
   /** @param shorter the same file before it grew */
   constructor(ports: ReadPorts, path: string, key: ListKey, last: ListPrefix, shorter: ListFile | null) {
@@ -68,13 +76,11 @@ export class ListFile {
   }
 
   /** Some valid entries, from the first one above `value`. If that one is damaged, the prefixes around the damage. */
-  async find(
-    column: ListColumn,
-    value: number,
-    isUncached: boolean,
-  ): Promise<readonly ListEntry[] | { readonly from: ListPrefix; readonly to: ListPrefix }> {
-    let from = emptyPrefix(this.#key);
-    let low = 0;
+  async find(column: ListColumn, value: number, isUncached: boolean): Promise<readonly ListEntry[] | LostEntries> {
+    const lost = this.#lost.findLast((each) => each.from[column] <= value);
+    if (lost !== undefined && value < lost.to[column]) return lost;
+    let from = lost?.to ?? emptyPrefix(this.#key);
+    let low = Math.floor(from.count / BLOCK_ENTRIES);
     for (let high = this.blockCount - 1; low < high;) {
       const middle = (low + high) >>> 1;
       const last = this.#known.get(middle)?.last ?? (await this.block(middle)).entries.at(-1);
@@ -86,9 +92,21 @@ export class ListFile {
       const at = firstAbove(entries.length, (each) => entries[each]?.[column] ?? 0, value);
       from = entries[at - 1] ?? from;
       const to = entries[at]?.previous;
-      if (to !== undefined) return to[column] <= value ? entries.slice(at) : { from, to };
+      if (to !== undefined) return to[column] <= value ? entries.slice(at) : this.#noteLost({ from, to });
     }
-    return { from, to: this.last };
+    return this.#noteLost({ from, to: this.last });
+  }
+
+  #noteLost(lost: LostEntries): LostEntries {
+    if (lost.to.count - lost.from.count < BLOCK_ENTRIES) return lost;
+    const before = this.#lost.filter(({ to }) => to.count <= lost.from.count);
+    this.#lost = [...before, lost, ...this.#lost.filter(({ from }) => from.count >= lost.to.count)];
+    return lost;
+  }
+
+  /** The next lookups read the damaged entries again. */
+  forgetLost(): void {
+    this.#lost = [];
   }
 
   /** Reads all of it from the disk. */

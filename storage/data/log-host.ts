@@ -14,6 +14,8 @@ import type { Clock, Timer } from '../clock.ts';
 import type { Disk } from '../disk.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValue } from '../key-value.ts';
+import { HOLE_SEARCH_LIMITS } from '../log-integrity.ts';
+import type { HoleSearchLimits } from '../log-integrity.ts';
 import type { HostedLog, LogEnvironment } from '../log/log-environment.ts';
 import { ReadAhead } from '../log/read/read-ahead.ts';
 import { ReferencePolicy } from '../log/write/reference-policy.ts';
@@ -110,6 +112,10 @@ export class LogHost implements LogEnvironment {
 
   get quarantine(): LogEnvironment['quarantine'] {
     return this.#options.quarantine;
+  }
+
+  get holeSearch(): HoleSearchLimits {
+    return this.#options.limits.holeSearch ?? HOLE_SEARCH_LIMITS;
   }
 
   get ioErrorIsDamage(): boolean {

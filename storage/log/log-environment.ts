@@ -5,6 +5,7 @@ import type { Clock } from '../clock.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValue } from '../key-value.ts';
 import type { GroupId, LogPosition, Offset } from '../../raft/index.ts';
+import type { HoleSearchLimits } from '../log-integrity.ts';
 import type { Warn } from '../open-store.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
@@ -56,6 +57,7 @@ export interface LogEnvironment {
   readonly formatVersion: number;
   /** See `StoreOptions`. */
   readonly ioErrorIsDamage: boolean;
+  readonly holeSearch: HoleSearchLimits;
   /** See `data/quarantine.ts`. */
   readonly quarantine: {
     copy(

@@ -1,7 +1,7 @@
 /** Both ends of a request for what another replica knows of the batches in a range. It sends no records. */
 import { offset } from '../../raft/index.ts';
 import { ListCursor } from '../batch-list/list-cursor.ts';
-import type { ListedBatch } from '../batch-list/list-entries.ts';
+import type { ListedBatch, ListEntry } from '../batch-list/list-entries.ts';
 import { asBuffer } from '../int64.ts';
 import type {
   BatchReport,
@@ -16,7 +16,7 @@ import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { segmentFor } from '../segment/segment-read.ts';
 import { reportOf } from './batch-table.ts';
 import { donate, firstTermOf } from './donations.ts';
-import { describeHole, searchHoles } from './hole-search.ts';
+import { describeHole, near, overlapping, searchForRequest } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -37,52 +37,53 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   const hole = segment.holes.find(({ end }) => end > request.base);
   const cursor = new ListCursor(segment.list);
   const listed: ReportedBatch[] = [];
-  const found: Sighting[] = [];
+  const unknown: ListEntry[] = [];
   const isWanted = ({ base, end }: ListedBatch): boolean => request.base < end && base < response.end;
   for (
     let entry = await cursor.seek(request.base);
     entry && isWanted(entry) && listed.length <= REPORTED_MAX;
     entry = await cursor.at(entry.to)
   ) {
-    const { base, end, crc, bytes, previous } = entry;
+    const { base, end, crc, bytes } = entry;
     if (entry.term >= 0)
       listed.push({ base, end, crc, bytes, isOriginal: !log.set.hasGaps, isDistinctive: true, lineage: null });
-    else if (!segment.isDoubted)
-      for (const each of await searchHoles(log, segment))
-        if (previous.to <= each.from && each.from < entry.to) found.push(each);
+    else if (!segment.isDoubted) unknown.push(entry);
   }
+  const search = unknown.length === 0 ? null : await searchForRequest(target, segment);
+  const end = search?.requestEnd({ base: request.base, end: response.end }) ?? response.end;
+  const isUnknown = ({ from }: Sighting): boolean =>
+    unknown.some(({ previous, to }) => previous.to <= from && from < to);
+  const found = (await search?.near({ base: request.base, end }))?.filter(isUnknown) ?? [];
   // An empty report would let the other replica guess.
   if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
-  const report = { base: request.base, end: response.end, isServed: false, listed, found };
+  const report = { base: request.base, end, isServed: false, listed, found };
   return limited(hole === undefined ? report : { ...report, hole: describeHole(segment, hole) });
 }
 
-/** @param report has all headers of the hole, whatever their offsets */
 function limited({ base, end, listed, found, ...rest }: RangeReport): CopyResponse {
-  const isBelow = (limit: number, each: Sighting | undefined): boolean =>
-    each !== undefined && base < each.end && each.base < limit;
-  const ends = found.filter((each) => isBelow(end, each)).map((each) => each.end);
+  const ends = found.filter(overlapping({ base, end })).map((each) => each.end);
   const foundEnd = ends.sort((left, right) => left - right)[REPORTED_MAX - 1] ?? end;
   const reached = offset(Math.min(end, listed[REPORTED_MAX]?.base ?? end, foundEnd));
-  const near = found.filter(
-    (each, at) => isBelow(reached, each) || isBelow(reached, found[at - 1]) || isBelow(reached, found[at + 1]),
-  );
   const report = {
     ...rest,
     listed: listed.filter((each) => each.base < reached),
-    found: near.slice(0, 2 * REPORTED_MAX),
+    found: near(found, { base, end: reached }).slice(0, 2 * REPORTED_MAX),
   };
   return { kind: 'missing', end: reached, report };
 }
 
 export type RangeReport = BatchReport & OffsetRange;
 
-/** The donor's reports on a range, ascending. Null: it did not answer, or with `needsAll` has yet to receive a part. */
+/**
+ * The donor's reports on a range, ascending. Null: it did not answer, or with `needsAll` has yet to receive a part.
+ * @param isLast sees each report, and may end the requests early
+ */
 export async function askForReports(
   { log }: RepairedLog,
   donor: Donor,
   range: OffsetRange,
   needsAll = false,
+  isLast?: (report: RangeReport) => boolean,
 ): Promise<readonly RangeReport[] | null> {
   const reports: RangeReport[] = [];
   for (let at = range.base; ;) {
@@ -92,8 +93,11 @@ export async function askForReports(
     const response = await donor({ ...request, wantsReport: true });
     if (response === null || (needsAll && response.kind === 'absent')) return null;
     if (response.kind === 'absent' || response.end <= base) return reports;
-    if (response.kind === 'missing' && response.report !== undefined)
-      reports.push({ ...response.report, base, end: response.end });
+    if (response.kind === 'missing' && response.report !== undefined) {
+      const report = { ...response.report, base, end: response.end };
+      reports.push(report);
+      if (isLast?.(report) === true) return reports;
+    }
     at = response.end;
   }
 }

@@ -9,6 +9,7 @@ import type {
   ListingPace,
   LogIntegrity,
   OffsetRange,
+  Sighting,
   Verified,
 } from '../log-integrity.ts';
 import { failureOf, LogFailed } from '../log/log-failed.ts';
@@ -28,13 +29,14 @@ import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
-import { candidatesIn, isUnproven } from './hole-search.ts';
+import { hasCandidate, haveSameBytes, isUnproven } from './hole-search.ts';
 import type { Candidate } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
 import { repairList } from './list-repair.ts';
 import { ListedCopies } from './listed-copies.ts';
 import type { SurveyRequest } from './log-holes.ts';
 import { LogVerifier } from './log-verifier.ts';
+import { quarantineStretches } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
@@ -59,10 +61,12 @@ export class DiskIntegrity implements LogIntegrity {
   readonly #hasUnproven = new WeakMap<Segment, boolean>();
   /** The segments whose unproven batches this attempt has judged, by their base, and whether some wait for an operator. */
   readonly #judged = new Map<number, boolean>();
-  /** The positions of the unproven batches that this attempt has refuted. */
-  #refuted = new WeakMap<Segment, ReadonlySet<number>>();
+  /** Which unproven batches this attempt has refuted. */
+  #refuted = new WeakMap<Segment, (batch: Sighting) => boolean>();
   /** The segments that this attempt leaves as they are. */
   readonly #spared = new Set<Segment>();
+  /** The holes whose misplaced batches are in the quarantine. */
+  readonly #quarantined = new WeakMap<Segment, readonly SegmentHole[]>();
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -118,6 +122,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   salvage(): Promise<void> {
     const work = async (): Promise<void> => {
+      await this.#spareStrays(this.#damagedSegments(), true);
       for (const { base, list } of this.#damagedSegments())
         await (list === null ? this.#useBuried(base, []) : this.#useLastCopies(base, [], true));
     };
@@ -204,7 +209,7 @@ export class DiskIntegrity implements LogIntegrity {
     for (const segment of this.#damagedSegments())
       this.#hasUnproven.set(
         segment,
-        this.#judged.get(segment.base) ?? (await candidatesIn(log, segment)).some(isUnproven),
+        this.#judged.get(segment.base) ?? (await hasCandidate(this.#target, segment, isUnproven)),
       );
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
@@ -227,22 +232,37 @@ export class DiskIntegrity implements LogIntegrity {
       batch.end === entry.end &&
       batch.to !== entry.to &&
       (batch.crc === entry.crc || log.set.hasGaps);
-    if ((await candidatesIn(log, segment)).some(isDisplaced)) return;
+    if (await hasCandidate(this.#target, segment, isDisplaced)) return;
     await unlessAbandoned(
       fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.path, segment.list, donors)),
     );
   }
 
-  /** Gives the replicas some attempts to take a misplaced copy of a missing batch, before it is overwritten. */
-  async #spareStrays(damaged: readonly Segment[]): Promise<void> {
+  /** Gives the replicas some attempts to take a misplaced copy of a missing batch. Then it goes to the quarantine. */
+  async #spareStrays(damaged: readonly Segment[], isLossNear = this.#isLossNear): Promise<void> {
     this.#spared.clear();
     for (const segment of damaged.filter(({ list }) => list !== null)) {
       // No scrub reads below the log start.
       if (this.#failedAttempts() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < this.#target.log.facts.logStart)
         await unlessAbandoned(surveyWhole(this.#target, segment));
       const lacking = await surveyStrayHomes(this.#target, segment);
-      const mayWait = !this.#isLossNear && this.#failedAttempts() < ATTEMPTS_BEFORE_GUESS;
+      const mayWait = !isLossNear && this.#failedAttempts() < ATTEMPTS_BEFORE_GUESS;
       if (mayWait && lacking.some((home) => !this.#spared.has(home))) this.#spared.add(segment);
+      else if (lacking.length > 0) await this.#quarantineHoles(segment, isLossNear);
+    }
+  }
+
+  async #quarantineHoles(segment: Segment, isLossNear: boolean): Promise<void> {
+    const { holes } = segment;
+    if (haveSameBytes(holes, this.#quarantined.get(segment) ?? [])) return;
+    const ranges = holes.map((hole) => (hole.to === segment.bytes ? { ...hole, to: Infinity } : hole));
+    try {
+      await quarantineStretches(this.#target, segment, ranges);
+      this.#quarantined.set(segment, holes);
+    } catch (error) {
+      if (!(error instanceof DiskError && error.kind === 'full') || isLossNear) throw error;
+      // The other segments may need no space.
+      this.#spared.add(segment);
     }
   }
 
@@ -265,13 +285,13 @@ export class DiskIntegrity implements LogIntegrity {
     await rewrite(listed, false);
     const left = this.#damagedSegments().find((each) => each.base === base);
     if (!mayGuess || left === undefined) return;
-    if (!(await candidatesIn(target.log, left)).some(isUnproven)) return;
+    if (!(await hasCandidate(target, left, isUnproven))) return;
     const asked = isLossNear ? donors : donors.map(mustAnswer);
     let hasWaiting = false;
     const unproven = async (segment: Segment, list: BatchList): Promise<PieceSource> => {
       const source = await findUnproven(target, segment, asked, isLossNear);
       // Only then does the quarantine get a copy of them.
-      if (list.isDamaged) this.#refuted.set(segment, new Set(source.refuted.map(({ from }) => from)));
+      if (list.isDamaged) this.#refuted.set(segment, source.isRefuted);
       ({ hasWaiting } = source);
       return source;
     };

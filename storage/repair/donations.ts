@@ -16,7 +16,7 @@ import { readBatchHeader } from '../segment/batch-header.ts';
 import { termBefore } from '../segment/batch-place.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { findTraces } from '../unlisted/header-traces.ts';
-import { readFound } from './hole-search.ts';
+import { readFound } from './found-batches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -60,7 +60,7 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
     const traces = request.crcs && (await tracesOf(log, error.hole.path, request));
     const end = offset(Math.min(range.end, error.hole.end));
     if (request.wantsFound !== true) return { kind: 'missing', end, ...(traces && { traces }) };
-    return { kind: 'missing', ...(await readFound(log, { base: range.base, end }, COPY_BYTES)) };
+    return { kind: 'missing', ...(await readFound(target, { base: range.base, end }, COPY_BYTES)) };
   }
   const found = batchesOf(run).flatMap((batch) => {
     const { base, end } = readBatchHeader(asBuffer(batch), 0);

@@ -23,8 +23,8 @@ import type { Steps } from '../steps.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
-import { candidatesIn, isListed, isUnproven, searchHoles, SIGHTINGS_MAX } from './hole-search.ts';
-import type { Candidate } from './hole-search.ts';
+import { hasCandidate, isListed, isUnproven, overlapping, searchHoles } from './hole-search.ts';
+import type { Candidate, Extent, HoleSearch } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
@@ -34,6 +34,8 @@ import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
 /** Beyond this, the holes of a listed segment keep only their intact batches. */
 const LISTED_REMAINS_BYTES = REMAINS_BYTES_MAX / 2;
+/** Of the batches that fill a hole, this many are remembered, so that no hole mark keeps their copies. */
+const WRITTEN_MAX = 1 << 16;
 
 /**
  * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor that is damaged where the
@@ -60,9 +62,11 @@ export class RewritingFill {
   #hasAdjusted = false;
   #hasGapBatches = false;
   #isSettled: (segment: Segment) => boolean = () => false;
-  #refuted: ReadonlySet<number> | undefined;
-  /** In the holes of the segment that is being rewritten. */
-  #candidates: readonly Candidate[] = [];
+  #isRefuted: ((batch: Sighting) => boolean) | undefined;
+  /** Of the segment that is being rewritten, if it has a list and holes may stay. */
+  #search: HoleSearch | null = null;
+  /** That segment is compacted and has unproven batches. */
+  #hasUnprovenGaps = false;
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -76,14 +80,14 @@ export class RewritingFill {
   /**
    * @param searched the holes for whose batches the segment's hole marks have been searched
    * @param isSettled whether holes may stay in a segment although it has unproven batches
-   * @param refuted the positions of the unproven batches that do not belong in the log
+   * @param isRefuted whether an unproven batch does not belong in the log
    */
   async run(
     searched: readonly OffsetRange[],
     isSettled: (segment: Segment) => boolean,
-    refuted?: ReadonlySet<number>,
+    isRefuted?: (batch: Sighting) => boolean,
   ): Promise<void> {
-    this.#refuted = refuted;
+    this.#isRefuted = isRefuted;
     this.#isSettled = isSettled;
     if (!(await this.#canShrinkAHole())) return;
     const { log, cleaner } = this.#target;
@@ -154,7 +158,7 @@ export class RewritingFill {
 
   /** Unproven batches cannot be adjusted, and would be restored as they are unless the donor replaces them. */
   async #requireAdjustable(segment: Segment): Promise<void> {
-    if (this.#isSettled(segment) || !(await candidatesIn(this.#target.log, segment)).some(isUnproven)) return;
+    if (this.#isSettled(segment) || !(await hasCandidate(this.#target, segment, isUnproven))) return;
     for (const hole of segment.holes)
       for await (const { bytes } of this.#donations.read(hole))
         if (bytes === null) throw new RepairAbandoned('another segment has unproven batches');
@@ -170,7 +174,9 @@ export class RewritingFill {
 
   async *#contents(segment: Segment): AsyncGenerator<NewPiece> {
     const stretches = stretchesOf(segment);
-    this.#candidates = this.#effort === 'whole' ? [] : await candidatesIn(this.#target.log, segment);
+    const { log } = this.#target;
+    this.#search = this.#effort === 'whole' || segment.list === null ? null : await searchHoles(this.#target, segment);
+    this.#hasUnprovenGaps = log.set.hasGaps && (await this.#search?.hasCandidate(isUnproven)) === true;
     for (const stretch of stretches)
       yield* stretch.hole === null ? this.#adjusted(segment, stretch) : this.#filled(segment, stretch.hole);
   }
@@ -184,8 +190,8 @@ export class RewritingFill {
     const missing: Piece = { ...hole, bytes: null };
     for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
-      if (piece.bytes === null) this.#requireMayStay(segment, piece);
-      else if (this.#candidates.length > 0 && written.size < SIGHTINGS_MAX)
+      if (piece.bytes === null) await this.#requireMayStay(segment, piece);
+      else if (this.#search !== null && written.size < WRITTEN_MAX)
         written.set(piece.base, readBatchHeader(piece.bytes).crc);
       const kept = { ...hole, ...piece.within };
       yield piece.bytes !== null || (piece.base === missingEnd && !this.#keepsIntactOnly)
@@ -197,13 +203,11 @@ export class RewritingFill {
   }
 
   /** The new file would lack what can still prove a batch, or a gap between two: the entries, their hash and the neighbours. */
-  #requireMayStay(segment: Segment, { base, end }: OffsetRange): void {
+  async #requireMayStay(segment: Segment, missing: OffsetRange): Promise<void> {
     if (this.#effort === 'whole') throw new RepairAbandoned('no donor has all batches');
-    const { log } = this.#target;
-    const isInside = ({ batch }: Candidate): boolean => batch.base < end && base < batch.end;
-    const isNeeded = (each: Candidate): boolean =>
-      isUnproven(each) ? log.set.hasGaps || isInside(each) : isListed(each) && isInside(each);
-    if (!this.#isSettled(segment) && this.#candidates.some(isNeeded))
+    if (this.#search === null || this.#isSettled(segment)) return;
+    const isNeeded = (each: Candidate): boolean => isUnproven(each) || isListed(each);
+    if (this.#hasUnprovenGaps || (await this.#search.hasCandidate(isNeeded, overlapping(missing))))
       throw new RepairAbandoned('the segment may have the last copy of a batch');
   }
 
@@ -216,10 +220,11 @@ export class RewritingFill {
   ): Promise<Buffer> {
     // A hole mark has no entries. So the batches that are ruled out lose their magic byte, and no later search finds them.
     const isRuledOut = (each: Candidate): boolean =>
-      isUnproven(each) ? segment === this.#segment && this.#refuted?.has(each.batch.from) === true : !isListed(each);
+      isUnproven(each) ? segment === this.#segment && this.#isRefuted?.(each.batch) === true : !isListed(each);
     // So do those that the new file has earlier. A truncation removes the mark without a search, so it must not keep their copies.
     const isEarlier = ({ batch }: Candidate): boolean => written.get(batch.base) === batch.crc;
-    const inside = this.#candidates.filter(({ batch }) => from <= batch.from && batch.to <= to);
+    const isNear = (each: Extent): boolean => from < each.to && each.from < to;
+    const isInside = ({ batch }: Candidate): boolean => from <= batch.from && batch.to <= to;
     const window = await FileWindow.open(this.#target.environment.ports, segment.path);
     const keep = (start: number, end: number): Promise<Buffer> => {
       this.#remainsBytes += Math.max(0, end - start);
@@ -229,20 +234,16 @@ export class RewritingFill {
     };
     return window.use(async () => {
       const end = kind === 'foreign' ? from : Math.min(to, window.size);
-      const isLarge = segment.list !== null && this.#remainsBytes + end - from > LISTED_REMAINS_BYTES;
-      this.#keepsIntactOnly = isLarge && (await searchHoles(this.#target.log, segment)).length < SIGHTINGS_MAX;
+      this.#keepsIntactOnly = segment.list !== null && this.#remainsBytes + end - from > LISTED_REMAINS_BYTES;
       if (this.#keepsIntactOnly) {
-        const wanted = inside.filter(
-          (each) => each.batch.end > missing.base && each.batch.base < missing.end && !isRuledOut(each),
-        );
-        return intactOnly(
-          wanted.map(({ batch }) => batch),
-          keep,
-        );
+        const isMissing = overlapping(missing);
+        const candidates = this.#search?.candidates((each) => isNear(each) && isMissing(each)) ?? [];
+        return intactOnly(candidates, (each) => isInside(each) && !isRuledOut(each), keep);
       }
       const remains = await keep(from, end);
-      for (const each of inside)
-        if (isRuledOut(each) || isEarlier(each)) remains[each.batch.from - from + MAGIC_AT] = 0;
+      for await (const candidates of this.#search?.candidates(isNear) ?? [])
+        for (const each of candidates.filter(isInside))
+          if (isRuledOut(each) || isEarlier(each)) remains[each.batch.from - from + MAGIC_AT] = 0;
       return remains;
     });
   }
@@ -314,12 +315,18 @@ export class RewritingFill {
 
 /** Batches that did not touch stay a byte apart, or they would show a compaction gap. */
 async function intactOnly(
-  batches: readonly Sighting[],
+  sections: AsyncIterable<readonly Candidate[]> | Iterable<readonly Candidate[]>,
+  isWanted: (each: Candidate) => boolean,
   read: (from: number, to: number) => Promise<Buffer>,
 ): Promise<Buffer> {
   const parts: Buffer[] = [];
-  for (const [at, { from, to }] of batches.entries())
-    parts.push(Buffer.alloc(Number(batches[at - 1]?.to !== from)), await read(from, to));
+  let previousEnd = -1;
+  for await (const candidates of sections)
+    for (const { batch } of candidates.filter(isWanted)) {
+      if (previousEnd !== batch.from) parts.push(Buffer.alloc(1));
+      parts.push(await read(batch.from, batch.to));
+      previousEnd = batch.to;
+    }
   return Buffer.concat(parts);
 }
 

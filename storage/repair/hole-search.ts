@@ -1,70 +1,192 @@
-/** Searches the damaged bytes of a segment for headers. What it finds is not known to belong to the log. */
+/** The headers in the damaged bytes of a segment. There may be millions, so most are read again when they are needed. */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ListEntry } from '../batch-list/list-entries.ts';
-import { isHoleMark } from '../batch/index.ts';
 import type { OffsetRange, SearchedHole, Sighting } from '../log-integrity.ts';
-import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import { misnamed } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
-import { reportOf } from './batch-table.ts';
+import { searchSection } from './hole-sections.ts';
+import type { SectionStart } from './hole-sections.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
-/** The rest is searched once a rewrite has taken these out. */
-export const SIGHTINGS_MAX = 1 << 20;
-/** Of the holes of other segments, a request searches this much. It must not time out. */
-const OTHER_BYTES_MAX = 16 << 20;
+/** A request reads about this many sections. It must not time out. */
+const REQUEST_SECTIONS = 4;
 
-/** In the order of the file. A batch whose term does not fit its offset counts as damaged. */
-async function searchBytes(log: RepairedLog['log'], segment: Segment, hole: SegmentHole): Promise<readonly Sighting[]> {
-  const [from, to] = [hole.from, hole.to === segment.bytes ? Infinity : hole.to];
-  const window = await FileWindow.open(log.set.ports, segment.path);
-  return window.use(async () => {
-    const found: Sighting[] = [];
-    let payloadEnd = from;
-    let markEdge: number | undefined;
-    const markEnds: number[] = [];
-    for await (const position of headerLookalikes(window, from, Math.min(to, window.size))) {
-      const header = position < payloadEnd ? null : await headerAt(window, position);
-      if (header === null) continue;
-      const next = position + header.bytes;
-      while ((markEnds.at(-1) ?? Infinity) <= position) markEdge = markEnds.pop();
-      if (isHoleMark(window.view(position, BATCH_HEADER_BYTES))) {
-        markEdge = position;
-        markEnds.push(Math.min(next, markEnds.at(-1) ?? next));
-        continue;
-      }
-      const hasValidCrc = typeof (await window.batchAt(position, to)) !== 'string';
-      if (hasValidCrc || (await headerAt(window, next))?.base === header.end) payloadEnd = next;
-      const isIntact = hasValidCrc && misnamed(header, log.facts) === null;
-      const sighting = Object.assign(reportOf(header), { from: position, to: next, isIntact, markEdge });
-      if (found.push(sighting) === SIGHTINGS_MAX) break;
-    }
-    return found;
-  });
+/** The offsets and bytes of one header's batch, or the bounds of several. */
+export type Extent = Pick<Sighting, 'base' | 'end' | 'from' | 'to'>;
+
+interface Section extends Extent {
+  readonly start: SectionStart;
+  readonly count: number;
+  /** Null: not in memory. */
+  readonly found: readonly Sighting[] | null;
 }
 
 /** Valid until a survey replaces the holes. A large hole takes many requests. */
-const SEARCHES = new WeakMap<readonly SegmentHole[], Promise<readonly Sighting[]>>();
+const SEARCHES = new WeakMap<readonly SegmentHole[], Promise<HoleSearch>>();
+/** The last search, if it was too large for memory. */
+const LARGE_SEARCHES = new WeakMap<Segment, HoleSearch>();
 
-/** {@link searchBytes} for all holes. */
-export function searchHoles(log: RepairedLog['log'], segment: Segment): Promise<readonly Sighting[]> {
+export function searchHoles(target: RepairedLog, segment: Segment): Promise<HoleSearch> {
   const { holes } = segment;
-  const search = async (): Promise<readonly Sighting[]> => {
-    let found: readonly Sighting[] = [];
-    for (const hole of holes) found = found.concat(await searchBytes(log, segment, hole));
-    return found;
-  };
-  const searched = SEARCHES.get(holes) ?? search();
+  const searched = SEARCHES.get(holes) ?? search(target, segment);
   SEARCHES.set(holes, searched);
   searched.catch(() => SEARCHES.delete(holes));
   return searched;
 }
 
-/** The part of {@link searchHoles} that lies in one hole. */
+/** A request would time out during another search of the same large holes. */
+export function searchForRequest(target: RepairedLog, segment: Segment): Promise<HoleSearch> {
+  const last = LARGE_SEARCHES.get(segment);
+  return last && haveSameBytes(last.holes, segment.holes) ? Promise.resolve(last) : searchHoles(target, segment);
+}
+
+async function search(target: RepairedLog, segment: Segment): Promise<HoleSearch> {
+  const { holes } = segment;
+  const { log } = target;
+  const { sectionBytes, keptHeaders } = target.environment.holeSearch;
+  const sections: Section[] = [];
+  let total = 0;
+  for (const hole of holes) {
+    let start: SectionStart = { from: hole.from, limit: hole.to === segment.bytes ? Infinity : hole.to, markEnds: [] };
+    const window = await FileWindow.open(log.set.ports, segment.path);
+    await window.use(async () => {
+      while (start.from < Math.min(start.limit, window.size)) {
+        const { found, next } = await searchSection(window, start, sectionBytes, log.facts);
+        const base = found.reduce((least, each) => Math.min(least, each.base), Infinity);
+        const end = found.reduce((most, each) => Math.max(most, each.end), 0);
+        total += found.length;
+        const kept = total <= keptHeaders ? found : null;
+        if (found.length > 0)
+          sections.push({ base, end, from: start.from, to: next.from, start, count: found.length, found: kept });
+        start = next;
+      }
+    });
+  }
+  const index = sections.map((each) => ({ ...each, found: null }));
+  if (total <= keptHeaders) LARGE_SEARCHES.delete(segment);
+  else LARGE_SEARCHES.set(segment, new HoleSearch(target, segment, holes, index));
+  return new HoleSearch(target, segment, holes, sections);
+}
+
+export class HoleSearch {
+  /** As they were searched. */
+  readonly holes: readonly SegmentHole[];
+  readonly #target: RepairedLog;
+  readonly #segment: Segment;
+  readonly #sections: readonly Section[];
+
+  constructor(target: RepairedLog, segment: Segment, holes: readonly SegmentHole[], sections: readonly Section[]) {
+    this.holes = holes;
+    this.#target = target;
+    this.#segment = segment;
+    this.#sections = sections;
+  }
+
+  /** All headers of the wanted sections, in the order of the file. */
+  async *sections(isWanted: (section: Extent) => boolean = () => true): AsyncGenerator<readonly Sighting[]> {
+    const { log, environment } = this.#target;
+    let window: FileWindow | undefined;
+    try {
+      for (const { found, start } of this.#sections.filter(isWanted)) {
+        if (found !== null) yield found;
+        else {
+          window ??= await FileWindow.open(log.set.ports, this.#segment.path);
+          yield (await searchSection(window, start, environment.holeSearch.sectionBytes, log.facts)).found;
+        }
+      }
+    } finally {
+      await window?.close();
+    }
+  }
+
+  /** The headers with offsets in `range`, and their neighbours in the file. */
+  async near(range: OffsetRange): Promise<readonly Sighting[]> {
+    const parts: (readonly Sighting[])[] = [];
+    for await (const found of this.sections(overlapping(range))) parts.push(near(found, range));
+    return parts.flat();
+  }
+
+  /** The candidates of each section. `isWanted` must hold for a section if it does for one of its batches. */
+  async *candidates(isWanted: (extent: Extent) => boolean = () => true): AsyncGenerator<readonly Candidate[]> {
+    for await (const found of this.sections((each) => isWanted(each) && this.holes.some(overlapping(each))))
+      yield await this.candidatesAmong(found.filter(isWanted));
+  }
+
+  async candidatesAmong(found: readonly Sighting[]): Promise<readonly Candidate[]> {
+    const { logStart } = this.#target.log.facts;
+    return withEntries(
+      this.#segment,
+      found.filter((each) => each.isIntact && each.end > logStart && isInHole(this, each)),
+    );
+  }
+
+  async hasCandidate(holds: (each: Candidate) => boolean, isWanted?: (extent: Extent) => boolean): Promise<boolean> {
+    for await (const candidates of this.candidates(isWanted)) if (candidates.some(holds)) return true;
+    return false;
+  }
+
+  /** The end of the part of `range` that one request reads. */
+  requestEnd(range: OffsetRange): Offset {
+    return this.#endAfter(range, ({ found }) => (found === null ? 1 / REQUEST_SECTIONS : 0));
+  }
+
+  /** The end of the part of `range` that is judged together. */
+  judgedEnd(range: OffsetRange): Offset {
+    return this.#endAfter(range, ({ count }) => count / this.#target.environment.holeSearch.judgedHeaders);
+  }
+
+  #endAfter(range: OffsetRange, shareOf: (section: Section) => number): Offset {
+    let sum = 0;
+    const sections = this.#sections.filter(overlapping(range)).sort((left, right) => left.end - right.end);
+    return offset(Math.min(range.end, sections.find((each) => (sum += shareOf(each)) >= 1)?.end ?? range.end));
+  }
+}
+
+/** False if the segment has no list. */
+export async function hasCandidate(
+  target: RepairedLog,
+  segment: Segment,
+  holds: (each: Candidate) => boolean,
+): Promise<boolean> {
+  return segment.list !== null && (await searchHoles(target, segment)).hasCandidate(holds);
+}
+
+/** The batches for whose first offset the segment's list has an entry. */
+export async function withEntries({ list }: Segment, batches: readonly Sighting[]): Promise<readonly Candidate[]> {
+  const candidates: Candidate[] = [];
+  let entries: readonly ListEntry[] = [];
+  for (const batch of batches) {
+    if (batch.base < (entries[0]?.previous.end ?? 0) || batch.base >= (entries.at(-1)?.end ?? 0))
+      entries = (await list?.find('end', batch.base)) ?? [];
+    let entry = entries[firstAbove(entries.length, (at) => entries[at]?.end ?? 0, batch.base)];
+    // A lookup leaves out the damaged entries after its first one.
+    if (entry !== undefined && batch.base < entry.previous.end) [entry] = (await list?.find('end', batch.base)) ?? [];
+    if (entry !== undefined) candidates.push({ batch, entry });
+  }
+  return candidates;
+}
+
+type Span = Pick<Extent, 'base' | 'end'>;
+
+export function overlapping({ base, end }: Span): (each: Span | undefined) => boolean {
+  return (each) => each !== undefined && base < each.end && each.base < end;
+}
+
+/** Those with offsets in `range`, and their neighbours. */
+export function near(found: readonly Sighting[], range: Span): readonly Sighting[] {
+  const isInside = overlapping(range);
+  return found.filter((each, at) => isInside(each) || isInside(found[at - 1]) || isInside(found[at + 1]));
+}
+
+export function haveSameBytes(left: readonly SegmentHole[], right: readonly SegmentHole[]): boolean {
+  return (
+    left.length === right.length && left.every(({ from, to }, at) => from === right[at]?.from && to === right[at].to)
+  );
+}
+
+/** Those that lie in one hole. */
 export function foundIn(found: readonly Sighting[], segment: Segment, { from, to }: SegmentHole): readonly Sighting[] {
   const indexAt = (position: number): number => firstAbove(found.length, (at) => found[at]?.from ?? 0, position - 1);
   return found.slice(indexAt(from), to === segment.bytes ? found.length : indexAt(to));
@@ -90,23 +212,8 @@ export interface Candidate {
   readonly entry: ListEntry;
 }
 
-/** None if the segment has no list. */
-export async function candidatesIn(log: RepairedLog['log'], segment: Segment): Promise<readonly Candidate[]> {
-  const { list, holes } = segment;
-  if (list === null) return [];
-  const candidates: Candidate[] = [];
-  let entry: ListEntry | undefined;
-  for (const batch of await searchHoles(log, segment)) {
-    if (!batch.isIntact || !isInHole({ holes }, batch) || batch.end <= log.facts.logStart) continue;
-    if (entry === undefined || batch.base < entry.base || batch.base >= entry.end)
-      [entry] = await list.find('end', batch.base);
-    if (entry !== undefined) candidates.push({ batch, entry });
-  }
-  return candidates;
-}
-
 /** Whether the segment is known to lack the offsets of the batch. */
-export function isInHole({ holes }: Pick<Segment, 'holes'>, batch: Sighting): boolean {
+export function isInHole({ holes }: Pick<Segment, 'holes'>, batch: Span): boolean {
   return holes.some(({ base, end }) => base <= batch.base && batch.end <= end);
 }
 
@@ -117,41 +224,4 @@ export function isUnproven({ entry }: Candidate): boolean {
 
 export function isListed({ batch, entry }: Candidate): boolean {
   return entry.term >= 0 && entry.base === batch.base && entry.crc === batch.crc;
-}
-
-/** The intact batches in the log's holes that end in `range`, for a replica whose list can judge them. Stops after about `bytesMax`. */
-export async function readFound(
-  log: RepairedLog['log'],
-  range: OffsetRange,
-  bytesMax: number,
-): Promise<{ readonly end: Offset; readonly bytes: Buffer }> {
-  const found: { readonly batch: Sighting; readonly path: string }[] = [];
-  let budget = OTHER_BYTES_MAX;
-  const isSearched = ({ base, end, holes }: Segment): boolean =>
-    (base < range.end && range.base < end) ||
-    (holes.length > 0 && holes.every(({ from, to }) => (budget -= to - from) >= 0));
-  for (const segment of log.set.segments.filter(isSearched))
-    for (const batch of await searchHoles(log, segment))
-      if (batch.isIntact && range.base < batch.end && batch.end <= range.end) found.push({ batch, path: segment.path });
-  const byPath = new Map<string, Sighting[]>();
-  let [bytes, reached, end] = [0, range.base, range.end];
-  for (const { batch, path } of found.sort((left, right) => left.batch.end - right.batch.end)) {
-    if (bytes >= bytesMax && batch.end > reached) {
-      end = reached;
-      break;
-    }
-    if (byPath.get(path)?.push(batch) === undefined) byPath.set(path, [batch]);
-    [bytes, reached] = [bytes + batch.bytes, offset(batch.end)];
-  }
-  const batches: Buffer[] = [];
-  for (const [path, places] of byPath) {
-    const window = await FileWindow.open(log.set.ports, path);
-    await window.use(async () => {
-      for (const { from, to } of places) {
-        const header = await window.batchAt(from, to);
-        if (typeof header !== 'string') batches.push(Buffer.from(window.view(from, header.bytes)));
-      }
-    });
-  }
-  return { end, bytes: Buffer.concat(batches) };
 }

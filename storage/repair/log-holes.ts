@@ -144,9 +144,10 @@ export class LogHoles {
       const isVoid = (): boolean =>
         segment.removed || segment.cuts !== cuts || this.cuts !== logCuts || this.#log.unlinked.restored !== restored;
       if (isVoid()) return null;
-      let survey = await surveySegment(set, segment, { ...request, terms: facts });
+      const from = outsideHoles(segment, request.from);
+      let survey = await surveySegment(set, segment, { ...request, from, terms: facts });
       if (request.checksCacheToo === true && survey.holes.length === 0)
-        survey = await surveySegment(set, segment, { ...request, terms: this.#log.facts, isUncached: false });
+        survey = await surveySegment(set, segment, { ...request, from, terms: this.#log.facts, isUncached: false });
       this.requireUsable();
       if (isVoid()) return null;
       if (this.#log.unlinked.has(segment)) {
@@ -204,6 +205,13 @@ export class LogHoles {
     this.requireUsable();
     if (failure !== null) throw failure;
   }
+}
+
+/** A survey replaces whole holes, and one may have grown around its start while it waited. */
+function outsideHoles({ holes }: Segment, from: SurveyRequest['from']): SurveyRequest['from'] {
+  if (typeof from === 'number') return from;
+  const hole = holes.find((each) => each.from < from.position && from.position < each.to);
+  return hole === undefined ? from : { position: hole.from, offset: hole.base };
 }
 
 function sameRanges(left: readonly OffsetRange[], right: readonly OffsetRange[]): boolean {

@@ -2,43 +2,41 @@
 import type { Sighting } from '../log-integrity.ts';
 import { segmentFor } from '../segment/segment-read.ts';
 import type { Segment } from '../segment/segment.ts';
-import { isInHole, isListed, isUnproven, searchHoles } from './hole-search.ts';
+import { isInHole, isListed, isUnproven, searchHoles, withEntries } from './hole-search.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
-/** An intact batch in a hole, which may be a copy of one that belongs in `home`. */
-interface Stray {
-  readonly batch: Sighting;
-  readonly home: Segment;
-}
-
 /** Surveys the places where the strays in `segment` belong. Resolves to the other segments that lack one of them. */
-export async function surveyStrayHomes({ log, holes }: RepairedLog, segment: Segment): Promise<readonly Segment[]> {
-  const strays = await straysIn(log, segment);
-  for (const home of new Set(strays.map((each) => each.home))) {
-    const unread = strays.filter((each) => each.home === home && !isInHole(home, each.batch));
-    const from = unread.reduce((least, { batch }) => Math.min(least, batch.base), Infinity);
-    const until = unread.reduce((most, { batch }) => Math.max(most, batch.end), 0);
-    if (from < until) await holes.survey(home, { from, isUncached: true, visit: ({ end }) => end < until });
-  }
-  const wanted = strays.filter(({ batch, home }) => home !== segment && isInHole(home, batch));
-  return [...new Set(wanted.map(({ home }) => home))];
+export async function surveyStrayHomes(target: RepairedLog, segment: Segment): Promise<readonly Segment[]> {
+  const { log, holes } = target;
+  const lacking = new Set<Segment>();
+  const search = await searchHoles(target, segment);
+  for await (const found of search.sections((section) => !isInHole(search, section)))
+    for (const [home, batches] of byHome(log, segment, found)) {
+      const entered = await withEntries(home, batches);
+      const strays = entered.filter((each) => isListed(each) || isUnproven(each)).map(({ batch }) => batch);
+      const unread = strays.filter((batch) => !isInHole(home, batch));
+      const from = unread.reduce((least, { base }) => Math.min(least, base), Infinity);
+      const until = unread.reduce((most, { end }) => Math.max(most, end), 0);
+      if (from < until) await holes.survey(home, { from, isUncached: true, visit: ({ end }) => end < until });
+      if (home !== segment && strays.some((batch) => isInHole(home, batch))) lacking.add(home);
+    }
+  return [...lacking];
 }
 
-/** Those in the bytes that a fill would overwrite, apart from the batches that this segment lacks. */
-async function straysIn(log: RepairedLog['log'], segment: Segment): Promise<readonly Stray[]> {
-  const strays: Stray[] = [];
-  for (const batch of await searchHoles(log, segment)) {
+/** The intact batches that a fill would overwrite, by the segment that has their offsets. Leaves out those that `segment` lacks. */
+function byHome(
+  log: RepairedLog['log'],
+  segment: Segment,
+  found: readonly Sighting[],
+): ReadonlyMap<Segment, readonly Sighting[]> {
+  const homes = new Map<Segment, Sighting[]>();
+  const isInMark = (batch: Sighting): boolean =>
+    segment.holes.some(({ kind, from, to }) => kind === 'mark' && from <= batch.from && batch.to <= to);
+  for (const batch of found) {
     const home =
       batch.isIntact && batch.end > log.facts.logStart ? segmentFor(log.set.segments, batch.base) : undefined;
-    if (home?.list == null || isInHole(segment, batch)) continue;
-    if (
-      home === segment &&
-      segment.holes.some(({ kind, from, to }) => kind === 'mark' && from <= batch.from && batch.to <= to)
-    )
-      continue;
-    const [entry] = await home.list.find('end', batch.base);
-    if (entry !== undefined && (isListed({ batch, entry }) || isUnproven({ batch, entry })))
-      strays.push({ batch, home });
+    if (home === undefined || isInHole(segment, batch) || (home === segment && isInMark(batch))) continue;
+    if (homes.get(home)?.push(batch) === undefined) homes.set(home, [batch]);
   }
-  return strays;
+  return homes;
 }

@@ -1,7 +1,7 @@
 /** A block of another log that looks like the start of another log's file must not cost the rest of the segment. */
 import { describe, expect, it } from 'vitest';
 import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
-import { Copy, healAll, hex } from './repair-rig.ts';
+import { Copy, healAll, hex, ListedCopy } from './repair-rig.ts';
 import { makeBatch } from './store-rig.ts';
 
 const foreign = (base: number, bytes: number): Uint8Array => makeBatch(base, 1, { bytes, fill: 255 }).bytes;
@@ -32,4 +32,23 @@ it('a last batch that another log has replaced does not discredit the listed one
   expect(copy.holes).toEqual([[4, 5]]);
   await healAll([copy, donor]);
   expect(await copy.contents()).toEqual(hex(BATCHES));
+});
+
+it.each([1, 3])('two segments that have exchanged their names on all %i replicas keep all batches', async (count) => {
+  const batches = [0, 1, 2, 3, 4].map((base) => makeBatch(base, 1, { bytes: 400, fill: base + 1 }));
+  const copies = await ListedCopy.many(count, batches, { segmentBytesMax: 800 });
+  for (const copy of copies)
+    await copy.restart(() => {
+      const paths = copy.segments.toSorted().slice(0, 2);
+      const files = paths.map((path) => Buffer.from(copy.disk.cachedBytes(path)));
+      for (const [at, path] of paths.entries()) overwriteAtRest(copy.disk, path, 0, files[1 - at]);
+    });
+  for (const copy of copies) await copy.verify();
+  if (count === 1) await copies[0].run(copies[0].log.integrity.salvage());
+  else await healAll(copies);
+  for (const { disk } of copies) {
+    const paths = disk.paths().filter((path) => path.startsWith('/data/logs') && path.endsWith('.log'));
+    const stored = Buffer.concat(paths.map((path) => disk.cachedBytes(path)));
+    expect(batches.map(({ bytes }) => stored.includes(bytes))).toEqual(batches.map(() => true));
+  }
 });

@@ -7,6 +7,8 @@ import { StoreRig } from './store-rig.ts';
 
 export class Copy extends StoreRig {
   static level = 5;
+  static limits = {};
+  limits = {};
   store!: Store;
   log!: ReplicaLog;
   settings: Partial<LogSettings> = {};
@@ -17,7 +19,7 @@ export class Copy extends StoreRig {
     for (let index = 0; index < count; index += 1) {
       const copy = new Copy(seed);
       const world = copies[0]?.world ?? copy.world;
-      Object.assign(copy, { world, machine: world.machine(`copy-${index}`), settings });
+      Object.assign(copy, { world, machine: world.machine(`copy-${index}`), settings, limits: this.limits });
       await copy.start();
       await copy.run(copy.store.setFeatureLevel(this.level));
       await copy.persist(copy.log, { append: batches });
@@ -39,7 +41,7 @@ export class Copy extends StoreRig {
   }
 
   async start(): Promise<void> {
-    const opened = await this.tryOpen({ tailBytesPerLogMax: 0 }, { isRepairable: () => true });
+    const opened = await this.tryOpen({ tailBytesPerLogMax: 0, ...this.limits }, { isRepairable: () => true });
     if ('kind' in opened) throw new Error(JSON.stringify(opened));
     this.store = opened;
     this.log = await this.openLog(opened, this.settings);

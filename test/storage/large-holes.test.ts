@@ -1,0 +1,75 @@
+/** Holes with more batches than a search keeps in memory, or than are judged together. */
+import { expect, it } from 'vitest';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
+import { keyed, records } from './keyed-batches.ts';
+import { healAll, hex, ListedCopy } from './repair-rig.ts';
+
+const BATCHES = Array.from({ length: 1500 }, (_, at) => keyed(at, `k${at % 3 === 2 ? '' : at}=${'v'.repeat(at % 7)}v`));
+
+class LimitedCopy extends ListedCopy {
+  static override limits = { holeSearch: { sectionBytes: 2048, keptHeaders: 100, judgedHeaders: 320 } };
+}
+
+function destroy(copy, ...offsets: number[]) {
+  return copy.restart(() => {
+    for (const path of copy.disk.paths()) if (path.endsWith('.batches')) removeAtRest(copy.disk, path);
+    for (const { path, at } of offsets.map((each) => copy.find(BATCHES[each])))
+      overwriteAtRest(copy.disk, path, at, Buffer.alloc(61));
+  });
+}
+
+it('a lone replica without its list loses only the destroyed batches', async () => {
+  const [copy] = await LimitedCopy.many(1, BATCHES, { segmentBytesMax: 1e6 });
+  const destroyed = Array.from({ length: 40 }, (_, at) => 5 + 31 * at);
+  await destroy(copy, ...destroyed);
+  await copy.verify();
+  await copy.run(copy.log.integrity.salvage());
+  expect(copy.holes).toEqual(destroyed.map((base) => [base, base + 1]));
+  expect(await copy.contents(1215)).toEqual(hex(BATCHES.slice(1215)));
+});
+
+it.each([0, 1, 3])('three replicas without lists, %i of them compacted, repair each other', async (compacted) => {
+  const segmentBytesMax = BATCHES.slice(0, -1).reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const copies = await LimitedCopy.many(3, BATCHES, { segmentBytesMax, compact: compacted > 0 });
+  const live = async (copy) => (await records(copy, copy.log)).filter((each) => !each.includes(':k='));
+  const expected = await live(copies[0]);
+  for (const [at, copy] of copies.entries()) {
+    if (at < compacted) await copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
+    await destroy(copy, 0, 300 + 300 * at);
+  }
+  await healAll(copies);
+  for (const copy of copies) {
+    expect(copy.holes).toEqual([[0, 1]]);
+    await copy.persist(copy.log, { logStart: 1 });
+    expect(await live(copy)).toEqual(expected.slice(1));
+  }
+});
+
+async function withBytesRemoved() {
+  const [copy] = await LimitedCopy.many(1, BATCHES, { segmentBytesMax: 1e6 });
+  await copy.restart(() => {
+    const { path, at } = copy.find(BATCHES[10]);
+    const rest = Buffer.from(copy.disk.cachedBytes(path)).subarray(at + BATCHES[10].bytes.length);
+    overwriteAtRest(copy.disk, path, at, rest);
+    copy.disk.truncateAtRest(path, at + rest.length);
+  });
+  return copy;
+}
+
+it('the list finds all batches that have moved in their file', async () => {
+  const copy = await withBytesRemoved();
+  await copy.verify();
+  await copy.run(copy.log.integrity.salvage());
+  expect(copy.holes).toEqual([[10, 11]]);
+  expect(await copy.contents(11)).toEqual(hex(BATCHES.slice(11)));
+});
+
+it('a survey that waited while its hole grew does not forget the new part', async () => {
+  const copy = await withBytesRemoved();
+  await copy.verify(Infinity, 1400);
+  const [segment] = copy.log.set.segments;
+  const from = { position: segment.holes[0].from, offset: segment.holes[0].base };
+  await copy.verify();
+  await copy.run(copy.log.holes.survey(segment, { from, visit: () => false }));
+  expect(copy.holes).toEqual([[10, 1500]]);
+});
