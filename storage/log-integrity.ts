@@ -65,6 +65,8 @@ export interface Sighting extends ReportedBatch {
   readonly isIntact: boolean;
   /** The last byte before it at which a hole mark begins or ends, in its hole. */
   readonly markEdge?: number | undefined;
+  /** How many batches it stands for, if several: see `unproven/merged-runs.ts`. It is never sent. */
+  readonly merged?: number;
 }
 
 /** The offsets and bytes of a hole in its file. */
@@ -152,12 +154,12 @@ export interface HoleSearchLimits {
   readonly sectionBytes: number;
   /** For each segment. The other sections are read again when they are needed. */
   readonly keptHeaders: number;
-  /** About this many of each replica are judged together. */
-  readonly judgedHeaders: number;
+  /** About this many of each replica are compared together. */
+  readonly partHeaders: number;
 }
 
 export const HOLE_SEARCH_LIMITS: HoleSearchLimits = {
   sectionBytes: 256 << 10,
   keptHeaders: 1 << 15,
-  judgedHeaders: 1 << 14,
+  partHeaders: 1 << 14,
 };

@@ -29,14 +29,13 @@ import type { PieceSource } from './donations.ts';
 import { RewritingFill } from './fill-by-rewrite.ts';
 import type { Effort } from './fill-by-rewrite.ts';
 import { fillInPlace } from './fill-in-place.ts';
-import { hasCandidate, haveSameBytes, isUnproven } from './hole-search.ts';
+import { hasCandidate, isUnproven } from './hole-search.ts';
 import type { Candidate } from './hole-search.ts';
 import { InTurn } from './in-turn.ts';
 import { repairList } from './list-repair.ts';
 import { ListedCopies } from './listed-copies.ts';
 import type { SurveyRequest } from './log-holes.ts';
 import { LogVerifier } from './log-verifier.ts';
-import { quarantineStretches } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
@@ -65,8 +64,6 @@ export class DiskIntegrity implements LogIntegrity {
   #refuted = new WeakMap<Segment, (batch: Sighting) => boolean>();
   /** The segments that this attempt leaves as they are. */
   readonly #spared = new Set<Segment>();
-  /** The holes whose misplaced batches are in the quarantine. */
-  readonly #quarantined = new WeakMap<Segment, readonly SegmentHole[]>();
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -224,7 +221,7 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
-    if (segment.list === null || segment.isDoubted || this.#spared.has(segment)) return;
+    if (segment.list === null || segment.isDoubted || segment.hasLastCopies) return;
     const { log } = this.#target;
     // It could be overwritten before it is copied. In a compacted log, so could an earlier version in a restored file.
     const isDisplaced = ({ batch, entry }: Candidate): boolean =>
@@ -238,7 +235,7 @@ export class DiskIntegrity implements LogIntegrity {
     );
   }
 
-  /** Gives the replicas some attempts to take a misplaced copy of a missing batch. Then it goes to the quarantine. */
+  /** Gives the replicas some attempts to take a misplaced copy of a missing batch. Then a rewrite quarantines it. */
   async #spareStrays(damaged: readonly Segment[], isLossNear = this.#isLossNear): Promise<void> {
     this.#spared.clear();
     for (const segment of damaged.filter(({ list }) => list !== null)) {
@@ -246,23 +243,9 @@ export class DiskIntegrity implements LogIntegrity {
       if (this.#failedAttempts() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < this.#target.log.facts.logStart)
         await unlessAbandoned(surveyWhole(this.#target, segment));
       const lacking = await surveyStrayHomes(this.#target, segment);
+      segment.hasLastCopies = lacking.length > 0;
       const mayWait = !isLossNear && this.#failedAttempts() < ATTEMPTS_BEFORE_GUESS;
       if (mayWait && lacking.some((home) => !this.#spared.has(home))) this.#spared.add(segment);
-      else if (lacking.length > 0) await this.#quarantineHoles(segment, isLossNear);
-    }
-  }
-
-  async #quarantineHoles(segment: Segment, isLossNear: boolean): Promise<void> {
-    const { holes } = segment;
-    if (haveSameBytes(holes, this.#quarantined.get(segment) ?? [])) return;
-    const ranges = holes.map((hole) => (hole.to === segment.bytes ? { ...hole, to: Infinity } : hole));
-    try {
-      await quarantineStretches(this.#target, segment, ranges);
-      this.#quarantined.set(segment, holes);
-    } catch (error) {
-      if (!(error instanceof DiskError && error.kind === 'full') || isLossNear) throw error;
-      // The other segments may need no space.
-      this.#spared.add(segment);
     }
   }
 

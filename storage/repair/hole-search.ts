@@ -132,9 +132,9 @@ export class HoleSearch {
     return this.#endAfter(range, ({ found }) => (found === null ? 1 / REQUEST_SECTIONS : 0));
   }
 
-  /** The end of the part of `range` that is judged together. */
-  judgedEnd(range: OffsetRange): Offset {
-    return this.#endAfter(range, ({ count }) => count / this.#target.environment.holeSearch.judgedHeaders);
+  /** The end of the part of `range` whose headers are compared together. */
+  partEnd(range: OffsetRange): Offset {
+    return this.#endAfter(range, ({ count }) => count / this.#target.environment.holeSearch.partHeaders);
   }
 
   #endAfter(range: OffsetRange, shareOf: (section: Section) => number): Offset {
@@ -180,7 +180,7 @@ export function near(found: readonly Sighting[], range: Span): readonly Sighting
   return found.filter((each, at) => isInside(each) || isInside(found[at - 1]) || isInside(found[at + 1]));
 }
 
-export function haveSameBytes(left: readonly SegmentHole[], right: readonly SegmentHole[]): boolean {
+function haveSameBytes(left: readonly SegmentHole[], right: readonly SegmentHole[]): boolean {
   return (
     left.length === right.length && left.every(({ from, to }, at) => from === right[at]?.from && to === right[at].to)
   );

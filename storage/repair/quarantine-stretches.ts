@@ -7,10 +7,14 @@ import type { RepairedLog } from './repaired-log.ts';
 
 export type ByteRange = Pick<SegmentHole, 'base' | 'from' | 'to'>;
 
+/** Even if a rewrite fills all its holes: its list is beyond repair, or it has batches of another segment. */
+export function needsWholeCopy({ list, hasLastCopies }: Segment): boolean {
+  return list?.isDamaged === true || hasLastCopies;
+}
+
 /**
  * Makes one entry, with a file for each range in `givenUp`. A foreign file, or one that is longer than recorded, may be a restored
- * earlier version with the only copy of a batch, and is copied whole. So is one whose list is beyond repair. Rejects
- * with a {@link DiskError} if there is no space.
+ * earlier version with the only copy of a batch, and is copied whole. Rejects with a {@link DiskError} if there is no space.
  */
 export async function quarantineStretches(
   { environment, log }: RepairedLog,
@@ -21,7 +25,7 @@ export async function quarantineStretches(
   const file = await FileWindow.open(environment.ports, segment.path);
   await file.close();
   const isLonger = log.set.hasGaps && file.size > segment.bytes;
-  const isWhole = isLonger || segment.list?.isDamaged === true || segment.holes.some(({ kind }) => kind === 'foreign');
+  const isWhole = isLonger || needsWholeCopy(segment) || segment.holes.some(({ kind }) => kind === 'foreign');
   const stretches = isWhole ? [{ base: segment.base, from: 0, to: file.size }] : givenUp;
   const bytes = stretches.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, file.size) - from), 0);
   if (bytes === 0) return;

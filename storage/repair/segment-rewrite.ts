@@ -22,7 +22,7 @@ import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { TakeSpace } from '../space-account.ts';
 import type { Piece } from './donations.ts';
-import { quarantineStretches } from './quarantine-stretches.ts';
+import { needsWholeCopy, quarantineStretches } from './quarantine-stretches.ts';
 import type { ByteRange } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -149,7 +149,7 @@ async function replaceFile(
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
-    if (next.holes.length > 0 || givenUp.length > 0 || segment.list?.isDamaged === true)
+    if (next.holes.length > 0 || givenUp.length > 0 || needsWholeCopy(segment))
       await quarantineStretches(target, segment, givenUp);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);

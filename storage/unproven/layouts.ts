@@ -82,8 +82,9 @@ export class LayoutScores {
     const scores = new LayoutScores(evidence);
     for (const run of yield* runsOf(claims)) {
       const bytes = (run.at(-1)?.to ?? 0) - (run[0]?.from ?? 0);
-      const share = (POINTS.run + Math.log2(1 + bytes / LARGE_RUN)) / run.length;
-      yield* eachItem(run, (header) => scores.#shares.set(header, share));
+      const count = run.reduce((sum, { sighting }) => sum + (sighting?.merged ?? 1), 0);
+      const share = (POINTS.run + Math.log2(1 + bytes / LARGE_RUN)) / count;
+      yield* eachItem(run, (header) => scores.#shares.set(header, share * (header.sighting?.merged ?? 1)));
     }
     yield* eachItem(claims, ({ base, headers }) => headers.forEach(({ hole }) => scores.#lastBases.set(hole, base)));
     return scores;

@@ -18,12 +18,3 @@ export function without(others: readonly Span[]): (span: Span) => readonly Span[
       .map(({ base, end }) => ({ base: Math.max(base, span.base), end: Math.min(end, span.end) }))
       .filter(({ base, end }) => base < end);
 }
-
-/** The same values in as few spans as possible. */
-export function joined(spans: readonly Span[]): readonly Span[] {
-  return complementOf(complementOf(spans));
-}
-
-export function complementOf(spans: readonly Span[]): readonly Span[] {
-  return without(spans)({ base: -Infinity, end: Infinity });
-}

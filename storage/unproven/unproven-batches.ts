@@ -4,22 +4,24 @@
  */
 import { offset } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
-import type { Donor, Sighting } from '../log-integrity.ts';
-import type { PieceSource } from '../repair/donations.ts';
+import { emptyBatch } from '../batch/index.ts';
+import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
+import type { Piece, PieceSource } from '../repair/donations.ts';
 import { isUnproven, searchHoles } from '../repair/hole-search.ts';
-import type { Extent, HoleSearch } from '../repair/hole-search.ts';
 import { RepairAbandoned } from '../repair/repaired-log.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
+import { misnamed, termBefore } from '../segment/batch-place.ts';
+import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Span } from './claims.ts';
 import { gatherEvidence } from './evidence.ts';
-import type { PartEvidence } from './evidence.ts';
 import { judgeHeaders } from './header-verdicts.ts';
-import type { Gap, Judgement } from './header-verdicts.ts';
-import { complementOf, joined, without } from './spans.ts';
-import { joinRuns, readRuns } from './used-runs.ts';
-import type { UsedRun } from './used-runs.ts';
+import type { Gap } from './header-verdicts.ts';
+import { digestWith } from './merged-runs.ts';
+import { without } from './spans.ts';
+
+const NEW_DAMAGE = 'the segment has new damage';
 
 export interface UnprovenSource extends PieceSource {
   /** No later attempt may use such a batch, although the rewrite removes the evidence against it. */
@@ -27,23 +29,6 @@ export interface UnprovenSource extends PieceSource {
   /** The holes that stay have batches that wait for an operator. */
   readonly hasWaiting: boolean;
 }
-
-/** Which verdicts are enough to use a batch: this one, and the stronger ones. */
-type Trust = 'listed' | 'confirmed' | 'unconfirmed';
-
-/** On one part of a segment. Its size follows the damage, not the number of batches. */
-interface Decision {
-  readonly used: readonly UsedRun[];
-  /** Those outside the runs. */
-  readonly gaps: readonly Span[];
-  readonly waiting: readonly Sighting[];
-  readonly refutedBytes: readonly Span[];
-  /** A batch of this replica is disputed or refuted. */
-  readonly isContradicted: boolean;
-  readonly hasDispute: boolean;
-}
-
-const UNCONFIRMED = 'nothing confirms an intact batch';
 
 /**
  * The source is valid until the holes of the segment change. Unless a loss is near, a dispute abandons the repair,
@@ -55,84 +40,59 @@ export async function findUnproven(
   donors: readonly Donor[],
   isLossNear: boolean,
 ): Promise<UnprovenSource> {
+  const { log } = target;
   const search = await searchHoles(target, segment);
-  const decideAll = async (trust: Trust): Promise<readonly Decision[]> => {
-    const decisions: Decision[] = [];
-    for await (const evidence of gatherEvidence(target, segment, search, donors)) {
-      if (evidence.own.length === 0) continue;
-      const open = (await search.candidatesAmong(evidence.own)).filter(isUnproven).map(({ batch }) => batch.from);
-      const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
-      decisions.push(decide(evidence, judged, new Set(open), trust));
-    }
-    return decisions;
-  };
-  let parts = await decideAll(isLossNear ? 'unconfirmed' : 'confirmed');
-  if (!parts.some((each) => each.isContradicted) && (await isDisprovedByHash(target, segment, search))) {
-    if (!isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
-    parts = await decideAll('listed');
-  }
-  const [used, waiting] = [parts.flatMap((each) => each.used), parts.flatMap((each) => each.waiting)];
-  if (waiting.length > 0 && (parts.some((each) => each.hasDispute) || !areInPlace(segment, [...used, ...waiting])))
-    throw new RepairAbandoned(UNCONFIRMED);
-  const outsideGaps = without(parts.flatMap((each) => each.gaps));
-  const unrefuted = without(parts.flatMap((each) => each.refutedBytes));
-  return {
-    compactedEnd: offset(0),
-    isOwn: true,
-    hasWaiting: waiting.length > 0,
-    isRefuted: (batch) => unrefuted(bytesOf(batch)).length === 0,
-    read: (range) => readRuns(target, segment, used, outsideGaps, range),
-  };
-}
-
-const bytesOf = ({ from, to }: Sighting): Span => ({ base: from, end: to });
-
-/** @param open the positions of the unproven batches */
-function decide(evidence: PartEvidence, judged: Judgement, open: ReadonlySet<number>, trust: Trust): Decision {
-  const { served, core, hasGaps, logStart } = evidence;
+  const evidence = await gatherEvidence(target, segment, search, donors);
+  const { own, served } = evidence;
+  const candidates = await search.candidatesAmong(own);
+  const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
   const { listed, confirmed, unconfirmed, disputed } = judged.own;
-  const refuted = evidence.isForeign ? evidence.own.filter(({ isIntact }) => isIntact) : judged.own.refuted;
-  const isInCore = ({ base }: Sighting): boolean => core.base <= base && base < core.end;
-  const insideCore = without(complementOf([core]));
+  const refuted = evidence.isForeign ? own.filter(({ isIntact }) => isIntact) : judged.own.refuted;
+  const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own, log.facts.logStart);
+  if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
+  const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
   // What a replica serves needs no trust.
   const unserved = without(served);
-  const isOpen = (batch: Sighting): boolean => open.has(batch.from) && isInCore(batch);
+  const isOpen = ({ from }: Sighting): boolean => open.has(from);
   const isNeeded = (batch: Sighting): boolean => isOpen(batch) && unserved(batch).length > 0;
   const doubtful = new Set(disputed.concat(unconfirmed));
   const withoutCopy = without([...served, ...judged.standing]);
   const outsideConfirmed = without(judged.gaps.filter(({ isConfirmed }) => isConfirmed));
-  const unknown = (gap: Gap): readonly Span[] => withoutCopy(gap).flatMap(outsideConfirmed).flatMap(insideCore);
+  const unknown = (gap: Gap): readonly Span[] => withoutCopy(gap).flatMap(outsideConfirmed);
   const isGapInDoubt = (gap: Gap): boolean =>
-    gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > logStart);
-  const waiting = trust === 'confirmed' ? [...doubtful].filter(isNeeded) : [];
-  // In a compacted log, a later fill could not align the batches that a hole mark keeps.
-  if (
-    (waiting.length > 0 && (hasGaps || judged.hasDispute)) ||
-    (trust === 'confirmed' && judged.gaps.some(isGapInDoubt))
-  )
-    throw new RepairAbandoned(UNCONFIRMED);
-  const trusted = trust === 'listed' ? [] : confirmed.concat(trust === 'unconfirmed' ? unconfirmed : []);
+    gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > log.facts.logStart);
+  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
   // A peer may have compacted away a tombstone or marker that this log's earlier records still need.
-  const isUsed = (batch: Sighting): boolean => (hasGaps && !doubtful.has(batch) ? isOpen(batch) : isNeeded(batch));
+  const isUsed = (batch: Sighting): boolean =>
+    log.set.hasGaps && !doubtful.has(batch) ? isOpen(batch) : isNeeded(batch);
+  const used = [...listed.filter(isOpen), ...trusted.filter(isUsed)].sort(
+    (left, right) => left.base - right.base || left.from - right.from,
+  );
+  const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);
+  // In a compacted log, a later fill could not align the batches that a hole mark keeps.
+  const mayWaitInMark = (): boolean =>
+    !log.set.hasGaps && !judged.hasDispute && areInPlace(segment, used.concat(waiting));
+  if ((waiting.length > 0 && !mayWaitInMark()) || (!isLossNear && judged.gaps.some(isGapInDoubt)))
+    throw new RepairAbandoned('nothing confirms an intact batch');
   const sure = new Set([...listed, ...trusted]);
   // A misplaced block may touch the edge of a hole, so a gap there replaces no batch that some replica has.
   const gaps = judged.gaps
     .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))
     .flatMap((gap) => (gap.isConfirmed && gap.shownBy.length === 2 ? gap : withoutCopy(gap)));
-  const used = joinRuns([...listed.filter(isOpen), ...trusted.filter(isUsed)], without(gaps));
-  const unused = trust === 'listed' ? confirmed.concat(unconfirmed) : refuted.concat(disputed.filter(isNeeded));
+  const outsideGaps = without(gaps);
+  const unused = isSuspect ? confirmed.concat(unconfirmed) : refuted.concat(disputed.filter(isNeeded));
+  const unrefuted = without(unused.map(({ from, to }) => ({ base: from, end: to })));
   return {
-    used,
-    gaps: gaps.flatMap(without(used)).flatMap(insideCore),
-    waiting,
-    refutedBytes: joined(unused.filter(isInCore).map(bytesOf)),
-    isContradicted: disputed.some(isInCore) || refuted.some(isInCore),
-    hasDispute: judged.hasDispute,
+    compactedEnd: offset(0),
+    isOwn: true,
+    hasWaiting: waiting.length > 0,
+    isRefuted: ({ from, to }) => unrefuted({ base: from, end: to }).length === 0,
+    read: (range) => read(target, segment, used, outsideGaps, range),
   };
 }
 
 /** Whether they lie in order, each in the hole that has its offsets. Only then does a hole mark keep those that are not used. */
-function areInPlace({ holes }: Segment, batches: readonly Extent[]): boolean {
+function areInPlace({ holes }: Segment, batches: readonly Sighting[]): boolean {
   return batches
     .toSorted((left, right) => left.base - right.base)
     .every(({ base, from, to }, at, all) => {
@@ -146,17 +106,72 @@ function areInPlace({ holes }: Segment, batches: readonly Extent[]): boolean {
     });
 }
 
-/** The holes look undamaged, yet the list could not be rebuilt from them. So some batch is wrong, and nothing shows which. */
-async function isDisprovedByHash({ log }: RepairedLog, segment: Segment, search: HoleSearch): Promise<boolean> {
-  if (segment.list?.isDamaged !== true) return false;
-  let unexplained = search.holes.reduce((sum, { from, to }) => sum + to - from, 0);
-  let previousEnd: number = segment.base;
-  for await (const found of search.sections())
-    for (const { isIntact, base, end, bytes } of found) {
-      // Below the log start, a rotted term looks undamaged too.
-      if (!isIntact || end <= log.facts.logStart || base < previousEnd || end > segment.end) return false;
-      unexplained -= bytes;
-      previousEnd = end;
+async function* read(
+  { log }: RepairedLog,
+  segment: Segment,
+  batches: readonly Sighting[],
+  outsideGaps: (span: Span) => readonly Span[],
+  range: OffsetRange,
+): AsyncGenerator<Piece> {
+  const { set, facts } = log;
+  const hole = segment.holes.find(({ base, end }) => base === range.base && end === range.end);
+  if (hole === undefined) throw new RepairAbandoned('the holes have changed');
+  let previous = { to: hole.from, end: hole.base as number };
+  const missingBefore = (next: Pick<Sighting, 'from' | 'base'>): readonly Piece[] => {
+    const within = { from: previous.to, to: next.from };
+    const isInOrder =
+      hole.kind === 'bytes' && hole.from <= within.from && within.from <= within.to && within.to <= hole.to;
+    return outsideGaps({ base: Math.max(previous.end, facts.logStart), end: next.base }).flatMap(
+      ({ base, end }): Piece[] => {
+        const missing = { base: offset(base), end: offset(end), bytes: null, ...(isInOrder && { within }) };
+        if (end === next.base) return [missing];
+        // A hole reaches to the next batch, and would swallow the gap.
+        const padding = { base: missing.end, end: offset(end + 1) };
+        return [missing, { ...padding, bytes: emptyBatch(padding, termBefore(facts, padding.end), -1) }];
+      },
+    );
+  };
+  const window = await FileWindow.open(set.ports, segment.path);
+  try {
+    for (const batch of batches) {
+      if (batch.base < previous.end || batch.end > range.end || batch.end <= facts.logStart) continue;
+      yield* missingBefore(batch);
+      yield* readEntry(window, batch, log);
+      previous = batch;
     }
-  return unexplained === 0;
+    yield* missingBefore({ from: hole.to, base: hole.end });
+  } finally {
+    await window.close();
+  }
+}
+
+/** One batch, or a merged run. If that has changed, it may reject only at its end. */
+async function* readEntry(
+  window: FileWindow,
+  entry: Sighting,
+  { set, facts }: RepairedLog['log'],
+): AsyncGenerator<Piece> {
+  for (let { from, base: least } = entry, digest = 0; from < entry.to;) {
+    const header = await window.batchAt(from, entry.to);
+    if (typeof header === 'string' || misnamed(header, facts) !== null) throw new RepairAbandoned(NEW_DAMAGE);
+    const { base, end, bytes } = header;
+    const isFirst = from === entry.from;
+    digest = isFirst ? header.crc : digestWith(digest, header);
+    const isInPlace = end <= entry.end && (base === least || (base > least && set.hasGaps && !isFirst));
+    if (!isInPlace || (from + bytes === entry.to && digest !== entry.crc)) throw new RepairAbandoned(NEW_DAMAGE);
+    yield { base: offset(base), end: offset(end), bytes: Buffer.from(window.view(from, bytes)) };
+    [from, least] = [from + bytes, end];
+  }
+}
+
+/** The holes look undamaged, yet the list could not be rebuilt from them. So some batch is wrong, and nothing shows which. */
+function isDisprovedByHash({ list, holes }: Segment, found: readonly Sighting[], logStart: number): boolean {
+  const bytesOf = (ranges: readonly { readonly from: number; readonly to: number }[]): number =>
+    ranges.reduce((sum, { from, to }) => sum + to - from, 0);
+  return (
+    list?.isDamaged === true &&
+    bytesOf(found) === bytesOf(holes) &&
+    // Below the log start, a rotted term looks undamaged too.
+    found.every(({ isIntact, base, end }, at) => isIntact && end > logStart && base >= (found[at - 1]?.end ?? 0))
+  );
 }

@@ -1,13 +1,16 @@
-/** Holes with more batches than a search keeps in memory, or than are judged together. */
+/** Holes with more batches than a search keeps in memory, or than are compared together. */
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
+import { stretchesOf } from '../../storage/repair/segment-rewrite.ts';
+import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { healAll, hex, ListedCopy } from './repair-rig.ts';
 
 const BATCHES = Array.from({ length: 1500 }, (_, at) => keyed(at, `k${at % 3 === 2 ? '' : at}=${'v'.repeat(at % 7)}v`));
 
 class LimitedCopy extends ListedCopy {
-  static override limits = { holeSearch: { sectionBytes: 2048, keptHeaders: 100, judgedHeaders: 320 } };
+  static override limits = { holeSearch: { sectionBytes: 2048, keptHeaders: 100, partHeaders: 320 } };
 }
 
 function destroy(copy, ...offsets: number[]) {
@@ -44,6 +47,64 @@ it.each([0, 1, 3])('three replicas without lists, %i of them compacted, repair e
     expect(await live(copy)).toEqual(expected.slice(1));
   }
 });
+
+const place = fc.nat(590);
+const accident = fc.record({
+  kind: fc.constantFrom('zeros', 'offset', 'own block', 'foreign block'),
+  at: place,
+  source: place,
+  count: fc.integer({ min: 1, max: 200 }),
+});
+
+/** The offsets that a lone replica has lost or changed, after these accidents and a salvage. */
+async function salvaged(Rig, accidents, compact: boolean) {
+  const fileOf = (batches) => Buffer.concat(batches.map(({ bytes }) => bytes));
+  const [copy] = await Rig.many(1, BATCHES.slice(0, 601), {
+    compact,
+    segmentBytesMax: fileOf(BATCHES.slice(0, 600)).length,
+  });
+  if (compact) await copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
+  await destroy(copy, 597);
+  const [path] = copy.segments.toSorted();
+  const before = Buffer.from(copy.disk.cachedBytes(path));
+  const byteOf = (at) => before.indexOf(BATCHES[at - Number(at % 3 === 2)].bytes);
+  const after = Buffer.from(before);
+  for (const { kind, at, source, count } of accidents) {
+    const foreign = Array.from({ length: count }, (_, each) => keyed(source + each, `foreign${each}=1`));
+    if (kind === 'zeros') Buffer.alloc(10 * count).copy(after, byteOf(at));
+    else if (kind === 'offset') after[byteOf(at) + 7] ^= 1 << (count % 8);
+    else if (kind === 'own block') before.copy(after, byteOf(at), byteOf(source), byteOf(source) + 75 * count);
+    else fileOf(foreign).copy(after, byteOf(at));
+  }
+  await copy.restart(() => overwriteAtRest(copy.disk, path, 0, after));
+  await copy.verify();
+  await copy.run(copy.log.integrity.salvage());
+  const [segment] = copy.log.set.segments;
+  const file = copy.disk.cachedBytes(path);
+  const served = stretchesOf(segment).flatMap(({ from, to, hole }) => (hole === null ? [file.subarray(from, to)] : []));
+  const crcs = new Map(
+    scanSegmentBytes(Buffer.concat(served)).batches.map(({ header }) => [header.base, header.count > 0 && header.crc]),
+  );
+  const written = new Map(
+    scanSegmentBytes(before).batches.map(({ header }) => [header.base, header.count > 0 && header.crc]),
+  );
+  const isInHole = (at) => copy.holes.some(([base, end]) => base <= at && at < end);
+  const differing = [...BATCHES.keys()].filter((at) => (crcs.get(at) ?? false) !== (written.get(at) ?? false));
+  return { differing, unreported: differing.filter((at) => !isInHole(at)) };
+}
+
+it('lower limits lose and change no further batch', () =>
+  fc.assert(
+    fc.asyncProperty(fc.array(accident, { minLength: 1, maxLength: 3 }), fc.boolean(), async (...damage) => {
+      const [limited, whole] = [await salvaged(LimitedCopy, ...damage), await salvaged(ListedCopy, ...damage)];
+      for (const kind of ['differing', 'unreported'])
+        expect(
+          limited[kind].filter((at) => !whole[kind].includes(at)),
+          kind,
+        ).toEqual([]);
+    }),
+    { numRuns: 10 },
+  ));
 
 async function withBytesRemoved() {
   const [copy] = await LimitedCopy.many(1, BATCHES, { segmentBytesMax: 1e6 });
