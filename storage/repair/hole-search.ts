@@ -28,6 +28,7 @@ const SEARCHES = new WeakMap<readonly SegmentHole[], Promise<HoleSearch>>();
 /** The last search, if it was too large for memory. */
 const LARGE_SEARCHES = new WeakMap<Segment, HoleSearch>();
 
+/** Reads all bytes of the holes, once after each survey. */
 export function searchHoles(target: RepairedLog, segment: Segment): Promise<HoleSearch> {
   const { holes } = segment;
   const searched = SEARCHES.get(holes) ?? search(target, segment);
@@ -70,6 +71,7 @@ async function search(target: RepairedLog, segment: Segment): Promise<HoleSearch
   return new HoleSearch(target, segment, holes, sections);
 }
 
+/** An index of the headers in a segment's holes. A section that is not in memory is read from the file as it is then. */
 export class HoleSearch {
   /** As they were searched. */
   readonly holes: readonly SegmentHole[];

@@ -32,6 +32,7 @@ export interface GatheredEvidence extends Evidence {
   readonly isForeign: boolean;
 }
 
+/** In a large segment, an entry may be a merged run. Rejects with {@link RepairAbandoned} if there are still too many. */
 export async function gatherEvidence(
   target: RepairedLog,
   segment: Segment,

@@ -1,7 +1,7 @@
 /**
  * Shortens the evidence on a large segment, so that its size follows the damage and not the number of batches. Pure.
  *
- * Where no replica has damage and none contradicts another, the batches of a run can only be accepted together. They become one
+ * Where no replica has damage and none contradicts another, the batches of a run are accepted or rejected together. They become one
  * entry, with a digest for its CRC. It conflicts with nothing, and the single batches at the ends of the run decide it.
  */
 import type { ReportedBatch, Sighting } from '../log-integrity.ts';

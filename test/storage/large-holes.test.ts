@@ -50,7 +50,8 @@ it.each([0, 1, 3])('three replicas without lists, %i of them compacted, repair e
 
 const place = fc.nat(590);
 const accident = fc.record({
-  kind: fc.constantFrom('zeros', 'offset', 'own block', 'foreign block'),
+  // With a foreign block the results can differ, because a merged run cannot be split.
+  kind: fc.constantFrom('zeros', 'offset', 'own block'),
   at: place,
   source: place,
   count: fc.integer({ min: 1, max: 200 }),
@@ -64,11 +65,11 @@ async function salvaged(Rig, accidents, compact: boolean) {
     segmentBytesMax: fileOf(BATCHES.slice(0, 600)).length,
   });
   if (compact) await copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
-  await destroy(copy, 597);
   const [path] = copy.segments.toSorted();
   const before = Buffer.from(copy.disk.cachedBytes(path));
   const byteOf = (at) => before.indexOf(BATCHES[at - Number(at % 3 === 2)].bytes);
-  const after = Buffer.from(before);
+  await destroy(copy, 597);
+  const after = Buffer.from(copy.disk.cachedBytes(path));
   for (const { kind, at, source, count } of accidents) {
     const foreign = Array.from({ length: count }, (_, each) => keyed(source + each, `foreign${each}=1`));
     if (kind === 'zeros') Buffer.alloc(10 * count).copy(after, byteOf(at));
@@ -93,18 +94,19 @@ async function salvaged(Rig, accidents, compact: boolean) {
   return { differing, unreported: differing.filter((at) => !isInHole(at)) };
 }
 
-it('lower limits lose and change no further batch', () =>
+it('the limits do not change which batches are restored', () =>
   fc.assert(
     fc.asyncProperty(fc.array(accident, { minLength: 1, maxLength: 3 }), fc.boolean(), async (...damage) => {
-      const [limited, whole] = [await salvaged(LimitedCopy, ...damage), await salvaged(ListedCopy, ...damage)];
-      for (const kind of ['differing', 'unreported'])
-        expect(
-          limited[kind].filter((at) => !whole[kind].includes(at)),
-          kind,
-        ).toEqual([]);
+      expect(await salvaged(LimitedCopy, ...damage)).toEqual(await salvaged(ListedCopy, ...damage));
     }),
     { numRuns: 10 },
   ));
+
+it('a long foreign run that passes the end of the segment is refuted as a whole', async () => {
+  const block = { kind: 'foreign block', at: 201, source: 300, count: 320 };
+  const { differing, unreported } = await salvaged(LimitedCopy, [block], false);
+  expect([differing[0], unreported]).toEqual([201, []]);
+});
 
 async function withBytesRemoved() {
   const [copy] = await LimitedCopy.many(1, BATCHES, { segmentBytesMax: 1e6 });
