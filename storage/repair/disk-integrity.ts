@@ -40,7 +40,7 @@ import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { replaceRange } from './replace-range.ts';
 import { surveyWhole } from './segment-rewrite.ts';
-import { surveyStrayHomes } from './stray-batches.ts';
+import { hasLastCopies, surveyStrayHomes } from './stray-batches.ts';
 
 /** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
@@ -119,7 +119,6 @@ export class DiskIntegrity implements LogIntegrity {
 
   salvage(): Promise<void> {
     const work = async (): Promise<void> => {
-      await this.#spareStrays(this.#damagedSegments(), true);
       for (const { base, list } of this.#damagedSegments())
         await (list === null ? this.#useBuried(base, []) : this.#useLastCopies(base, [], true));
     };
@@ -221,7 +220,7 @@ export class DiskIntegrity implements LogIntegrity {
   }
 
   async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
-    if (segment.list === null || segment.isDoubted || segment.hasLastCopies) return;
+    if (segment.list === null || segment.isDoubted || this.#spared.has(segment)) return;
     const { log } = this.#target;
     // It could be overwritten before it is copied. In a compacted log, so could an earlier version in a restored file.
     const isDisplaced = ({ batch, entry }: Candidate): boolean =>
@@ -230,21 +229,21 @@ export class DiskIntegrity implements LogIntegrity {
       batch.to !== entry.to &&
       (batch.crc === entry.crc || log.set.hasGaps);
     if (await hasCandidate(this.#target, segment, isDisplaced)) return;
+    if (await hasLastCopies(this.#target, segment)) return;
     await unlessAbandoned(
       fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.path, segment.list, donors)),
     );
   }
 
   /** Gives the replicas some attempts to take a misplaced copy of a missing batch. Then a rewrite quarantines it. */
-  async #spareStrays(damaged: readonly Segment[], isLossNear = this.#isLossNear): Promise<void> {
+  async #spareStrays(damaged: readonly Segment[]): Promise<void> {
     this.#spared.clear();
     for (const segment of damaged.filter(({ list }) => list !== null)) {
       // No scrub reads below the log start.
       if (this.#failedAttempts() === ATTEMPTS_BEFORE_GUESS - 1 && segment.base < this.#target.log.facts.logStart)
         await unlessAbandoned(surveyWhole(this.#target, segment));
       const lacking = await surveyStrayHomes(this.#target, segment);
-      segment.hasLastCopies = lacking.length > 0;
-      const mayWait = !isLossNear && this.#failedAttempts() < ATTEMPTS_BEFORE_GUESS;
+      const mayWait = !this.#isLossNear && this.#failedAttempts() < ATTEMPTS_BEFORE_GUESS;
       if (mayWait && lacking.some((home) => !this.#spared.has(home))) this.#spared.add(segment);
     }
   }

@@ -7,25 +7,22 @@ import type { RepairedLog } from './repaired-log.ts';
 
 export type ByteRange = Pick<SegmentHole, 'base' | 'from' | 'to'>;
 
-/** Even if a rewrite fills all its holes: its list is beyond repair, or it has batches of another segment. */
-export function needsWholeCopy({ list, hasLastCopies }: Segment): boolean {
-  return list?.isDamaged === true || hasLastCopies;
-}
-
 /**
  * Makes one entry, with a file for each range in `givenUp`. A foreign file, or one that is longer than recorded, may be a restored
- * earlier version with the only copy of a batch, and is copied whole. Rejects with a {@link DiskError} if there is no space.
+ * earlier version with the only copy of a batch, and is copied whole. So is any file with `needsWhole`. Rejects
+ * with a {@link DiskError} if there is no space.
  */
 export async function quarantineStretches(
   { environment, log }: RepairedLog,
   segment: Segment,
   givenUp: readonly ByteRange[],
+  needsWhole: boolean,
 ): Promise<void> {
   const name = segment.directory.slice(segment.directory.lastIndexOf('/') + 1);
   const file = await FileWindow.open(environment.ports, segment.path);
   await file.close();
   const isLonger = log.set.hasGaps && file.size > segment.bytes;
-  const isWhole = isLonger || needsWholeCopy(segment) || segment.holes.some(({ kind }) => kind === 'foreign');
+  const isWhole = isLonger || needsWhole || segment.holes.some(({ kind }) => kind === 'foreign');
   const stretches = isWhole ? [{ base: segment.base, from: 0, to: file.size }] : givenUp;
   const bytes = stretches.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, file.size) - from), 0);
   if (bytes === 0) return;

@@ -22,10 +22,11 @@ import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { TakeSpace } from '../space-account.ts';
 import type { Piece } from './donations.ts';
-import { needsWholeCopy, quarantineStretches } from './quarantine-stretches.ts';
+import { quarantineStretches } from './quarantine-stretches.ts';
 import type { ByteRange } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
+import { hasLastCopies } from './stray-batches.ts';
 
 /** Synced one at a time, because a large sync would delay the journal's. */
 const WRITE_BYTES = 4 * 1024 * 1024;
@@ -149,8 +150,9 @@ async function replaceFile(
     holes.requireUsable();
     environment.changed(log);
     await environment.checkpoint();
-    if (next.holes.length > 0 || givenUp.length > 0 || needsWholeCopy(segment))
-      await quarantineStretches(target, segment, givenUp);
+    const needsWhole = segment.list?.isDamaged === true || (await hasLastCopies(target, segment));
+    if (next.holes.length > 0 || givenUp.length > 0 || needsWhole)
+      await quarantineStretches(target, segment, givenUp, needsWhole);
   } catch (error) {
     if (log.unusable() === null) await removeRest(set, next);
     throw error;

@@ -5,6 +5,11 @@ import type { Segment } from '../segment/segment.ts';
 import { isInHole, isListed, isUnproven, searchHoles, withEntries } from './hole-search.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
+/** Whether its holes have intact batches that another segment lacks. Ask just before they are overwritten. */
+export async function hasLastCopies(target: RepairedLog, segment: Segment): Promise<boolean> {
+  return segment.list !== null && (await surveyStrayHomes(target, segment)).length > 0;
+}
+
 /** Surveys the places where the strays in `segment` belong. Resolves to the other segments that lack one of them. */
 export async function surveyStrayHomes(target: RepairedLog, segment: Segment): Promise<readonly Segment[]> {
   const { log, holes } = target;

@@ -112,8 +112,6 @@ export class Segment {
   holes = NO_HOLES;
   /** Failed reads for which no hole was found. */
   unconfirmedErrors = 0;
-  /** As of the last repair attempt, its holes have intact batches that another segment lacks. */
-  hasLastCopies = false;
   readonly salt: number;
   /** Null: the segment is older than format 6, and `storage/unlisted` identifies its batches. */
   list: BatchList | null = null;

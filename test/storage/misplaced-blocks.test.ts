@@ -34,7 +34,11 @@ it('a last batch that another log has replaced does not discredit the listed one
   expect(await copy.contents()).toEqual(hex(BATCHES));
 });
 
-it.each([1, 3])('two segments that have exchanged their names on all %i replicas keep all batches', async (count) => {
+it.each([
+  [1, 'both'],
+  [3, 'both'],
+  [3, 'one'],
+])('two segments with exchanged names keep all batches (%i replicas, %s noticed)', async (count, noticed) => {
   const batches = [0, 1, 2, 3, 4].map((base) => makeBatch(base, 1, { bytes: 400, fill: base + 1 }));
   const copies = await ListedCopy.many(count, batches, { segmentBytesMax: 800 });
   for (const copy of copies)
@@ -43,9 +47,11 @@ it.each([1, 3])('two segments that have exchanged their names on all %i replicas
       const files = paths.map((path) => Buffer.from(copy.disk.cachedBytes(path)));
       for (const [at, path] of paths.entries()) overwriteAtRest(copy.disk, path, 0, files[1 - at]);
     });
-  for (const copy of copies) await copy.verify();
+  for (const copy of copies)
+    await copy.run(copy.log.integrity.verify({ base: 0, end: noticed === 'one' ? 1 : 5 }, Infinity));
   if (count === 1) await copies[0].run(copies[0].log.integrity.salvage());
-  else await healAll(copies);
+  for (const copy of copies) await copy.run(copy.log.integrity.repair(copy.donors(copies)));
+  await healAll(copies);
   for (const { disk } of copies) {
     const paths = disk.paths().filter((path) => path.startsWith('/data/logs') && path.endsWith('.log'));
     const stored = Buffer.concat(paths.map((path) => disk.cachedBytes(path)));
