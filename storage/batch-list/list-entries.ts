@@ -15,6 +15,8 @@ export const LIST_ENTRY_BYTES = 24;
 export const MARK_TERM = -1;
 /** In place of a term: bytes whose batches are not known. */
 export const UNKNOWN_TERM = -2;
+/** In place of a CRC, with either of these: the file may have intact batches with those offsets. */
+export const UNKNOWN_CRC = 0;
 
 const HASH_SEED = 0x464c_424c;
 
@@ -44,7 +46,17 @@ export function emptyPrefix({ base }: ListKey): ListPrefix {
 
 /** One entry for everything between two prefixes. */
 export function unknownEntry(previous: ListPrefix, { count, to, end, hash }: ListPrefix): ListEntry {
-  return { count, to, end, hash, base: previous.end, bytes: to - previous.to, term: UNKNOWN_TERM, crc: 0, previous };
+  return {
+    count,
+    to,
+    end,
+    hash,
+    base: previous.end,
+    bytes: to - previous.to,
+    term: UNKNOWN_TERM,
+    crc: UNKNOWN_CRC,
+    previous,
+  };
 }
 
 function hashOf(key: ListKey, previous: ListPrefix, { base, end, bytes, term, crc }: ListedBatch): number {

@@ -8,7 +8,7 @@ import type { Segment, SegmentCut } from '../segment/segment.ts';
 import type { SurveyedLog } from '../segment/survey.ts';
 import type { BatchList } from './batch-list.ts';
 import { ListCursor, whyNoBatch } from './list-cursor.ts';
-import { UNKNOWN_TERM } from './list-entries.ts';
+import { UNKNOWN_CRC, UNKNOWN_TERM } from './list-entries.ts';
 import type { ListedBatch, ListEntry, ListPrefix } from './list-entries.ts';
 
 type CutLog = SurveyedLog & { readonly isRepairable: () => boolean };
@@ -41,7 +41,9 @@ export async function findListedCut(
   if (reason === null || !set.isRepairable())
     throw new DamageError(segment.path, previous.to, reason ?? `a batch spans the truncation offset ${to}`);
   const before: ListedCut = { ...cutAfter(previous), lastBatch: previous.to, isInHole: true };
-  return inHole === 'drop' ? before : { ...before, end: to, bytes: entry.to, hole: { ...entry, end: to, crc: 0 } };
+  return inHole === 'drop'
+    ? before
+    : { ...before, end: to, bytes: entry.to, hole: { ...entry, end: to, crc: UNKNOWN_CRC } };
 }
 
 function cutAfter(kept: ListPrefix, last?: ListEntry): ListedCut {

@@ -23,7 +23,7 @@ import type { Steps } from '../steps.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
-import { hasCandidate, isListed, isUnproven, overlapping, searchHoles } from './hole-search.ts';
+import { hasCandidate, isListed, isNewerThanMark, isUnproven, overlapping, searchHoles } from './hole-search.ts';
 import type { Candidate, Extent, HoleSearch } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -190,13 +190,22 @@ export class RewritingFill {
     const missing: Piece = { ...hole, bytes: null };
     for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
-      if (piece.bytes === null) await this.#requireMayStay(segment, piece);
-      else if (this.#search !== null && written.size < WRITTEN_MAX)
-        written.set(piece.base, readBatchHeader(piece.bytes).crc);
-      const kept = { ...hole, ...piece.within };
-      yield piece.bytes !== null || (piece.base === missingEnd && !this.#keepsIntactOnly)
-        ? piece
-        : { ...piece, remains: await this.#remainsOf(segment, kept, piece, written) };
+      if (piece.bytes === null) {
+        await this.#requireMayStay(segment, piece);
+        const mayBeOwn = (each: Candidate): boolean => !this.#isRuledOut(segment, each) && !isNewerThanMark(each);
+        const mark = {
+          ...piece,
+          hasBatches: (await this.#search?.hasCandidate(mayBeOwn, overlapping(piece))) === true,
+        };
+        const kept = { ...hole, ...piece.within };
+        yield piece.base === missingEnd && !this.#keepsIntactOnly
+          ? mark
+          : { ...mark, remains: await this.#remainsOf(segment, kept, piece, written) };
+      } else {
+        if (this.#search !== null && written.size < WRITTEN_MAX)
+          written.set(piece.base, readBatchHeader(piece.bytes).crc);
+        yield piece;
+      }
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
     }
@@ -211,6 +220,10 @@ export class RewritingFill {
       throw new RepairAbandoned('the segment may have the last copy of a batch');
   }
 
+  #isRuledOut(segment: Segment, each: Candidate): boolean {
+    return isUnproven(each) ? segment === this.#segment && this.#isRefuted?.(each.batch) === true : !isListed(each);
+  }
+
   /** @param written the CRCs of the batches that have filled the hole so far, by their base offset */
   async #remainsOf(
     segment: Segment,
@@ -219,8 +232,7 @@ export class RewritingFill {
     written: ReadonlyMap<number, number>,
   ): Promise<Buffer> {
     // A hole mark has no entries. So the batches that are ruled out lose their magic byte, and no later search finds them.
-    const isRuledOut = (each: Candidate): boolean =>
-      isUnproven(each) ? segment === this.#segment && this.#isRefuted?.(each.batch) === true : !isListed(each);
+    const isRuledOut = (each: Candidate): boolean => this.#isRuledOut(segment, each);
     // So do those that the new file has earlier. A truncation removes the mark without a search, so it must not keep their copies.
     const isEarlier = ({ batch }: Candidate): boolean => written.get(batch.base) === batch.crc;
     const isNear = (each: Extent): boolean => from < each.to && each.from < to;

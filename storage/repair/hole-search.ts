@@ -1,7 +1,7 @@
 /** The headers in the damaged bytes of a segment. There may be millions, so most are read again when they are needed. */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { firstAbove } from '../batch-list/list-entries.ts';
+import { firstAbove, MARK_TERM, UNKNOWN_CRC } from '../batch-list/list-entries.ts';
 import type { ListEntry } from '../batch-list/list-entries.ts';
 import type { OffsetRange, SearchedHole, Sighting } from '../log-integrity.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -222,6 +222,11 @@ export function isInHole({ holes }: Pick<Segment, 'holes'>, batch: Span): boolea
 /** The list does not know the batches at its offset. */
 export function isUnproven({ entry }: Candidate): boolean {
   return entry.term < 0;
+}
+
+/** The file had no such batch when the hole mark for its offset was written. It is foreign, unless the file was restored. */
+export function isNewerThanMark({ entry }: Candidate): boolean {
+  return entry.term === MARK_TERM && entry.crc !== UNKNOWN_CRC;
 }
 
 export function isListed({ batch, entry }: Candidate): boolean {

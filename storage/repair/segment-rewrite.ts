@@ -8,7 +8,7 @@
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { ListCursor } from '../batch-list/list-cursor.ts';
-import { MARK_TERM } from '../batch-list/list-entries.ts';
+import { MARK_TERM, UNKNOWN_CRC } from '../batch-list/list-entries.ts';
 import { emptyBatch, holeMark } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
@@ -44,7 +44,11 @@ export interface OwnBatch extends Piece {
 }
 
 /** A piece without `bytes` stays a hole, which keeps the damaged bytes as its `remains`. */
-export type NewPiece = Piece & { readonly remains?: Buffer };
+export interface NewPiece extends Piece {
+  readonly remains?: Buffer;
+  /** The old file has intact batches with the offsets of this hole. */
+  readonly hasBatches?: boolean;
+}
 
 /** What the new contents mean for the log. */
 export interface RewriteEffects {
@@ -198,7 +202,7 @@ async function* batchesFor(
     assert(set.hasGaps || end <= facts.logStart, () => `offsets [${at}, ${end}) are missing from ${old.path}`);
     return { bytes: emptyBatch({ base: set.hasGaps ? end - 1 : at, end }, termBefore(facts, end), timestamp) };
   };
-  for await (const { base, end, bytes, remains } of contents) {
+  for await (const { base, end, bytes, remains, hasBatches } of contents) {
     if (bytes !== null) {
       if (base > at && !log.set.hasGaps) yield padding(base);
       yield { bytes };
@@ -208,7 +212,7 @@ async function* batchesFor(
       if (from > at) yield padding(from);
       const mark = holeMark({ base: from, end }, termBefore(log.facts, end), timestamp, remains);
       // With a wrong CRC, it is damage to every release.
-      mark.writeInt32BE(~mark.readInt32BE(CRC_AT), CRC_AT);
+      mark.writeInt32BE(hasBatches === true ? UNKNOWN_CRC : ~mark.readInt32BE(CRC_AT), CRC_AT);
       yield { bytes: mark, isMark: true };
     }
     at = end;

@@ -10,7 +10,7 @@
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { BatchList, ListSummary } from '../batch-list/batch-list.ts';
-import { MARK_TERM, UNKNOWN_TERM } from '../batch-list/list-entries.ts';
+import { MARK_TERM, UNKNOWN_CRC, UNKNOWN_TERM } from '../batch-list/list-entries.ts';
 import { BatchChecksums } from '../unlisted/batch-checksums.ts';
 import type { BatchHeader } from './batch-header.ts';
 import type { ChecksumCursor } from '../unlisted/checksum-cursor.ts';
@@ -220,7 +220,7 @@ export class Segment {
   noteHole(hole: SegmentHole): void {
     this.setHoles({ ...hole, holes: [hole] });
     const term = hole.kind === 'mark' ? MARK_TERM : UNKNOWN_TERM;
-    this.list?.add({ base: hole.base, end: hole.end, bytes: hole.to - this.bytes, term, crc: 0 });
+    this.list?.add({ base: hole.base, end: hole.end, bytes: hole.to - this.bytes, term, crc: UNKNOWN_CRC });
     this.lastBatch = hole.from;
     this.lastCrc = null;
     this.largest ??= { timestamp: -1, offset: hole.base };

@@ -7,7 +7,7 @@ import { firstAbove } from '../batch-list/list-entries.ts';
 import { emptyBatch } from '../batch/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
 import type { Piece, PieceSource } from '../repair/donations.ts';
-import { isUnproven, searchHoles } from '../repair/hole-search.ts';
+import { isListed, isNewerThanMark, isUnproven, searchHoles } from '../repair/hole-search.ts';
 import { RepairAbandoned } from '../repair/repaired-log.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import { misnamed, termBefore } from '../segment/batch-place.ts';
@@ -46,7 +46,11 @@ export async function findUnproven(
   const { own, served } = evidence;
   const candidates = await search.candidatesAmong(own);
   const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
-  const { listed, confirmed, unconfirmed, disputed } = judged.own;
+  const { listed, confirmed } = judged.own;
+  // Against the list, only a confirmed batch counts.
+  const newer = new Set(candidates.filter(isNewerThanMark).map(({ batch }) => batch));
+  const unconfirmed = judged.own.unconfirmed.filter((batch) => !newer.has(batch));
+  const disputed = judged.own.disputed.filter((batch) => !newer.has(batch));
   const refuted = evidence.isForeign ? own.filter(({ isIntact }) => isIntact) : judged.own.refuted;
   const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own, log.facts.logStart);
   if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
@@ -65,7 +69,11 @@ export async function findUnproven(
   // A peer may have compacted away a tombstone or marker that this log's earlier records still need.
   const isUsed = (batch: Sighting): boolean =>
     log.set.hasGaps && !doubtful.has(batch) ? isOpen(batch) : isNeeded(batch);
-  const used = [...listed.filter(isOpen), ...trusted.filter(isUsed)].sort(
+  // Batches that have only moved would lose their entries in a hole mark.
+  const moved = new Set(
+    candidates.filter((each) => isListed(each) || each.batch.merged !== undefined).map(({ batch }) => batch),
+  );
+  const used = [...listed.filter((batch) => isOpen(batch) || moved.has(batch)), ...trusted.filter(isUsed)].sort(
     (left, right) => left.base - right.base || left.from - right.from,
   );
   const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);

@@ -127,6 +127,17 @@ it('the list finds all batches that have moved in their file', async () => {
   expect(await copy.contents(11)).toEqual(hex(BATCHES.slice(11)));
 });
 
+it('a restored file fills a hole mark, and costs none of the batches that it moves', async () => {
+  const copy = await withBytesRemoved();
+  const salvage = () => copy.verify().then(() => copy.run(copy.log.integrity.salvage()));
+  await salvage();
+  const file = Buffer.concat(BATCHES.map(({ bytes }) => bytes));
+  await copy.restart(() => overwriteAtRest(copy.disk, copy.segments.toSorted()[0], 0, file));
+  await salvage();
+  expect(copy.holes).toEqual([]);
+  expect(await copy.contents()).toEqual(hex(BATCHES));
+});
+
 it('a survey that waited while its hole grew does not forget the new part', async () => {
   const copy = await withBytesRemoved();
   await copy.verify(Infinity, 1400);

@@ -356,6 +356,32 @@ it('the bytes of a hole mark cost no batch when the list is lost again', async (
   expect([holes.length, await salvaged(copy)]).toEqual([2, [...holes, [44, 48]]]);
 });
 
+/** A lone replica whose batch 5 has become a hole mark. */
+async function withMark() {
+  const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
+  await copy.restart(() => (copy.flip(OWN[1], 7), copy.flip(OWN[5])));
+  expect(await salvaged(copy)).toEqual([[20, 24]]);
+  return copy;
+}
+
+it('a foreign batch is not restored from a hole mark that was written without batches', async () => {
+  const copy = await withMark();
+  const [{ path, holes }] = copy.log.set.segments;
+  await copy.restart(() =>
+    overwriteAtRest(copy.disk, path, holes[0].from, Buffer.concat([Buffer.alloc(100), keyed(20, 'stray=1').bytes])),
+  );
+  expect(await salvaged(copy)).toEqual([[20, 24]]);
+  await copy.restart(() => copy.flip(OWN[1], 7));
+  expect([await salvaged(copy), await salvaged(copy)]).toEqual([[[20, 24]], [[20, 24]]]);
+});
+
+it('a restored file fills a hole mark that was written without batches', async () => {
+  const copy = await withMark();
+  await copy.restart(() => overwriteAtRest(copy.disk, copy.segments.toSorted()[0], 0, fileOf(OWN)));
+  expect(await salvaged(copy)).toEqual([]);
+  expect(await copy.contents()).toEqual(hex(OWN));
+});
+
 it('a deleted key does not return while its tombstone is unproven, or once it is restored', async () => {
   const later = Array.from({ length: 28 }, (_, at) => keyed(at + 2, at === 18 ? 'a=' : `k${at}=1`));
   const batches = [keyed(0, 'a=1', 'b=1'), ...later];
