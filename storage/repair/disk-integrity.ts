@@ -221,6 +221,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   async #fillListed(segment: Segment, donors: readonly Donor[]): Promise<void> {
     if (segment.list === null || segment.isDoubted || this.#spared.has(segment)) return;
+    if (await hasLastCopies(this.#target, segment)) return;
     const { log } = this.#target;
     // It could be overwritten before it is copied. In a compacted log, so could an earlier version in a restored file.
     const isDisplaced = ({ batch, entry }: Candidate): boolean =>
@@ -229,7 +230,6 @@ export class DiskIntegrity implements LogIntegrity {
       batch.to !== entry.to &&
       (batch.crc === entry.crc || log.set.hasGaps);
     if (await hasCandidate(this.#target, segment, isDisplaced)) return;
-    if (await hasLastCopies(this.#target, segment)) return;
     await unlessAbandoned(
       fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.path, segment.list, donors)),
     );

@@ -27,7 +27,7 @@ import { hasCandidate, isListed, isNewerThanMark, isUnproven, overlapping, searc
 import type { Candidate, Extent, HoleSearch } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { fileBytes, ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
+import { fileBytes, isResized, ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
@@ -192,11 +192,7 @@ export class RewritingFill {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       if (piece.bytes === null) {
         await this.#requireMayStay(segment, piece);
-        const mayBeOwn = (each: Candidate): boolean => !this.#isRuledOut(segment, each) && !isNewerThanMark(each);
-        const mark = {
-          ...piece,
-          hasBatches: (await this.#search?.hasCandidate(mayBeOwn, overlapping(piece))) === true,
-        };
+        const mark = { ...piece, hasBatches: await this.#hasBatches(segment, piece) };
         const kept = { ...hole, ...piece.within };
         yield piece.base === missingEnd && !this.#keepsIntactOnly
           ? mark
@@ -218,6 +214,14 @@ export class RewritingFill {
     const isNeeded = (each: Candidate): boolean => isUnproven(each) || isListed(each);
     if (this.#hasUnprovenGaps || (await this.#search.hasCandidate(isNeeded, overlapping(missing))))
       throw new RepairAbandoned('the segment may have the last copy of a batch');
+  }
+
+  async #hasBatches(segment: Segment, missing: OffsetRange): Promise<boolean> {
+    if (this.#search === null) return false;
+    const mayBeRestored = await isResized(this.#target, segment);
+    const mayBeOwn = (each: Candidate): boolean =>
+      !this.#isRuledOut(segment, each) && (mayBeRestored || !isNewerThanMark(each));
+    return this.#search.hasCandidate(mayBeOwn, overlapping(missing));
   }
 
   #isRuledOut(segment: Segment, each: Candidate): boolean {

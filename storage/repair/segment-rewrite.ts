@@ -105,6 +105,11 @@ export async function fileBytes({ environment }: RepairedLog, segment: Segment):
   return file.size;
 }
 
+/** A misdirected write keeps the size of a file. A restored version without its hole marks has another. */
+export async function isResized(target: RepairedLog, segment: Segment): Promise<boolean> {
+  return (await fileBytes(target, segment)) !== segment.bytes;
+}
+
 /**
  * `contents` is read once the segment is closed, and `effects` after it. Needs space for the new file, and for what exists of
  * `givenUp`: the bytes of the old file that go to the quarantine.

@@ -382,6 +382,19 @@ it('a restored file fills a hole mark that was written without batches', async (
   expect(await copy.contents()).toEqual(hex(OWN));
 });
 
+it('a restored file that is damaged too gives back the batch that it has', async () => {
+  const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
+  await copy.restart(() => (copy.flip(OWN[1], 7), zeroBatches(copy, 16, 20, 24)));
+  expect(await salvaged(copy)).toEqual([[16, 28]]);
+  const [path] = copy.segments.toSorted();
+  await copy.restart(() => {
+    overwriteAtRest(copy.disk, path, 0, fileOf(OWN));
+    copy.disk.truncateAtRest(path, fileOf(OWN).length);
+    zeroBatches(copy, 16, 24);
+  });
+  expect((await salvaged(copy)).flat()).toEqual([16, 20, 24, 28]);
+});
+
 it('a deleted key does not return while its tombstone is unproven, or once it is restored', async () => {
   const later = Array.from({ length: 28 }, (_, at) => keyed(at + 2, at === 18 ? 'a=' : `k${at}=1`));
   const batches = [keyed(0, 'a=1', 'b=1'), ...later];
