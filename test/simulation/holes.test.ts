@@ -254,8 +254,8 @@ it('a batch that needs the operator holds up neither the rest of its segment nor
       new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [3, 4] }]),
     );
     await cluster.until(() => cluster.record('t', 0).replicas.length === 2, 60_000, 'the move ends');
-    const leads = (node) => cluster.replica(node, 't', 0).leading !== null;
-    await cluster.until(() => [3, 4].some(leads), 5000, 'the new leader has taken over');
+    // Another term follows the move, and a recovery across two terms is refused.
+    await cluster.run(1000);
     const { accepted } = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
     await cluster.run(10_000);
     expect([accepted.lost, has(4, '<first>')]).toEqual([{ from: 1, to: 2 }, true]);
