@@ -53,6 +53,8 @@ export interface SpaceAccountOptions {
 export class SpaceAccount {
   readonly reserveBytes: number;
   readonly floorBytes: number;
+  /** The part of the floor that is left for the metadata that deletes a topic. */
+  readonly metadataBytes: number;
   readonly #options: SpaceAccountOptions;
   readonly #waits = new Map<WaitingWork, { readonly until: number; readonly neededBytes: number }>();
   #measured: number | null = null;
@@ -68,6 +70,7 @@ export class SpaceAccount {
     this.#options = options;
     this.reserveBytes = options.limits.freeBytesMin;
     this.floorBytes = Math.floor(this.reserveBytes / 4);
+    this.metadataBytes = Math.floor(this.floorBytes / 8);
   }
 
   /** Null if the file system does not say. Everything is then admitted, and the writes find out. */
@@ -130,6 +133,12 @@ export class SpaceAccount {
     this.#check(work, 0, bytes, replacedBytes);
   }
 
+  /** The same for a copy whose source is truncated next. It may use the reserve, because its log cannot be trimmed until then. */
+  async requireMove(work: WaitingWork, bytes: number): Promise<void> {
+    await this.measure();
+    this.#leave(work, 0, bytes, Math.min(this.reserveBytes, Math.max(bytes, this.metadataBytes)));
+  }
+
   /**
    * Runs `write`, which writes files that replace `replacedBytes`, and ends by deleting either the old or the new ones.
    * It stops at the reserve, unless it is small: that is how a disk that has reached the reserve is freed.
@@ -189,12 +198,16 @@ export class SpaceAccount {
   }
 
   #check(work: WaitingWork, taken: number, bytes: number, replacedBytes: number | null): void {
-    const { freeBytes, floorBytes, reserveBytes } = this;
+    const { floorBytes, reserveBytes } = this;
     const isSmall =
       replacedBytes !== null &&
       taken + bytes <= replacedBytes + SMALL_WRITE_BYTES &&
       this.#replacing + bytes <= floorBytes;
-    const leftBytes = isSmall ? floorBytes : reserveBytes;
+    this.#leave(work, taken, bytes, isSmall ? floorBytes : reserveBytes);
+  }
+
+  #leave(work: WaitingWork, taken: number, bytes: number, leftBytes: number): void {
+    const { freeBytes } = this;
     if (freeBytes - bytes >= leftBytes) return;
     const neededBytes = leftBytes + taken + bytes;
     this.noteWaiting(work, neededBytes);

@@ -12,6 +12,7 @@ import type { LogPosition } from '../../raft/index.ts';
 import type { Clock, Timer } from '../clock.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
+import type { QuarantineOptions } from '../log/log-environment.ts';
 import type { StoreOptions } from '../open-store.ts';
 import type { SpaceAccount } from '../space-account.ts';
 import type { QuarantineEntry } from '../store.ts';
@@ -78,12 +79,12 @@ export class Quarantine {
     log: string,
     bytes: number,
     write: (directory: string) => Promise<void>,
-    until?: LogPosition,
+    { until, isMove = false }: QuarantineOptions = {},
   ): Promise<boolean> {
     const path = await this.#newPath(until === undefined ? 'truncated-suffix' : nameUntil(until));
     const unfinished = `${path}${UNFINISHED}`;
     try {
-      await this.#space.require('repair', bytes);
+      await (isMove ? this.#space.requireMove('repair', bytes) : this.#space.require('repair', bytes));
       this.#space.charge(bytes);
       await this.#disk.makeDirectory(`${unfinished}/${log}`);
       await write(`${unfinished}/${log}`);

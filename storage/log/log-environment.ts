@@ -64,7 +64,7 @@ export interface LogEnvironment {
       log: string,
       bytes: number,
       write: (directory: string) => Promise<void>,
-      until?: LogPosition,
+      options?: QuarantineOptions,
     ): Promise<boolean>;
     release(log: string, position: LogPosition): Promise<void>;
   };
@@ -95,4 +95,10 @@ export interface LogEnvironment {
   requestCheckpoint(): void;
   /** Forces a checkpoint that captures every changed log anew. */
   checkpoint(): Promise<void>;
+}
+
+export interface QuarantineOptions {
+  readonly until?: LogPosition | undefined;
+  /** The source is truncated next. */
+  readonly isMove?: boolean;
 }

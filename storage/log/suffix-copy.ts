@@ -52,7 +52,7 @@ export async function quarantineSuffix(
       }
     };
     for (let poll = 0; !isClosed(); poll += 1) {
-      if (poll % POLLS_PER_RETRY === 0 && (await quarantine.copy(name, bytes, write))) return true;
+      if (poll % POLLS_PER_RETRY === 0 && (await quarantine.copy(name, bytes, write, { isMove: true }))) return true;
       await new Promise<void>((resolve) => clock.setTimer(POLL_INTERVAL, resolve));
     }
   } catch (error) {

@@ -9,9 +9,9 @@ const REPLACEMENT = makeBatch(3, 2);
 const TRUNCATION = { ...change({ truncateTo: 3, append: [REPLACEMENT] }), quarantine: true };
 const bytesOf = (batches) => Buffer.concat(batches.map(({ bytes }) => bytes));
 
-async function filled(seed: string, flush = 'always') {
+async function filled(seed: string, flush = 'always', limits = {}) {
   const rig = new StoreRig(seed);
-  const store = await rig.open({ segmentLagMs: 50 });
+  const store = await rig.open({ segmentLagMs: 50, ...limits });
   const log = await rig.openLog(store, { segmentBytesMax: 500, flush });
   await rig.persist(log, { append: BATCHES });
   const persist = (what) => new Promise((resolve) => log.persist(what, resolve));
@@ -72,6 +72,19 @@ describe('a truncated suffix', () => {
       else expect(contents(rig, again)).toEqual([bytesOf(BATCHES.slice(3))]);
     }
     expect(outcomes.size).toBe(2);
+  });
+
+  it.each([
+    [500_000, [bytesOf(BATCHES.slice(3))]],
+    [100_000, [bytesOf(BATCHES.slice(3))]],
+    [20_000, []],
+  ])('may use the reserve, except for the space of metadata (%i bytes free)', async (freeBytes, kept) => {
+    const { rig, store, persist, disk } = await filled('reserve', 'always', { freeBytesMin: 1_000_000 });
+    await rig.run(store.checkpoint());
+    disk.capacityBytes = disk.usedBytes() + freeBytes;
+    void persist(TRUNCATION);
+    await rig.world.runFor(1000);
+    expect(contents(rig, store)).toEqual(kept);
   });
 
   it.each(['space returns', 'the store closes'])('stays in the log on a full disk until %s', async (ending) => {

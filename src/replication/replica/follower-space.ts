@@ -38,7 +38,7 @@ export function hasRoomForAppend(
   }
   const isAwaited = highWatermark > log.logEnd ? isNeeded?.() : hasLeaderStopped?.(use);
   if (isAwaited !== true) return log.refusal(use, 0) === null;
-  const { freeBytes, reserveBytes, floorBytes } = log.space;
+  const { freeBytes, reserveBytes, floorBytes, metadataBytes } = log.space;
   // The journal may have to grow as well.
   const leftBytes = freeBytes - 2 * recordBytes;
   if ((batches.at(-1)?.end ?? 0) < highWatermark) {
@@ -46,7 +46,6 @@ export function hasRoomForAppend(
     const keptBytes = (use === 'records' && freeBytes >= floorBytes ? reserveBytes : floorBytes) / 2;
     return leftBytes >= keptBytes && log.refusal('freeing', 0) === null;
   }
-  // Some space must be left for the metadata that deletes the topic.
-  const isAffordable = recordBytes <= SMALL_WRITE_BYTES || leftBytes >= Math.min(freeBytes / 2, floorBytes / 8);
+  const isAffordable = recordBytes <= SMALL_WRITE_BYTES || leftBytes >= Math.min(freeBytes / 2, metadataBytes);
   return log.refusal(isAffordable ? 'freeing' : 'decision', recordBytes) === null;
 }
