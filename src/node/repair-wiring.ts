@@ -134,7 +134,10 @@ function replicasOf(node: RepairingNode, group: GroupId): readonly NodeId[] {
   const image = node.image();
   if (group === METADATA_GROUP) {
     if (node.metadata === null) return node.startupRepair.peers;
-    return [...new Set([...image.voters.map((voter) => voter.node), ...node.metadata.knownBrokers.keys()])];
+    const { knownBrokers, replica } = node.metadata;
+    // An image that waits at a hole may name no other node yet.
+    const unnamed = replica.log.integrity.holes.some(({ end }) => end > image.end) ? node.startupRepair.connected : [];
+    return [...new Set([...image.voters.map((voter) => voter.node), ...knownBrokers.keys(), ...unnamed])];
   }
   const [topicId, index] = partitionOf(group);
   return image.topicsById.get(topicId)?.partitions[index]?.replicas ?? [];

@@ -1,7 +1,8 @@
 /** Nodes that find their metadata log or snapshot damaged when they start. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { overwriteAtRest, removeAtRest, removeTreeAtRest, spoilSectors } from '../../chaos/sim/index.ts';
 import { METADATA_GROUP } from '../../raft/index.ts';
+import { MetadataGroup } from '../../src/cluster/metadata-log/index.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { errors } from './damage.ts';
 import { tell } from './story.ts';
@@ -173,6 +174,24 @@ it('a node gets past damage that arose between reading and applying its log, alt
     await cluster.until(() => disk.find(`${DIRECTORY}/${'0'.repeat(20)}.log`) === null, 5000, 'the segment is deleted');
     await expectHealed(stage);
   }));
+
+it.each([
+  [3, 3],
+  [2, 1],
+])('a node finds its donors if that damage is in the first batch (%i nodes, %i voters)', (nodes, voters) =>
+  tell({ nodes, voters }, async (stage) => {
+    await prepare(stage);
+    const { start } = MetadataGroup.prototype;
+    const spy = vi.spyOn(MetadataGroup.prototype, 'start').mockImplementationOnce(function () {
+      flipBatch(stage, 1, 0);
+      start.call(this);
+    });
+    await stage.cluster.wait(stage.cluster.start(1));
+    expect(spy).toHaveBeenCalledOnce();
+    spy.mockRestore();
+    await expectHealed(stage);
+  }),
+);
 
 it('a sole voter that has lost all addresses gets its copy from the observer that dials it', () =>
   tell({ nodes: 2, voters: 1 }, async (stage) => {

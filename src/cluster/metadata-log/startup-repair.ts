@@ -82,8 +82,12 @@ export class StartupRepair {
     return [...all].filter((node) => node !== self);
   }
 
+  get connected(): readonly NodeId[] {
+    return [...this.#callers].filter((node) => this.#options.transport.status(node)?.connected === true);
+  }
+
   onConnected(node: NodeId): void {
-    if (this.#options.applied() === null) this.#callers.add(node);
+    this.#callers.add(node);
   }
 
   stop(): void {
