@@ -78,7 +78,7 @@ function checked(entry: ListEntry, read: BatchHeader | string, terms: KnownTerms
   return typeof read === 'string' ? read : (listFault(entry, read) ?? (terms && misnamed(read, terms)) ?? read);
 }
 
-function holeAround({ holes }: Segment, position: number): SegmentHole | undefined {
+export function holeAround({ holes }: Segment, position: number): SegmentHole | undefined {
   return holes.find(({ from, to }) => from < position && position < to);
 }
 

@@ -4,7 +4,7 @@ import type { Offset } from '../../raft/index.ts';
 import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
-import { searchForRequest } from './hole-search.ts';
+import { overlapping, searchForRequest } from './hole-search.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
 /** Of the holes of other segments, a request searches this much. It must not time out. */
@@ -20,7 +20,7 @@ export async function readFound(
   const found: { readonly batch: Sighting; readonly path: string }[] = [];
   let budget = OTHER_BYTES_MAX;
   const isSearched = ({ base, end, holes }: Segment): boolean =>
-    (base < range.end && range.base < end) ||
+    overlapping(range)({ base, end }) ||
     (holes.length > 0 && holes.every(({ from, to }) => (budget -= to - from) >= 0));
   let { end } = range;
   for (const segment of log.set.segments.filter(isSearched)) {

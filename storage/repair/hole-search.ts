@@ -65,9 +65,11 @@ async function search(target: RepairedLog, segment: Segment): Promise<HoleSearch
       }
     });
   }
-  const index = sections.map((each) => ({ ...each, found: null }));
   if (total <= keptHeaders) LARGE_SEARCHES.delete(segment);
-  else LARGE_SEARCHES.set(segment, new HoleSearch(target, segment, holes, index));
+  else {
+    const index = sections.map((each) => ({ ...each, found: null }));
+    LARGE_SEARCHES.set(segment, new HoleSearch(target, segment, holes, index));
+  }
   return new HoleSearch(target, segment, holes, sections);
 }
 

@@ -1,6 +1,7 @@
 /** The known holes of one log: finding them, and the readers that wait for them. */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { holeAround } from '../batch-list/listed-survey.ts';
 import type { DiskError } from '../disk.ts';
 import type { Hole, OffsetRange } from '../log-integrity.ts';
 import type { LogFailed } from '../log/log-failed.ts';
@@ -208,9 +209,9 @@ export class LogHoles {
 }
 
 /** A survey replaces whole holes, and one may have grown around its start while it waited. */
-function outsideHoles({ holes }: Segment, from: SurveyRequest['from']): SurveyRequest['from'] {
+function outsideHoles(segment: Segment, from: SurveyRequest['from']): SurveyRequest['from'] {
   if (typeof from === 'number') return from;
-  const hole = holes.find((each) => each.from < from.position && from.position < each.to);
+  const hole = holeAround(segment, from.position);
   return hole === undefined ? from : { position: hole.from, offset: hole.base };
 }
 
