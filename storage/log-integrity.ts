@@ -5,6 +5,7 @@
  * Holes are known in memory only: after a restart, a read or `verify` finds them again.
  */
 import type { LogPosition, Offset, Term } from '../raft/index.ts';
+import type { Lineage } from './segment/batch-lineage.ts';
 
 export interface OffsetRange {
   readonly base: Offset;
@@ -52,10 +53,11 @@ export interface ReportedBatch {
   readonly end: number;
   readonly crc: number;
   readonly bytes: number;
-  /** See `batch-header.ts` for these. A list entry has no lineage. */
+  /** See `batch-header.ts` for these. */
   readonly isOriginal: boolean;
   readonly isDistinctive: boolean;
-  readonly lineage: number | null;
+  /** A list entry has none. */
+  readonly lineage: Lineage | null;
 }
 
 /** A header that a search of damaged bytes has found. Its batch would have the bytes `[from, to)`. */

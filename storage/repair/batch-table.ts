@@ -1,8 +1,9 @@
 /** Compares the batches of several replicas by their headers. */
 import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ReportedBatch } from '../log-integrity.ts';
-import { isDistinctive, isOriginal, lineageOf } from '../segment/batch-header.ts';
+import { isDistinctive, isOriginal } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
+import { compareLineages, lineageOf } from '../segment/batch-lineage.ts';
 
 /** A producer can write any number of identical batches. */
 const TWINS_MAX = 16;
@@ -31,8 +32,7 @@ export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean
 
 /** Whether both have records, and neither can be a compacted version of the other. */
 function differInLineage(one: ReportedBatch, other: ReportedBatch): boolean {
-  const areKnown = one.isDistinctive && other.isDistinctive && one.lineage !== null && other.lineage !== null;
-  return areKnown && one.lineage !== other.lineage;
+  return one.isDistinctive && other.isDistinctive && compareLineages(one.lineage, other.lineage) === 'different';
 }
 
 /** Batches by their offsets and by their CRC. */

@@ -11,7 +11,6 @@
  */
 import { crc32c, GAP_SEQUENCE } from '../batch/index.ts';
 import { readInt64 } from '../int64.ts';
-import { mix } from './mix.ts';
 
 export const BATCH_HEADER_BYTES = 61;
 export const CRC_AT = 17;
@@ -21,7 +20,7 @@ export const UNCOVERED_BYTES = 21;
 export const BATCH_BYTES_MAX = 256 * 1024 * 1024;
 
 const CONTROL_BIT = 0x20;
-const DELETE_HORIZON_BIT = 0x40;
+export const DELETE_HORIZON_BIT = 0x40;
 
 export interface BatchHeader {
   readonly base: number;
@@ -83,11 +82,6 @@ export function isOriginal({ base, end, count, attributes, baseSequence }: Batch
 /** A marker or an empty batch can have the same bytes in several partitions, so it says nothing about its neighbours. */
 export function isDistinctive({ attributes, count }: BatchHeader): boolean {
   return count > 0 && (attributes & CONTROL_BIT) === 0;
-}
-
-/** A hash that all compacted versions of a batch share. Null once a delete horizon has replaced its base timestamp. */
-export function lineageOf({ attributes, baseTimestamp, baseSequence }: BatchHeader): number | null {
-  return (attributes & DELETE_HORIZON_BIT) === 0 ? mix(mix(0, baseTimestamp), baseSequence) >>> 0 : null;
 }
 
 /** Whether the whole batch `source[at, at + bytes)` has the CRC that it names. */

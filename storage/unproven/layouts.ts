@@ -6,6 +6,7 @@ import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ReportedBatch } from '../log-integrity.ts';
 import { areInConflict } from '../repair/batch-table.ts';
 import { BATCH_HEADER_BYTES, UNCOVERED_BYTES } from '../segment/batch-header.ts';
+import { compareLineages } from '../segment/batch-lineage.ts';
 import { SECTOR_BYTES } from '../segment/file-window.ts';
 import { mix } from '../segment/mix.ts';
 import { eachItem } from '../steps.ts';
@@ -110,8 +111,7 @@ export class LayoutScores {
     const hasRecords = batch !== null && batch.bytes > BATCH_HEADER_BYTES;
     if (hasRecords && claim.isTrue === null && open.some((other) => areInConflict(other, batch))) return null;
     // Any two batches of one record have the same offsets.
-    if (hasRecords && end - base > 1 && open.some((other) => other.base === base && other.crc !== batch.crc))
-      score += POINTS.version;
+    if (hasRecords && end - base > 1 && open.some((other) => areVersions(other, batch))) score += POINTS.version;
     const cursors = before.map((cursor) =>
       hasRecords && isSound(claim) && cursor.end === base
         ? { header: cursor.header, end, to: cursor.to + batch.bytes }
@@ -185,6 +185,10 @@ export class LayoutScores {
     if (cursor.to !== from) return split + (hasGaps ? 0 : POINTS.wrongPlace);
     return areConsecutive(previous, header) ? split : split + POINTS.expectedByte;
   }
+}
+
+function areVersions(one: ReportedBatch, other: ReportedBatch): boolean {
+  return one.base === other.base && one.crc !== other.crc && compareLineages(one.lineage, other.lineage) !== 'unlike';
 }
 
 /** Between two touching batches, compaction has left nothing. */

@@ -24,6 +24,7 @@ const run = (records: number, ...bases: number[]) =>
     isIntact: true,
     isOriginal: true,
     isDistinctive: true,
+    lineage: null,
   }));
 const moved = (headers, bytes) => headers.map((each) => ({ ...each, from: each.from + bytes, to: each.to + bytes }));
 const foreignRun = (...args) => run(...args).map((each) => ({ ...each, crc: -each.crc }));
@@ -145,13 +146,18 @@ it('a run outside the segment disputes nothing', () => {
   expect(verdicts(file)).toEqual(['refuted', 'refuted', 'unconfirmed', 'unconfirmed']);
 });
 
+const LINEAGE = { baseSequence: 0, baseTimestamp: 10, maxTimestamp: 20 };
+
 it.each([
-  [1, 'confirmed'],
-  [null, 'confirmed'],
-  [2, 'disputed'],
-])("beside the peers' compacted batch with the lineage %s, a run of lineage 1 is %s", (lineage, verdict) => {
-  const own = run(4, 0, 4).map((each) => ({ ...each, lineage: 1 }));
-  const theirs = [{ ...own[1], crc: 9, isOriginal: false, lineage }];
+  [{ maxTimestamp: 15 }, 'confirmed'],
+  [{ baseTimestamp: null, maxTimestamp: 15 }, 'confirmed'],
+  [{ baseTimestamp: null, maxTimestamp: 5 }, 'unconfirmed'],
+  [{ baseTimestamp: null, maxTimestamp: 25 }, 'unconfirmed'],
+  [{ baseTimestamp: null, baseSequence: -1 }, 'disputed'],
+  [{ baseTimestamp: 11 }, 'disputed'],
+])("if the peers' compacted batch differs by %j, a run is %s", (difference, verdict) => {
+  const own = run(4, 0, 4).map((each) => ({ ...each, lineage: LINEAGE }));
+  const theirs = [{ ...own[1], crc: 9, isOriginal: false, lineage: { ...LINEAGE, ...difference } }];
   expect(verdicts(own, theirs, theirs)).toEqual([verdict, verdict]);
 });
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
 import { stampBatch } from '../../storage/batch/index.ts';
-import { lineageOf } from '../../storage/segment/batch-header.ts';
+import { compareLineages, lineageOf } from '../../storage/segment/batch-lineage.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed, records } from './keyed-batches.ts';
 import { healAll, hex, ListedCopy } from './repair-rig.ts';
@@ -330,8 +330,8 @@ it('compaction keeps the lineage of a batch', async () => {
     scanSegmentBytes(Buffer.from(disk.cachedBytes(segments.toSorted()[0]))).batches.map(({ header }) => header),
   );
   expect(compacted[0].crc).not.toBe(whole[0].crc);
-  expect(compacted.map(lineageOf)).toEqual(whole.map(lineageOf));
-  expect(new Set(whole.map(lineageOf)).size).toBe(3);
+  const relations = whole.map((each) => compareLineages(lineageOf(compacted[0]), lineageOf(each)));
+  expect(relations).toEqual(['alike', 'different', 'different']);
 });
 
 async function salvaged(copy) {
