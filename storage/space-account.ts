@@ -136,7 +136,7 @@ export class SpaceAccount {
   /** The same for a copy whose source is truncated next. It may use the reserve, because its log cannot be trimmed until then. */
   async requireMove(work: WaitingWork, bytes: number): Promise<void> {
     await this.measure();
-    this.#leave(work, 0, bytes, Math.min(this.reserveBytes, Math.max(bytes, this.metadataBytes)));
+    this.#leave(work, 0, bytes, this.metadataBytes);
   }
 
   /**

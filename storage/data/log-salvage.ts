@@ -165,6 +165,6 @@ async function quarantine(
       names.add(name);
     }
   };
-  const isCopied = await environment.quarantine.copy(record.directory, bytes, write, { until });
+  const isCopied = await environment.quarantine.copy(record.directory, bytes, write, { until, isMove: true });
   if (!isCopied) throw new DiskError('full', record.directory, `the quarantine needs ${bytes} free bytes`);
 }

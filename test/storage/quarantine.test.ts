@@ -1,7 +1,7 @@
 /** The quarantine keeps unknown logs and truncated suffixes; system files are neither refused nor quarantined. */
 import { describe, expect, it } from 'vitest';
 import { copyAtRest, removeTreeAtRest } from '../../chaos/sim/index.ts';
-import { change, GROUP, makeBatch, OTHER, SETTINGS, StoreRig } from './store-rig.ts';
+import { change, GROUP, makeBatch, OTHER, SETTINGS, StoreRig, vote } from './store-rig.ts';
 
 const BATCHES = Array.from({ length: 12 }, (_, base) => makeBatch(base, 1));
 const FIRST = '00000000000000000000.log';
@@ -102,6 +102,28 @@ describe('a truncated suffix', () => {
       ending === 'space returns' ? [4, 1, null] : [12, 0, null],
     );
   });
+});
+
+it('a rebuild may use the reserve for the batches that it quarantines', async () => {
+  const rig = new StoreRig('rebuild');
+  const { disk } = rig.machine;
+  const open = () => rig.tryOpen({ freeBytesMin: 1_000_000 }, { isRepairable: () => true });
+  const settings = { segmentBytesMax: 10_000, flush: 'os' };
+  const batches = Array.from({ length: 40 }, (_, base) => makeBatch(base, base < 25 ? 1 : 2, { bytes: 1000 }));
+  const first = await open();
+  await rig.run(first.setFeatureLevel(6));
+  const log = await rig.openLog(first, settings);
+  await rig.persist(log, { hardState: vote(1), append: batches.slice(0, 15) });
+  await rig.run(first.checkpoint());
+  await rig.persist(log, { hardState: vote(2), append: batches.slice(15) });
+  rig.kill();
+  disk.flipBit('/data/logs/topic-a-0/00000000000000000020.log', 8 * 4500);
+  disk.flipBit('/data/logs/topic-a-0/00000000000000000030.log', 8 * 9500);
+  disk.capacityBytes = disk.usedBytes() + 900_000;
+  const store = await open();
+  await rig.openLog(store, settings);
+  await rig.run(store.rebuildLog(GROUP, false));
+  expect(store.status().quarantine).toMatchObject([{ bytes: 16_000 }]);
 });
 
 it.each(['a start', 'the creation of a log'])('an unknown log directory is quarantined by %s', async (when) => {
