@@ -27,7 +27,7 @@ import { hasCandidate, isListed, isNewerThanMark, isUnproven, overlapping, searc
 import type { Candidate, Extent, HoleSearch } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { fileBytes, isResized, ownBatches, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
+import { fileBytes, ownBatches, restoredFrom, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
@@ -218,9 +218,8 @@ export class RewritingFill {
 
   async #hasBatches(segment: Segment, missing: OffsetRange): Promise<boolean> {
     if (this.#search === null) return false;
-    const mayBeRestored = await isResized(this.#target, segment);
-    const mayBeOwn = (each: Candidate): boolean =>
-      !this.#isRuledOut(segment, each) && (mayBeRestored || !isNewerThanMark(each));
+    const restored = await restoredFrom(this.#target, segment);
+    const mayBeOwn = (each: Candidate): boolean => !this.#isRuledOut(segment, each) && !isNewerThanMark(each, restored);
     return this.#search.hasCandidate(mayBeOwn, overlapping(missing));
   }
 

@@ -226,9 +226,9 @@ export function isUnproven({ entry }: Candidate): boolean {
   return entry.term < 0;
 }
 
-/** The file had no such batch when the hole mark for its offset was written. It is foreign, unless the file was restored. */
-export function isNewerThanMark({ entry }: Candidate): boolean {
-  return entry.term === MARK_TERM && entry.crc !== UNKNOWN_CRC;
+/** The file had no such batch when the hole mark for its offset was written. Nor has a restore replaced that mark. */
+export function isNewerThanMark({ entry }: Candidate, restoredFrom: number): boolean {
+  return entry.term === MARK_TERM && entry.crc !== UNKNOWN_CRC && entry.to <= restoredFrom;
 }
 
 export function isListed({ batch, entry }: Candidate): boolean {

@@ -105,9 +105,10 @@ export async function fileBytes({ environment }: RepairedLog, segment: Segment):
   return file.size;
 }
 
-/** A misdirected write keeps the size of a file. A restored version without its hole marks has another. */
-export async function isResized(target: RepairedLog, segment: Segment): Promise<boolean> {
-  return (await fileBytes(target, segment)) !== segment.bytes;
+/** The byte from which the file may be a restored version. Without a hole mark, that has another size, and all later batches move. */
+export async function restoredFrom(target: RepairedLog, segment: Segment): Promise<number> {
+  const last = segment.holes.at(-1);
+  return last?.to === segment.bytes && (await fileBytes(target, segment)) !== segment.bytes ? last.from : Infinity;
 }
 
 /**

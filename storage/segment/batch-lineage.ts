@@ -14,7 +14,7 @@ export function lineageOf({ attributes, baseSequence, baseTimestamp, maxTimestam
   return { baseSequence, baseTimestamp: (attributes & DELETE_HORIZON_BIT) === 0 ? baseTimestamp : null, maxTimestamp };
 }
 
-/** `unlike`: their timestamps do not overlap. That is no proof, because a batch's timestamps can be in any order. */
+/** `unlike`: their timestamps do not overlap. That is no proof: they can be in any order, and a horizon leaves only the largest. */
 export function compareLineages(
   one: Lineage | null,
   other: Lineage | null,

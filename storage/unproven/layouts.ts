@@ -188,7 +188,9 @@ export class LayoutScores {
 }
 
 function areVersions(one: ReportedBatch, other: ReportedBatch): boolean {
-  return one.base === other.base && one.crc !== other.crc && compareLineages(one.lineage, other.lineage) !== 'unlike';
+  if (one.base !== other.base || one.crc === other.crc) return false;
+  const relation = compareLineages(one.lineage, other.lineage);
+  return relation === 'alike' || relation === 'unknown';
 }
 
 /** Between two touching batches, compaction has left nothing. */

@@ -10,7 +10,7 @@ import type { Piece, PieceSource } from '../repair/donations.ts';
 import { isListed, isNewerThanMark, isUnproven, searchHoles } from '../repair/hole-search.ts';
 import { RepairAbandoned } from '../repair/repaired-log.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
-import { isResized } from '../repair/segment-rewrite.ts';
+import { restoredFrom } from '../repair/segment-rewrite.ts';
 import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -49,8 +49,8 @@ export async function findUnproven(
   const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
   const { listed, confirmed } = judged.own;
   // Against the list, only a confirmed batch counts.
-  const mayBeRestored = await isResized(target, segment);
-  const newer = new Set(candidates.filter((each) => !mayBeRestored && isNewerThanMark(each)).map(({ batch }) => batch));
+  const restored = await restoredFrom(target, segment);
+  const newer = new Set(candidates.filter((each) => isNewerThanMark(each, restored)).map(({ batch }) => batch));
   const unconfirmed = judged.own.unconfirmed.filter((batch) => !newer.has(batch));
   const disputed = judged.own.disputed.filter((batch) => !newer.has(batch));
   const refuted = evidence.isForeign ? own.filter(({ isIntact }) => isIntact) : judged.own.refuted;

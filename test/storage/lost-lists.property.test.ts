@@ -375,6 +375,16 @@ it('a foreign batch is not restored from a hole mark that was written without ba
   expect([await salvaged(copy), await salvaged(copy)]).toEqual([[[20, 24]], [[20, 24]]]);
 });
 
+it('a file that is also truncated does not pass for a restored one', async () => {
+  const copy = await withMark();
+  const [{ path, holes, bytes }] = copy.log.set.segments;
+  await copy.restart(() => {
+    overwriteAtRest(copy.disk, path, holes[0].from, Buffer.concat([Buffer.alloc(100), keyed(20, 'stray=1').bytes]));
+    copy.disk.truncateAtRest(path, bytes - 10);
+  });
+  expect((await salvaged(copy))[0]).toEqual([20, 24]);
+});
+
 it('a restored file fills a hole mark that was written without batches', async () => {
   const copy = await withMark();
   await copy.restart(() => overwriteAtRest(copy.disk, copy.segments.toSorted()[0], 0, fileOf(OWN)));
