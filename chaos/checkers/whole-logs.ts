@@ -38,19 +38,9 @@ export async function sameReplicas(cluster: SimCluster, chains: LogChains | null
       for (const node of replicas) {
         const partition = cluster.node(node)?.node.hosting.partition(topic.id, index) ?? null;
         if (partition === null || partition.failed !== null) continue;
-        const cuts = cutsOf(partition);
-        const whole = await cluster.wait(readWholeLog(partition.replica).catch(unreadable));
-        if (whole === null) continue;
-        // Replicas split the batches of an accepted gap where their own segments meet.
         const gaps = topic.gaps?.filter((gap) => gap.partition === index) ?? [];
-        const batches = whole.batches.filter(
-          ({ base, end }) => !gaps.some((gap) => gap.base <= base && end <= gap.end),
-        );
-        const log = { ...whole, batches };
-        await judgeReplica(cluster, `${name} on node ${node}`, partition, log, cuts, gaps.length > 0);
-        const { compact } = partition.replica.log.settings;
-        chains?.judgeLog(`${name} on node ${node}`, partition.replica.group, log.batches, compact);
-        logs.push({ node, log });
+        const log = await readAndJudge(cluster, `${name} on node ${node}`, partition, gaps, chains);
+        if (log !== null) logs.push({ node, log });
       }
       const [first, ...others] = logs;
       // Each node compacts for itself, and when it comes to it: see `compacted-replicas.ts`.
@@ -58,6 +48,30 @@ export async function sameReplicas(cluster: SimCluster, chains: LogChains | null
       for (const other of others) if (first !== undefined && !isCompacted) compareLogs(name, first, other);
     }
   }
+}
+
+/** Null: the log has gone offline. */
+async function readAndJudge(
+  cluster: SimCluster,
+  where: string,
+  partition: Partition,
+  gaps: readonly { readonly base: number; readonly end: number }[],
+  chains: LogChains | null,
+): Promise<WholeLog | null> {
+  const { replica } = partition;
+  const cuts = cutsOf(partition);
+  const whole = await cluster.wait(readWholeLog(replica).catch(unreadable));
+  if (whole === null) return null;
+  // Replicas split the batches of an accepted gap where their own segments meet.
+  const batches = whole.batches.filter(({ base, end }) => !gaps.some((gap) => gap.base <= base && end <= gap.end));
+  const log = { ...whole, batches };
+  const { compact } = replica.log.settings;
+  judgeProducers(where, batches, compact || gaps.length > 0);
+  // A repair may have compacted the batches that were read before its hole, and rebuilt the producer state without them.
+  const isStale = compact && cutsOf(partition) !== cuts;
+  if (!isStale) await judgeReplica(cluster, where, partition, log, cuts);
+  chains?.judgeLog(where, replica.group, batches, compact);
+  return isStale ? readAndJudge(cluster, where, partition, gaps, chains) : log;
 }
 
 /** Rises whenever files are cut or replaced. */
@@ -72,11 +86,9 @@ async function judgeReplica(
   partition: Partition,
   log: WholeLog,
   cuts: number,
-  hasGaps: boolean,
 ): Promise<void> {
   const { replica } = partition;
   const { compact } = replica.log.settings;
-  judgeProducers(where, log.batches, compact || hasGaps);
   // Appended to since it was read: the next run says more.
   if (replica.log.logEnd !== log.end || replica.log.logStart !== log.start) return;
   judgeTerms(where, replica.core, log);

@@ -105,6 +105,11 @@ describe('the rot profile', () => {
     expect(markers).toEqual(expect.arrayContaining(['hole-on-all-replicas', 'loss-accepted']));
     expect(await playSeed({ seed: '1', shape, decisions })).toMatchObject({ hash, misfits: [] });
   });
+
+  it('reads a compacted log again if a repair rewrites it during the final comparison', async () => {
+    const { failure } = await playSeed({ seed: '4f005d', profile: 'rot' });
+    expect(failure?.details).toBeUndefined();
+  });
 });
 
 describe('the backup profile', () => {
