@@ -1,7 +1,7 @@
 /**
  * Writes the listed batches over a hole.
  *
- * They are the bytes that were there before the damage. So the write needs no space, a crash leaves no more damage than there was, and
+ * They are the bytes that were there before the damage. So a crash leaves no more damage than there was, and
  * pages that `sendfile` has queued keep their contents.
  */
 import { offset } from '../../raft/index.ts';
@@ -9,9 +9,11 @@ import { readBatchHeader } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import { isDamage } from '../segment/damage.ts';
 import type { Segment } from '../segment/segment.ts';
+import { SMALL_WRITE_BYTES } from '../space-account.ts';
 import type { ListedCopies } from './listed-copies.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
+import { fileBytes } from './segment-rewrite.ts';
 
 /** Appends wait for one write. */
 export const WRITE_BYTES = 4 * 1024 * 1024;
@@ -50,6 +52,7 @@ export async function overwrite(
   bytes: Buffer,
   at: number,
 ): Promise<void> {
+  await takeSpace(target, segment, bytes.length, at);
   const { disk } = target.environment.ports;
   const writeDurably = async (): Promise<void> => {
     const file = await disk.open(segment.path, 'create');
@@ -68,4 +71,18 @@ export async function overwrite(
   const [result] = results;
   if (result === undefined) throw new RepairAbandoned('the log was truncated or trimmed');
   if (result.status === 'rejected' && !isDamage(result.reason)) throw result.reason as Error;
+}
+
+/**
+ * The file may be missing, truncated or sparse. Consumers may need these batches to free the disk, so they can use half of the
+ * reserve. A refusal is left for the rewrite to report, after the holes that need no space are filled.
+ */
+async function takeSpace(target: RepairedLog, segment: Segment, bytes: number, at: number): Promise<void> {
+  const { environment } = target;
+  const { space } = environment;
+  const fits = (): boolean => space.freeBytes - bytes >= space.reserveBytes / 2;
+  if (!fits()) await space.measure();
+  if (fits()) environment.charge(bytes);
+  else if (bytes > SMALL_WRITE_BYTES || at + bytes > (await fileBytes(target, segment)))
+    throw new RepairAbandoned('the disk is full');
 }

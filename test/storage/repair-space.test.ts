@@ -1,0 +1,28 @@
+/** Repairs in place on a disk that is in its reserve. */
+import { expect, it } from 'vitest';
+import { removeAtRest } from '../../chaos/sim/index.ts';
+import { Copy, hex, ListedCopy } from './repair-rig.ts';
+import { makeBatch } from './store-rig.ts';
+
+const BATCHES = Array.from({ length: 30 }, (_, base) => makeBatch(base, 1, { bytes: 20_000 }));
+
+it.each([
+  ['listed', ListedCopy, 200_000],
+  ['small', ListedCopy, 40_000],
+  ['unlisted', Copy, 200_000],
+])('a deleted %s segment waits for space, and does not hold up other repairs', async (_, Rig, segmentBytesMax) => {
+  const copies = await Rig.many(2, BATCHES, { segmentBytesMax });
+  const [copy] = copies;
+  const leave = (bytes) => {
+    copy.disk.capacityBytes = copy.disk.usedBytes() + bytes;
+    return copy.run(copy.store.space.measure());
+  };
+  copy.limits = { freeBytesMin: 2_000_000 };
+  await copy.restart(() => (removeAtRest(copy.disk, copy.segments.toSorted()[0]), copy.flip(BATCHES[15])));
+  await leave(400_000);
+  await expect(copy.heal(copies)).rejects.toThrow(/bytes are free/);
+  expect(copy.holes).toEqual([[0, segmentBytesMax / 20_000]]);
+  await leave(1_500_000);
+  await copy.heal(copies);
+  expect(await copy.contents()).toEqual(hex(BATCHES));
+});
