@@ -135,7 +135,10 @@ export async function recoverPartition(
   const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch((error: unknown) => {
     // Unlike the assessment, this restores unproven batches, which may leave nothing to give up. So may a concurrent recovery.
     if (loss === null || !(error instanceof CliError) || !error.message.includes('no loss to accept'))
-      return withHint(error);
+      return withHint(
+        error,
+        'the recovery may continue on the node, which logs any loss; raise --timeout to wait for it',
+      );
     return {
       ...loss,
       lost: { from: loss.logEnd, to: loss.logEnd },
@@ -173,14 +176,15 @@ async function assess(
     return { admin, unasked: loss.unasked, loss };
   } catch (error) {
     // An older node responds with 404. There, a replica with known damage does not lead.
-    if (!(error instanceof CliError) || error.exitCode !== EXIT.data) return withHint(error);
+    if (!(error instanceof CliError) || error.exitCode !== EXIT.data)
+      return withHint(error, 'recovery reads the whole partition: raise --timeout');
     throw new CliError(EXIT.data, `node ${leader} leads ${topic}-${index}: no recovery is needed`);
   }
 }
 
-function withHint(error: unknown): never {
+function withHint(error: unknown, hint: string): never {
   if (!(error instanceof CliError) || !error.message.includes('timed out')) throw error;
-  throw new CliError(error.exitCode, error.message, 'recovery reads the whole partition: raise --timeout');
+  throw new CliError(error.exitCode, error.message, hint);
 }
 
 /** Right after a start, a damaged replica may still lead. */

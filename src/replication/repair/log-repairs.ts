@@ -36,8 +36,8 @@ const SLOW_RETRY_MAX_MS = 60_000;
 /** Each may need space for a segment. */
 const ATTEMPTS_AT_ONCE = 2;
 
-const UNPROVEN =
-  'intact batches have lost their batch list: `flotilla partition recover --accept-loss` restores those that it can';
+const UNPROVEN = 'intact batches have lost their batch list';
+const UNPROVEN_ADVICE = '`flotilla partition recover --accept-loss` restores those that it can';
 
 export interface RepairOutcome {
   /** Those that remain. */
@@ -283,9 +283,13 @@ export class LogRepairs {
 
   #warn(group: GroupId, damage: Damage, { unasked, error, hasUnproven }: RepairOutcome): void {
     const asked = unasked.length === 0 ? '' : `; node ${unasked.join(', ')} could not be asked`;
-    const reason = error ?? `${hasUnproven ? UNPROVEN : 'no replica has provided an intact copy'}${asked}`;
-    if (damage.warning === reason) return;
-    damage.warning = reason;
+    const next = damage.failures < LASTING_ATTEMPTS ? 'the repair continues' : UNPROVEN_ADVICE;
+    const reason =
+      error ?? `${hasUnproven ? `${UNPROVEN}: ${next}` : 'no replica has provided an intact copy'}${asked}`;
+    // The free bytes in an error change with every attempt.
+    const warning = error?.replaceAll(/\d+/g, '') ?? reason;
+    if (damage.warning === warning) return;
+    damage.warning = warning;
     this.#options.sink.log('error', 'damage cannot be repaired yet', { group, ranges: damage.unfilled.length, reason });
   }
 }
