@@ -797,7 +797,9 @@ export class ClusterNode implements NodeServices {
       onDue: (due, replica) => this.replicas.noteDue(due, replica),
     });
     this.replicas.add(started);
-    if (spec.log.integrity.holes.length > 0) this.repairs.onHoles(spec.group);
+    const hasHoles = spec.log.integrity.holes.length > 0;
+    if (hasHoles) this.repairs.onHoles(spec.group);
+    this.scrub.onOpening(spec.group, hasHoles);
     return started;
   }
 

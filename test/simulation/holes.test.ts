@@ -52,6 +52,29 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
     });
   });
 
+  it.each([true, false])('a reopened replica still reports its damage (polled meanwhile: %s)', async (isPolled) => {
+    await tell({ ...CLUSTER, settings: ['tail.max.bytes=0'] }, async (stage) => {
+      const { cluster } = stage;
+      const { write, flip, verify, logOf } = hands(stage);
+      await stage.topic('t', topic);
+      await write(TEXTS);
+      const leader = cluster.leader('t', 0);
+      const { hosting, scrub, repairs } = cluster.node(leader).node;
+      repairs.stop();
+      // A replay of the producers would find the damage again.
+      const { state } = cluster.replica(leader, 't', 0).producers;
+      logOf(leader).saveState('producers', logOf(leader).logEnd, state.encode());
+      flip(leader, '<second>');
+      await verify(leader);
+      const [{ damage }, log] = [scrub.status(), logOf(leader)];
+      hosting.stepAside(log.group, 'a test');
+      if (isPolled) scrub.status();
+      await cluster.run(15_000);
+      expect(logOf(leader) === log).toBe(false);
+      expect([scrub.status().damage, repairs.damaged()]).toEqual([damage, [log.group]]);
+    });
+  });
+
   it.each([1, 2])('a hole ends if %i followers have deleted its records', async (count) => {
     await tell({ ...CLUSTER, settings: ['tail.max.bytes=0'] }, async (stage) => {
       const { cluster } = stage;

@@ -66,7 +66,7 @@ export class Scrubber {
   readonly #service: VerifyService;
   readonly #file: ScrubFile;
   readonly #wakers = new Set<() => void>();
-  /** Its `holes` are those of the previous run that have yet to be read again. */
+  /** Its `holes` are those of the previous run, or of a closed log, that have yet to be read again. */
   #state: ScrubState = { startedAt: null, scrubbedAt: null, cursor: null, unfinished: [], holes: [], mismatches: [] };
   #stage: 'new' | 'loading' | 'running' | 'stopped' = 'new';
   #savedAt = 0;
@@ -76,10 +76,17 @@ export class Scrubber {
   constructor(ports: ScrubberPorts) {
     this.#ports = ports;
     this.#file = new ScrubFile(ports);
-    this.#service = new VerifyService(ports, () => {
-      void this.#save();
-      this.#recheckIn(0);
-    });
+    this.#service = new VerifyService(
+      ports,
+      () => {
+        void this.#save();
+        this.#recheckIn(0);
+      },
+      (damage) => {
+        this.#state.holes = [...this.#state.holes, ...damage].slice(0, RANGES_MAX);
+        this.#recheckIn(0);
+      },
+    );
     ports.rpc.serve(MISMATCH, (mismatch) => this.#onMismatch(mismatch));
   }
 
@@ -101,6 +108,13 @@ export class Scrubber {
 
   onHoles(group: GroupId): void {
     this.#service.onHoles(group);
+  }
+
+  /** Call it in the turn in which a replica comes online, before it does. */
+  onOpening(group: GroupId, hasHoles: boolean): void {
+    this.onHoles(group);
+    if (hasHoles) this.#ports.clock.defer(() => this.onHoles(group));
+    if (this.#state.holes.some((hole) => hole.group === group)) this.#recheckIn(0);
   }
 
   status(): ScrubStatus {
@@ -231,7 +245,7 @@ export class Scrubber {
   }
 
   #stored(): ScrubState {
-    const holes = [...this.#state.holes, ...this.#service.damage()].slice(0, RANGES_MAX);
+    const holes = [...this.#service.damage(), ...this.#state.holes].slice(0, RANGES_MAX);
     return { ...this.#state, holes, mismatches: this.#mismatches() };
   }
 

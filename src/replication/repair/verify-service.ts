@@ -35,6 +35,7 @@ export class VerifyService {
   checkedBytes = 0;
   readonly #ports: VerifyServicePorts;
   readonly #onDamage: () => void;
+  readonly #onOffline: (damage: readonly GroupRange[]) => void;
   /** The damage of each group when it last changed. */
   readonly #known = new Map<GroupId, readonly OffsetRange[]>();
   readonly #badSnapshots = new WeakSet<SnapshotMeta>();
@@ -42,8 +43,12 @@ export class VerifyService {
   readonly #found: (GroupRange & { readonly count: number })[] = [];
   #foundCount = 0;
 
-  /** @param onDamage called when damage is found or repaired */
-  constructor(ports: VerifyServicePorts, onDamage: () => void) {
+  /**
+   * @param onDamage called when damage is found or repaired
+   * @param onOffline gets the damage of a replica that has gone offline. Its log will not know it when it is reopened.
+   */
+  constructor(ports: VerifyServicePorts, onDamage: () => void, onOffline: (damage: readonly GroupRange[]) => void) {
+    this.#onOffline = onOffline;
     this.#ports = ports;
     this.#onDamage = onDamage;
     ports.rpc.serve(EXTENT, (group) =>
@@ -81,7 +86,7 @@ export class VerifyService {
   damage(): readonly GroupRange[] {
     return [...this.#known.keys()].flatMap((group) => {
       const holes = this.#holes(group);
-      if (holes.length === 0) this.#known.delete(group);
+      if (holes.length === 0) this.#forget(group);
       return holes.map((hole) => ({ group, ...hole }));
     });
   }
@@ -91,7 +96,7 @@ export class VerifyService {
     const fresh = holes.filter((hole) => !before.some((old) => covers(old, hole)));
     this.#noteFound(group, fresh);
     if (holes.length > 0) this.#known.set(group, holes);
-    else if (!this.#known.delete(group)) return;
+    else if (!this.#forget(group)) return;
     this.#onDamage();
   }
 
@@ -129,6 +134,13 @@ export class VerifyService {
       if (this.#holes(group).length === 0) this.onHoles(group);
     }
     return { holes: this.#holes(group), unasked, error, ...(unproven && { unproven }) };
+  }
+
+  #forget(group: GroupId): boolean {
+    const known = this.#known.get(group);
+    if (known !== undefined && typeof this.#ports.replica(group) === 'string')
+      this.#onOffline(known.map((range) => ({ group, ...range })));
+    return this.#known.delete(group);
   }
 
   #noteFound(group: GroupId, ranges: readonly OffsetRange[]): void {
