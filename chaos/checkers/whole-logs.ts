@@ -69,7 +69,7 @@ async function readAndJudge(
   judgeProducers(where, batches, compact || gaps.length > 0);
   // A repair may have compacted the batches that were read before its hole, and rebuilt the producer state without them.
   const isStale = compact && cutsOf(partition) !== cuts;
-  if (!isStale) await judgeReplica(cluster, where, partition, log, cuts);
+  await judgeReplica(cluster, where, partition, log, cuts, isStale);
   chains?.judgeLog(where, replica.group, batches, compact);
   return isStale ? readAndJudge(cluster, where, partition, gaps, chains) : log;
 }
@@ -86,6 +86,7 @@ async function judgeReplica(
   partition: Partition,
   log: WholeLog,
   cuts: number,
+  isStale: boolean,
 ): Promise<void> {
   const { replica } = partition;
   const { compact } = replica.log.settings;
@@ -93,7 +94,7 @@ async function judgeReplica(
   if (replica.log.logEnd !== log.end || replica.log.logStart !== log.start) return;
   judgeTerms(where, replica.core, log);
   const known = knownProducers(partition);
-  if (known !== null) judgeKnownProducers(where, known, log, compact);
+  if (known !== null && !isStale) judgeKnownProducers(where, known, log, compact);
   if (known !== null && log.start === 0 && !compact) judgeKnownTransactions(where, known, log);
   if (known !== null && compact)
     judgeOpenTransactions(
