@@ -283,7 +283,8 @@ export class LogRepairs {
 
   #warn(group: GroupId, damage: Damage, { unasked, error, hasUnproven }: RepairOutcome): void {
     const asked = unasked.length === 0 ? '' : `; node ${unasked.join(', ')} could not be asked`;
-    const next = damage.failures < LASTING_ATTEMPTS ? 'the repair continues' : UNPROVEN_ADVICE;
+    const isLasting = damage.failures >= LASTING_ATTEMPTS || damage.warning.includes(UNPROVEN_ADVICE);
+    const next = isLasting ? UNPROVEN_ADVICE : 'the repair continues';
     const reason =
       error ?? `${hasUnproven ? `${UNPROVEN}: ${next}` : 'no replica has provided an intact copy'}${asked}`;
     // The free bytes in an error change with every attempt.

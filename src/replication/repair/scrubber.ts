@@ -72,6 +72,8 @@ export class Scrubber {
   #savedAt = 0;
   #bytesPerSecond = BYTES_PER_SECOND_MIN;
   #recheck: Timer | 'running' | null = null;
+  /** A damaged replica has come online since the last recheck began. */
+  #hasReopened = false;
 
   constructor(ports: ScrubberPorts) {
     this.#ports = ports;
@@ -114,7 +116,9 @@ export class Scrubber {
   onOpening(group: GroupId, hasHoles: boolean): void {
     this.onHoles(group);
     if (hasHoles) this.#ports.clock.defer(() => this.onHoles(group));
-    if (this.#state.holes.some((hole) => hole.group === group)) this.#recheckIn(0);
+    if (!this.#state.holes.some((hole) => hole.group === group)) return;
+    this.#hasReopened = true;
+    this.#recheckIn(0);
   }
 
   status(): ScrubStatus {
@@ -294,6 +298,7 @@ export class Scrubber {
   async #recheckKnown(withMismatch: boolean): Promise<void> {
     const [state, { self }] = [this.#state, this.#ports];
     this.#recheck = 'running';
+    this.#hasReopened = false;
     for (const hole of state.holes)
       if (!this.#isHosted(hole.group) || (await this.#reread(hole, [self])) !== null)
         state.holes = state.holes.filter((each) => each !== hole);
@@ -306,7 +311,7 @@ export class Scrubber {
     }
     await this.#save();
     this.#recheck = null;
-    if (this.#hasRechecks()) this.#recheckIn(RETRY_MS);
+    if (this.#hasRechecks()) this.#recheckIn(this.#hasReopened ? 0 : RETRY_MS);
   }
 
   /** Null: a replica could not be read. */
