@@ -133,10 +133,10 @@ export class SpaceAccount {
     this.#check(work, 0, bytes, replacedBytes);
   }
 
-  /** The same for a copy whose source is truncated next. It may use the reserve, because its log cannot be trimmed until then. */
-  async requireMove(work: WaitingWork, bytes: number): Promise<void> {
+  /** The same for a copy that may use the reserve, down to `leftBytes`. */
+  async requireAbove(work: WaitingWork, bytes: number, leftBytes: number): Promise<void> {
     await this.measure();
-    this.#leave(work, 0, bytes, this.metadataBytes);
+    this.#leave(work, 0, bytes, leftBytes);
   }
 
   /**

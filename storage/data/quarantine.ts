@@ -84,7 +84,8 @@ export class Quarantine {
     const path = await this.#newPath(until === undefined ? 'truncated-suffix' : nameUntil(until));
     const unfinished = `${path}${UNFINISHED}`;
     try {
-      await (isMove ? this.#space.requireMove('repair', bytes) : this.#space.require('repair', bytes));
+      const { metadataBytes, reserveBytes } = this.#space;
+      await this.#space.requireAbove('repair', bytes, isMove ? metadataBytes : reserveBytes);
       this.#space.charge(bytes);
       await this.#disk.makeDirectory(`${unfinished}/${log}`);
       await write(`${unfinished}/${log}`);

@@ -99,6 +99,6 @@ export interface LogEnvironment {
 
 export interface QuarantineOptions {
   readonly until?: LogPosition | undefined;
-  /** The source is truncated next. */
+  /** The source is truncated next. The copy may use the reserve, because its log cannot be trimmed until then. */
   readonly isMove?: boolean;
 }

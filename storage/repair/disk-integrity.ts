@@ -19,6 +19,7 @@ import { FileWindow } from '../segment/file-window.ts';
 import { searchHole } from '../unlisted/next-boundary.ts';
 import { rebuildIndex } from '../segment/segment-index.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
+import { SpaceRefused } from '../space-account.ts';
 import { BuriedBatches } from '../unlisted/buried-batches.ts';
 import { listSegments } from '../unlisted/first-list.ts';
 import { fillUnlisted } from '../unlisted/unlisted-fill.ts';
@@ -64,6 +65,8 @@ export class DiskIntegrity implements LogIntegrity {
   #refuted = new WeakMap<Segment, (batch: Sighting) => boolean>();
   /** The segments that this attempt leaves as they are. */
   readonly #spared = new Set<Segment>();
+  /** Of a fill in place, in this attempt. */
+  #refusal: SpaceRefused | null = null;
 
   constructor(target: RepairedLog) {
     this.#target = target;
@@ -105,6 +108,7 @@ export class DiskIntegrity implements LogIntegrity {
   repair(donors: readonly Donor[]): Promise<void> {
     const reset = (): void => {
       this.#isLossNear = false;
+      this.#refusal = null;
       this.#spared.clear();
     };
     return this.#changes.run(() => this.#guarded(() => this.#repair(donors).finally(reset)));
@@ -185,6 +189,7 @@ export class DiskIntegrity implements LogIntegrity {
     for (const segment of spared) await this.#fillListed(segment, donors);
     await this.#fillUnlisted(donors);
     await this.#recheck();
+    if (this.#refusal !== null) throw this.#refusal;
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
     const failures = this.#failedAttempts();
@@ -230,9 +235,19 @@ export class DiskIntegrity implements LogIntegrity {
       batch.to !== entry.to &&
       (batch.crc === entry.crc || log.set.hasGaps);
     if (await hasCandidate(this.#target, segment, isDisplaced)) return;
-    await unlessAbandoned(
+    await this.#tryInPlace(
       fillInPlace(this.#target, segment, new ListedCopies(this.#target, segment.path, segment.list, donors)),
     );
+  }
+
+  /** A lack of space does not hold up the other segments, whose holes may need none. */
+  async #tryInPlace(fill: Promise<void>): Promise<void> {
+    try {
+      await unlessAbandoned(fill);
+    } catch (error) {
+      if (!(error instanceof SpaceRefused)) throw error;
+      this.#refusal = error;
+    }
   }
 
   /** Gives the replicas some attempts to take a misplaced copy of a missing batch. Then a rewrite quarantines it. */
@@ -292,7 +307,7 @@ export class DiskIntegrity implements LogIntegrity {
             await holes.untilSteady();
             const hole = segment.holes.find((each) => each.from === from);
             if (hole === undefined || log.set.hasGaps || segment.list !== null) continue;
-            await unlessAbandoned(fillUnlisted(this.#target, segment, hole, new Donations(this.#target, [donor])));
+            await this.#tryInPlace(fillUnlisted(this.#target, segment, hole, new Donations(this.#target, [donor])));
           }
     }
   }

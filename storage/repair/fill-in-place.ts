@@ -4,16 +4,16 @@
  * They are the bytes that were there before the damage. So a crash leaves no more damage than there was, and
  * pages that `sendfile` has queued keep their contents.
  */
-import { offset } from '../../raft/index.ts';
+import { METADATA_GROUP, offset } from '../../raft/index.ts';
 import { readBatchHeader } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import { isDamage } from '../segment/damage.ts';
+import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
 import { SMALL_WRITE_BYTES } from '../space-account.ts';
 import type { ListedCopies } from './listed-copies.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
-import { fileBytes } from './segment-rewrite.ts';
 
 /** Appends wait for one write. */
 export const WRITE_BYTES = 4 * 1024 * 1024;
@@ -73,16 +73,24 @@ export async function overwrite(
   if (result.status === 'rejected' && !isDamage(result.reason)) throw result.reason as Error;
 }
 
-/**
- * The file may be missing, truncated or sparse. Consumers may need these batches to free the disk, so they can use half of the
- * reserve. A refusal is left for the rewrite to report, after the holes that need no space are filled.
- */
-async function takeSpace(target: RepairedLog, segment: Segment, bytes: number, at: number): Promise<void> {
-  const { environment } = target;
-  const { space } = environment;
-  const fits = (): boolean => space.freeBytes - bytes >= space.reserveBytes / 2;
-  if (!fits()) await space.measure();
-  if (fits()) environment.charge(bytes);
-  else if (bytes > SMALL_WRITE_BYTES || at + bytes > (await fileBytes(target, segment)))
-    throw new RepairAbandoned('the disk is full');
+/** Rejects with `SpaceRefused`. Consumers may need these batches to free the disk, so they can use half of the reserve. */
+async function takeSpace(
+  { environment, log }: RepairedLog,
+  segment: Segment,
+  bytes: number,
+  at: number,
+): Promise<void> {
+  const { space, ports } = environment;
+  const leftBytes = space.reserveBytes / 2;
+  if (log.group !== METADATA_GROUP && space.freeBytes - bytes < leftBytes) {
+    const window = await FileWindow.open(ports, segment.path);
+    if (await window.use(() => isAllocated(window, at, at + bytes))) return;
+    await space.requireAbove('repair', bytes, leftBytes);
+  }
+  environment.charge(bytes);
+}
+
+/** False if the file is missing or truncated, or may be sparse there. */
+async function isAllocated(window: FileWindow, from: number, to: number): Promise<boolean> {
+  return to <= window.size && !(await window.salvage(from, to)).includes(Buffer.alloc(SMALL_WRITE_BYTES));
 }

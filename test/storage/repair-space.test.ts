@@ -1,10 +1,15 @@
 /** Repairs in place on a disk that is in its reserve. */
 import { expect, it } from 'vitest';
-import { removeAtRest } from '../../chaos/sim/index.ts';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/index.ts';
 import { Copy, hex, ListedCopy } from './repair-rig.ts';
 import { makeBatch } from './store-rig.ts';
 
 const BATCHES = Array.from({ length: 30 }, (_, base) => makeBatch(base, 1, { bytes: 20_000 }));
+
+function leave(copy, bytes) {
+  copy.disk.capacityBytes = copy.disk.usedBytes() + bytes;
+  return copy.run(copy.store.space.measure());
+}
 
 it.each([
   ['listed', ListedCopy, 200_000],
@@ -13,16 +18,26 @@ it.each([
 ])('a deleted %s segment waits for space, and does not hold up other repairs', async (_, Rig, segmentBytesMax) => {
   const copies = await Rig.many(2, BATCHES, { segmentBytesMax });
   const [copy] = copies;
-  const leave = (bytes) => {
-    copy.disk.capacityBytes = copy.disk.usedBytes() + bytes;
-    return copy.run(copy.store.space.measure());
-  };
   copy.limits = { freeBytesMin: 2_000_000 };
   await copy.restart(() => (removeAtRest(copy.disk, copy.segments.toSorted()[0]), copy.flip(BATCHES[15])));
-  await leave(400_000);
+  await leave(copy, 400_000);
   await expect(copy.heal(copies)).rejects.toThrow(/bytes are free/);
   expect(copy.holes).toEqual([[0, segmentBytesMax / 20_000]]);
-  await leave(1_500_000);
+  await leave(copy, 1_500_000);
   await copy.heal(copies);
   expect(await copy.contents()).toEqual(hex(BATCHES));
+});
+
+it('a large batch is overwritten without free space, unless the file may be sparse there', async () => {
+  const batches = [0, 1, 2, 3].map((base) => makeBatch(base, 1, { bytes: 100_000 }));
+  const copies = await ListedCopy.many(2, batches, { segmentBytesMax: 1_000_000 });
+  const [copy] = copies;
+  copy.limits = { freeBytesMin: 2_000_000 };
+  await copy.restart(() => {
+    copy.flip(batches[0]);
+    overwriteAtRest(copy.disk, copy.segments[0], 200_000, Buffer.alloc(100_000));
+  });
+  await leave(copy, 50_000);
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1100000 are needed/);
+  expect([copy.holes, copy.store.space.waiting()]).toEqual([[[2, 3]], ['repair']]);
 });
