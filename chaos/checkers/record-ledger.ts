@@ -9,7 +9,7 @@ import type { BatchPosition } from '../../raft/index.ts';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition, PartitionId } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
-import { crc32c, readBatchHeader, readControlBatch, readRecords } from '../../storage/batch/index.ts';
+import { crc32c, isEmptyBatch, readBatchHeader, readControlBatch, readRecords } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
@@ -54,6 +54,13 @@ function contentsOf(header: BatchHeader, batch: Buffer): readonly RecordContent[
   }));
 }
 
+/** Compaction leaves the timestamp of one of the records as the batch's largest. */
+function hasTimestamp({ header, bytes }: LedgerBatch, timestamp: number): boolean {
+  if (timestamp === header.maxTimestamp) return true;
+  const read = readRecords(bytes, decompressStream, RECORD_BYTES);
+  return read.kind === 'records' && read.records.some((record) => record.timestamp === timestamp);
+}
+
 function holds({ core }: Replica, { end, header }: LedgerBatch): boolean {
   return end > core.log.start && end <= core.log.end && termBefore(core, toOffset(end)) === header.term;
 }
@@ -94,6 +101,8 @@ export class PartitionLedger {
     // Markers have no key or value to compare.
     if (header.control && header.maxTimestamp !== batch.header.maxTimestamp) return null;
     const left = contentsOf(header, bytes);
+    // Nor has an emptied batch, which may be another log's. Padding takes its timestamp from its segment.
+    if (left.length === 0 && !isEmptyBatch(bytes) && !hasTimestamp(batch, header.maxTimestamp)) return null;
     const records = batch.records.filter(({ offset, key, value }) =>
       left.some((each) => each.offset === offset && each.key === key && each.value === value),
     );
