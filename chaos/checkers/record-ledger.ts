@@ -9,7 +9,14 @@ import type { BatchPosition } from '../../raft/index.ts';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition, PartitionId } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
-import { crc32c, isEmptyBatch, readBatchHeader, readControlBatch, readRecords } from '../../storage/batch/index.ts';
+import {
+  crc32c,
+  isEmptyBatch,
+  isGapBatch,
+  readBatchHeader,
+  readControlBatch,
+  readRecords,
+} from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
@@ -102,7 +109,8 @@ export class PartitionLedger {
     if (header.control && header.maxTimestamp !== batch.header.maxTimestamp) return null;
     const left = contentsOf(header, bytes);
     // Nor has an emptied batch, which may be another log's. Padding takes its timestamp from its segment.
-    if (left.length === 0 && !isEmptyBatch(bytes) && !hasTimestamp(batch, header.maxTimestamp)) return null;
+    const mayBePadding = isEmptyBatch(bytes) && (header.lastOffsetDelta === 0 || isGapBatch(bytes));
+    if (left.length === 0 && !mayBePadding && !hasTimestamp(batch, header.maxTimestamp)) return null;
     const records = batch.records.filter(({ offset, key, value }) =>
       left.some((each) => each.offset === offset && each.key === key && each.value === value),
     );
