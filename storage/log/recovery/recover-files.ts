@@ -75,7 +75,7 @@ export async function recoverFiles(
   // The truncation fell into a hole, so the place of the batches after it is unknown.
   if (plan.scan !== null && last?.lastBatch === last?.bytes && last?.largest != null)
     throw new DamageError(last.path, last.bytes, `the batch before offset ${keep} is damaged`);
-  let fileBytes = last === undefined ? 0 : await recoverLast(set, last, plan);
+  let fileBytes = last === undefined ? 0 : await recoverLast(set, last, plan, bases);
   if (referenced !== null) {
     await recoverReferenced(set, toScan, referenced, facts);
     last = set.segments.at(-1);
@@ -145,9 +145,14 @@ async function checkFiles(
     // A file that was cut by a truncation may be shorter than the checkpoint says; then `keep` lies below its end.
     const damage = await orDamage(checkFile(set, segment, bases, thorough && !isLast));
     if (damage === undefined) continue;
-    if (!set.isRepairable() || (isLast && plan.unsynced)) throw damage;
+    if (!set.isRepairable() || (isLast && mayHaveGrown(segment, plan, bases))) throw damage;
     await (isLast ? createIfMissing(set, segment) : surveyEnd(set, segment, plan.facts));
   }
+}
+
+/** Whether it may have had unjournaled batches. A file that begins at its end rules that out. */
+function mayHaveGrown({ base, end }: Segment, { unsynced, keep }: RecoveryPlan, bases: readonly Offset[]): boolean {
+  return unsynced && !(base < end && end === keep && bases.includes(end));
 }
 
 async function checkFile(set: SegmentSet, segment: Segment, bases: readonly Offset[], bySize: boolean): Promise<void> {
@@ -160,13 +165,18 @@ async function checkFile(set: SegmentSet, segment: Segment, bases: readonly Offs
 }
 
 /** {@link checkLast}, with holes for its damage. If the damage may hide unjournaled batches, the log's end is unknown, and it fails. */
-async function recoverLast(set: SegmentSet, segment: Segment, plan: RecoveryPlan): Promise<number> {
+async function recoverLast(
+  set: SegmentSet,
+  segment: Segment,
+  plan: RecoveryPlan,
+  bases: readonly Offset[],
+): Promise<number> {
   const checked = await orDamage(checkLast(set, segment, plan.facts));
   if (typeof checked === 'number') return checked;
   if (!set.isRepairable()) throw checked;
   await surveyEnd(set, segment, plan.facts);
   const size = await set.ports.files.sizeOf(segment.path);
-  if (plan.unsynced && (size < segment.bytes || segment.isDoubted)) throw checked;
+  if (mayHaveGrown(segment, plan, bases) && (size < segment.bytes || segment.isDoubted)) throw checked;
   return size;
 }
 
