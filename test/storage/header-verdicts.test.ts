@@ -149,6 +149,8 @@ it('a run outside the segment disputes nothing', () => {
 const LINEAGE = { baseSequence: 0, baseTimestamp: 10, maxTimestamp: 20 };
 
 it.each([
+  [{}, 'confirmed'],
+  [null, 'confirmed'],
   [{ maxTimestamp: 15 }, 'confirmed'],
   [{ baseTimestamp: null, maxTimestamp: 15 }, 'confirmed'],
   [{ baseTimestamp: null, maxTimestamp: 5 }, 'unconfirmed'],
@@ -157,7 +159,7 @@ it.each([
   [{ baseTimestamp: 11 }, 'disputed'],
 ])("if the peers' compacted batch differs by %j, a run is %s", (difference, verdict) => {
   const own = run(4, 0, 4).map((each) => ({ ...each, lineage: LINEAGE }));
-  const theirs = [{ ...own[1], crc: 9, isOriginal: false, lineage: { ...LINEAGE, ...difference } }];
+  const theirs = [{ ...own[1], crc: 9, isOriginal: false, lineage: difference && { ...LINEAGE, ...difference } }];
   expect(verdicts(own, theirs, theirs)).toEqual([verdict, verdict]);
 });
 

@@ -330,8 +330,12 @@ it('compaction keeps the lineage of a batch', async () => {
     scanSegmentBytes(Buffer.from(disk.cachedBytes(segments.toSorted()[0]))).batches.map(({ header }) => header),
   );
   expect(compacted[0].crc).not.toBe(whole[0].crc);
-  const relations = whole.map((each) => compareLineages(lineageOf(compacted[0]), lineageOf(each)));
-  expect(relations).toEqual(['alike', 'different', 'different']);
+  const relations = compacted.map((one) => whole.map((other) => compareLineages(lineageOf(one), lineageOf(other))));
+  expect(relations).toEqual([
+    ['alike', 'different', 'different'],
+    ['different', 'alike', 'different'],
+    ['different', 'different', 'alike'],
+  ]);
 });
 
 async function salvaged(copy) {
