@@ -14,6 +14,7 @@ import { violated } from '../workload/history.ts';
 import type { DeclaredLosses, History } from '../workload/history.ts';
 import { lostRecords, readPartition } from './kept-records.ts';
 import { judgeLosses } from './handovers.ts';
+import { StaleElections } from './stale-elections.ts';
 
 /** Partitions, by what became of them. */
 export interface LoudOutcome {
@@ -37,6 +38,7 @@ export class DeclaredLoss implements DeclaredLosses {
   readonly #unclean = new Set<string>();
   /** By topic and partition: nodes whose replica is known not to be whole. */
   readonly #broken = new Map<string, Set<number>>();
+  readonly #stale = new StaleElections();
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
@@ -88,12 +90,14 @@ export class DeclaredLoss implements DeclaredLosses {
   #look(number: number): void {
     const running = number <= 0 ? null : this.#cluster.node(number);
     if (running === null) return;
-    for (const { id, failed } of running.node.hosting.all())
-      if (failed !== null) this.#note(id.topic, id.index, number);
+    for (const partition of running.node.hosting.all())
+      if (partition.failed === null) this.#stale.note(number, partition);
+      else this.#note(partition.id.topic, partition.id.index, number);
     const image = running.node.image();
     const before = this.#images.get(number);
     if (before === image) return;
     if (before !== undefined) judgeLosses({ before, after: image });
+    if (before !== undefined) this.#stale.judge(before, image, (topic, index) => this.isDeceived(topic, index));
     this.#images.set(number, image);
     for (const topic of image.topicsById.values()) {
       const first = this.#ids.get(topic.name) ?? topic.id;

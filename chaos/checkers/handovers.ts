@@ -3,7 +3,7 @@
  *
  *   L9   who leaves is let go when all who serve know of it, and no partition is left that a replica which is up could have taken over
  *   P12  a broker serves only when it has applied its own registration
- *   P13  of replicas that have all lost something, none leads while one that has more is up
+ *   P13  of replicas that have all lost something, none leads while one that has more is up; see also `stale-elections.ts`
  *
  * One event may apply several decisions: only what is true both before and after it counts against any of them.
  */

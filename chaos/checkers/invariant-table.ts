@@ -25,7 +25,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   P10: 'an acknowledged record is durable on every replica that counted toward its commit',
   P11: 'no other data directory takes over the id of a live node',
   P12: 'a broker serves only when it has applied its own registration',
-  P13: 'if all replicas lost records, the most complete one is elected',
+  P13: 'if all replicas lost records, the most complete one is elected, and no stale one beside a failed log',
   P14: 'two workers of one machine never count as two replicas or two voters',
   P15: 'no copy is dropped, and no ISR grows, while a member has not checked its log files',
   P16: 'a quorum partition lists as in sync its leader, and only live voters that have caught up with it',

@@ -91,6 +91,7 @@ const FAMILY_LABELS: Readonly<Record<FamilyName, string>> = {
   disk: 'disks',
   damage: 'damage',
   deceit: 'lying disks',
+  beyond: 'beyond the budget',
   clock: 'clocks',
   voters: 'voters',
   machines: 'workers',

@@ -5,6 +5,7 @@
  * To add one: a function in the file of its family; its name is then known to `--faults`, and drawn by the profiles that take the
  * family (`profiles.ts`).
  */
+import { BEYOND_FAULTS } from './beyond-faults.ts';
 import { CLOCK_FAULTS } from './clock-faults.ts';
 import { DAMAGE_FAULTS } from './damage-faults.ts';
 import { DECEIT_FAULTS } from './deceit-faults.ts';
@@ -28,6 +29,7 @@ export const FAMILIES = {
   disk: DISK_FAULTS,
   damage: { ...DAMAGE_FAULTS, ...ROLLBACK_FAULTS },
   deceit: DECEIT_FAULTS,
+  beyond: BEYOND_FAULTS,
   clock: CLOCK_FAULTS,
   voters: VOTER_FAULTS,
   machines: MACHINE_FAULTS,
@@ -48,6 +50,7 @@ export const FAULTS: Readonly<Record<FaultName, (context: FaultContext) => void>
   ...DAMAGE_FAULTS,
   ...ROLLBACK_FAULTS,
   ...DECEIT_FAULTS,
+  ...BEYOND_FAULTS,
   ...CLOCK_FAULTS,
   ...VOTER_FAULTS,
   ...MACHINE_FAULTS,

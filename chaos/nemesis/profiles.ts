@@ -131,6 +131,7 @@ export const PROFILES = {
     faults: [
       ...namesOf('damage'),
       ...namesOf('deceit'),
+      ...namesOf('beyond'),
       'replace-disk',
       'power-loss-all',
       'kill-all',

@@ -158,6 +158,9 @@ export namespace flotilla {
             /** LossyReplica failed. */
             failed: boolean;
 
+            /** LossyReplica wasEligible. */
+            wasEligible: boolean;
+
             /**
              * Encodes the specified LossyReplica message. Does not implicitly {@link flotilla.metadata.LossyReplica.verify|verify} messages.
              * @param message LossyReplica message or plain object to encode
@@ -193,6 +196,9 @@ export namespace flotilla {
 
                 /** LossyReplica failed */
                 failed?: (boolean|null);
+
+                /** LossyReplica wasEligible */
+                wasEligible?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -202,6 +202,7 @@ export const flotilla = $root.flotilla = (() => {
             LossyReplica.prototype.lastTerm = 0;
             LossyReplica.prototype.end = 0;
             LossyReplica.prototype.failed = false;
+            LossyReplica.prototype.wasEligible = false;
             LossyReplica.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -217,6 +218,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.end);
                 if (message.failed != null && $Object.hasOwnProperty.call(message, "failed") && message.failed !== false)
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.failed);
+                if (message.wasEligible != null && $Object.hasOwnProperty.call(message, "wasEligible") && message.wasEligible !== false)
+                    writer.uint32(/* id 5, wireType 0 =*/40).bool(message.wasEligible);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -283,6 +286,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.failed = value;
                             else
                                 delete message.failed;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.wasEligible = value;
+                            else
+                                delete message.wasEligible;
                             continue;
                         }
                     }

@@ -86,7 +86,7 @@ describe('a replica that cannot be rebuilt', () => {
       await cluster.untilReady();
       await cluster.run(3000);
       expect(cluster.record('t', 0)).toMatchObject({ leader: null, isr: [], elr: [] });
-      expect(errors(stage, leader, 'run an unclean election')).toHaveLength(1);
+      expect(errors(stage, leader, 'flotilla partition recover')).toHaveLength(1);
       expect(segments(stage, leader, 't').length).toBeGreaterThan(1);
       expect(await electUncleanly(stage, 't')).toMatchObject({ kind: 'done' });
       mend();

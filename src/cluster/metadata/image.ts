@@ -63,6 +63,8 @@ export interface LossyReplica {
   readonly end: Offset;
   /** It is blocked, failed or rebuilding: it never leads, whatever an operator allows. Only a blocked one can be in the ELR. */
   readonly failed: boolean;
+  /** It was in the ISR or the ELR until it restarted or failed, and nothing has committed since. From feature level 6. */
+  readonly wasEligible?: true;
 }
 
 /** The voters of a quorum partition at a committed position of its log, as its leader reported them. */

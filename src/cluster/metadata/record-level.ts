@@ -29,6 +29,8 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   const { kind } = record;
   if (isAutopilotRecord(record)) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.reassignment?.goal !== undefined) return level >= FeatureLevel.V6;
+  if (kind === 'partition-changed' && record.lossy?.some((each) => each.wasEligible) === true)
+    return level >= FeatureLevel.V6;
   if (kind === 'broker-demoted' && record.demotion?.reason === 'node-pausing') return level >= FeatureLevel.V5;
   if (kind === 'broker-demoted' || kind === 'overrides-set' || 'hasUncheckedLogs' in record)
     return level >= FeatureLevel.V4;

@@ -69,6 +69,7 @@ export function readLossy(messages: readonly LossyMessage[] | null | undefined):
     lastTerm: term(each.lastTerm ?? 0),
     end: offset(each.end ?? 0),
     failed: each.failed ?? false,
+    ...(each.wasEligible === true && { wasEligible: true }),
   }));
 }
 

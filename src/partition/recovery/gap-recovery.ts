@@ -166,7 +166,10 @@ export class GapRecovery {
     if (damage.holes.length === 0) return noLoss(self.node);
     const unexpected = damage.unasked.filter((node) => request.unasked?.includes(node) === false);
     if (unexpected.length > 0)
-      return refused(503, `the replicas on nodes ${unexpected.join(', ')} could not be asked: nothing was given up`);
+      return refused(
+        503,
+        `the replicas on nodes ${unexpected.join(', ')} could not be asked: nothing was given up, retry`,
+      );
     const followers = replicas.filter((node) => node !== self.node && !damage.unasked.includes(node));
     const foreign = partition.replica.log.compactedEnd === 0 ? [] : await this.#interruptedOn(followers, request);
     const schedules = release === undefined ? await this.#schedulesAtRisk(partition, followers) : [];

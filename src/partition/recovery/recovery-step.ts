@@ -19,7 +19,8 @@ const ADVICE = {
   alone:
     'it is the only replica: restore the file from a copy of the data directory and restart the node, or accept the loss: ' +
     '`flotilla partition recover`',
-  noLeader: 'no other replica can lead without data loss: restart one, or run an unclean election',
+  noLeader:
+    'no other replica can lead without data loss: start the missing ones, or keep the intact records with `flotilla partition recover`',
   noQuorumLeader: 'it is rebuilt when another replica is available',
   uncheckedLeader: 'it is rebuilt when its leader has checked its own logs',
   unknownVote: 'a quorum replica that lost records below feature level 5 cannot be rebuilt: move it to another node',

@@ -144,7 +144,7 @@ describe('a log that failed', () => {
   });
 
   it.each<readonly [string, Partial<PartitionRecord>, string]>([
-    ['while nobody leads', { leader: null }, 'run an unclean election'],
+    ['while nobody leads', { leader: null }, 'flotilla partition recover'],
     ['when it is the only one', { replicas: [nodeId(1)], isr: [], leader: null }, 'it is the only replica'],
     ['when its replicas vote, below level 5', { replication: 'quorum' }, 'move it to another node'],
   ])('is kept %s, and the operator is told once', (_, change, text) => {

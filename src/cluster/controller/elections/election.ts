@@ -4,7 +4,7 @@
  * ```
  *  the present leader, if it may stay ─▶ first live replica in the ISR ─▶ first live one in the ELR that kept running
  *     ─▶ the ELR has restarted: the most complete log (`log-comparison.ts`)
- *     ─▶ every member of the last ISR ∪ ELR came back lossy: the one with the greatest (last term, end)
+ *     ─▶ every member of the last ISR ∪ ELR came back lossy: the one with the greatest (last term, end), unless it may be stale
  *     ─▶ unclean allowed: the lossy one with the greatest (last term, end), else the first live one ─▶ none
  *           never one whose log has failed; one whose disk is empty only when no other copy is live, however old
  * ```
@@ -17,6 +17,7 @@ import type { NodeId } from '../../../../raft/index.ts';
 import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import { rankSuccessors } from '../../serving/index.ts';
 import type { SuccessorFacts } from '../../serving/index.ts';
+import { mayBeStale } from './last-eligible.ts';
 import { compareLogs, hasRestarted, mostComplete } from './log-comparison.ts';
 
 export interface ElectionRules {
@@ -40,11 +41,12 @@ export interface Elected {
 type Candidates = Pick<
   Partition,
   'replicas' | 'isr' | 'elr' | 'lossy' | 'leader' | 'leaderIncarnation' | 'uncleanTerm'
->;
+> & { readonly minInsync: number };
+type ElectionFacts = SuccessorFacts & { readonly image: Pick<MetadataImage, 'featureLevel'> };
 type Brokers = MetadataImage['brokers'];
 
 /** Null: nobody can lead under these rules. */
-export function electLeader(partition: Candidates, facts: SuccessorFacts, rules: ElectionRules): Elected | null {
+export function electLeader(partition: Candidates, facts: ElectionFacts, rules: ElectionRules): Elected | null {
   const { brokers } = facts.image;
   const { replicas, isr, elr, leader } = partition;
   const live = rankSuccessors(facts, replicas);
@@ -60,7 +62,7 @@ export function electLeader(partition: Candidates, facts: SuccessorFacts, rules:
   const compared = compareLogs(partition, live);
   // Skipping the wait for an absent replica can lose records, so only an unclean election may do it.
   if (compared === null || (!compared.complete && rules.waited !== true)) {
-    const elected = electWithLoss(partition, live, rules);
+    const elected = electWithLoss(facts, partition, live, rules);
     // This ends the others' eligibility, so it waits until the chosen log is known to be usable.
     return elected !== null && brokers.get(elected.leader)?.hasUncheckedLogs === true ? null : elected;
   }
@@ -73,7 +75,12 @@ function isSameLife(partition: Candidates, brokers: Brokers): boolean {
   return broker !== undefined && !broker.fenced && broker.incarnation === partition.leaderIncarnation;
 }
 
-function electWithLoss(partition: Candidates, live: readonly NodeId[], rules: ElectionRules): Elected | null {
+function electWithLoss(
+  { image }: ElectionFacts,
+  partition: Candidates,
+  live: readonly NodeId[],
+  rules: ElectionRules,
+): Elected | null {
   const { isr, elr } = partition;
   const lossy = partition.lossy.filter((each) => !each.failed);
   const failed = partition.lossy.filter((each) => each.failed).map((each) => each.node);
@@ -84,7 +91,7 @@ function electWithLoss(partition: Candidates, live: readonly NodeId[], rules: El
   const waited = rules.lossy === 'now' || (rules.lossy === 'when-all-live' && present.length === lossy.length);
   const older = live.find((node) => !failed.includes(node) && !lossy.some((each) => each.node === node));
   const other = best === null || best.end === 0 ? older : undefined;
-  if (best !== null && nobodyIntact && waited)
+  if (best !== null && nobodyIntact && waited && !mayBeStale(image, partition, best, partition.minInsync))
     return other === undefined ? { leader: best.node, from: 'lossy' } : { leader: other, from: 'unclean' };
   if (!rules.unclean) return null;
   const leader = other ?? best?.node;

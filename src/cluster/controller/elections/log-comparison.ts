@@ -60,6 +60,6 @@ export function mostComplete(replicas: readonly LossyReplica[]): LossyReplica | 
   return best;
 }
 
-function isAhead(one: LossyReplica, other: LossyReplica): boolean {
+export function isAhead(one: LossyReplica, other: LossyReplica): boolean {
   return one.lastTerm > other.lastTerm || (one.lastTerm === other.lastTerm && one.end > other.end);
 }

@@ -33,6 +33,7 @@ import type { SuccessorFacts } from '../../serving/index.ts';
 import type { DecisionContext } from '../commands/decision.ts';
 import { electLeader } from './election.ts';
 import type { ElectionRules, Elected } from './election.ts';
+import { withEligibility, withoutEligibility } from './last-eligible.ts';
 
 /** What is wanted; what is left out stays. */
 export interface PartitionTarget {
@@ -43,6 +44,8 @@ export interface PartitionTarget {
   readonly regained?: NodeId;
   /** Log positions of replicas that have restarted or failed. */
   readonly lossy?: readonly LossyReplica[];
+  /** The logs in `lossy` are in another data directory than the one that the metadata knew. */
+  readonly isReplaced?: boolean;
   readonly rules?: Partial<ElectionRules>;
   /** Write a record even if nothing changes, so that the version moves. */
   readonly always?: boolean;
@@ -84,7 +87,8 @@ export function partitionChange(
     uncleanTerm: partition.uncleanTerm,
     isr: wanted,
     elr: wanted.length >= min ? kept : eligible,
-    lossy: lossyAfter(partition, target),
+    lossy: lossyAfter(image, partition, target),
+    minInsync: min,
   };
   const rules = defaultRules(facts, topic);
   const elected = electLeader(before, facts, target.rules === undefined ? rules : { ...rules, ...target.rules });
@@ -133,13 +137,14 @@ function afterElection(image: MetadataImage, before: Sets, elected: Elected | nu
       isr: [elected.leader],
       elr: [],
       // A replica is offline until its log was made anew and is in sync, whoever leads.
-      lossy: before.lossy.filter(({ node, failed }) => failed && node !== elected.leader),
+      lossy: withoutEligibility(before.lossy.filter(({ node, failed }) => failed && node !== elected.leader)),
     };
   const promoted = elected !== null && elected.from === 'elr';
   const isr = promoted ? [...before.isr, elected.leader] : before.isr;
   const elr = isr.length >= min && !isUncheckedIsr(image, isr) ? [] : before.elr.filter((node) => !isr.includes(node));
   // Also beside a full ISR: its members may have lost power too, and not be back yet.
-  return { isr, elr, lossy: before.lossy.filter(({ node }) => !isr.includes(node)) };
+  const lossy = before.lossy.filter(({ node }) => !isr.includes(node));
+  return { isr, elr, lossy: isr.length >= min ? withoutEligibility(lossy) : lossy };
 }
 
 function leadershipAfter(
@@ -158,8 +163,9 @@ function leadershipAfter(
   return elected?.uncompared === true ? { ...leadership, uncomparedTerm: leadership.leaderTerm } : leadership;
 }
 
-function lossyAfter(partition: Partition, target: PartitionTarget): readonly LossyReplica[] {
-  const fresh = target.lossy ?? [];
+function lossyAfter(image: MetadataImage, partition: Partition, target: PartitionTarget): readonly LossyReplica[] {
+  const { lossy: reports = [], isReplaced = false } = target;
+  const fresh = isReplaced ? reports : reports.map((report) => withEligibility(image, partition, report));
   const kept = partition.lossy.filter(
     ({ node }) => node !== target.regained && !fresh.some((other) => other.node === node),
   );
@@ -176,6 +182,10 @@ export function sameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
 
 function sameLossy(a: readonly LossyReplica[], b: readonly LossyReplica[]): boolean {
   const same = (one: LossyReplica, other: LossyReplica | undefined): boolean =>
-    one.node === other?.node && one.lastTerm === other.lastTerm && one.end === other.end && one.failed === other.failed;
+    one.node === other?.node &&
+    one.lastTerm === other.lastTerm &&
+    one.end === other.end &&
+    one.failed === other.failed &&
+    one.wasEligible === other.wasEligible;
   return a.length === b.length && a.every((each, index) => same(each, b[index]));
 }

@@ -91,7 +91,7 @@ export function eligibilityOf(
   // A log that had failed and is whole again holds everything that it ever took on. Of several replicas nobody knows what the
   // others committed without it; the only one has missed nothing.
   if (own && log !== undefined && !log.lossy && isOnly) return { regained: node };
-  return { lost: [node], lossy };
+  return { lost: [node], lossy, isReplaced: !own };
 }
 
 function refuseLevels(image: MetadataImage, { node, levels, listeners }: RegisterBroker): Refusal | null {

@@ -1,0 +1,44 @@
+/**
+ * Bounds what an automatic election of a lossy replica may lose: the writes that an eligible replica had not synced.
+ *
+ * A replica that loses power or its log leaves the ISR and the ELR. `wasEligible` remembers that it held every committed record
+ * until then, like the last known ELR of KIP-966. It holds while the ISR is below its minimum, because nothing commits meanwhile.
+ */
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import type { LossyReplica, MetadataImage, Partition } from '../../metadata/index.ts';
+import { isAhead } from './log-comparison.ts';
+
+type Level = Pick<MetadataImage, 'featureLevel'>;
+
+/** The new report of a replica that still has its data directory. */
+export function withEligibility(image: Level, { isr, elr, lossy }: Partition, report: LossyReplica): LossyReplica {
+  const { node } = report;
+  const wasEligible =
+    isr.includes(node) || elr.includes(node) || lossy.some((each) => each.node === node && each.wasEligible);
+  return wasEligible && image.featureLevel >= FeatureLevel.V6 ? { ...report, wasEligible } : report;
+}
+
+/** The reports once records can commit without these replicas. */
+export function withoutEligibility(reports: readonly LossyReplica[]): readonly LossyReplica[] {
+  return reports.map(({ node, lastTerm, end, failed }) => ({ node, lastTerm, end, failed }));
+}
+
+/** Whether electing `best` could discard synced records that another replica still has. */
+export function mayBeStale(
+  image: Level,
+  { replicas, lossy }: Pick<Partition, 'replicas' | 'lossy'>,
+  best: LossyReplica,
+  minInsync: number,
+): boolean {
+  // Without `wasEligible`, only a count tells: every committed record was on `minInsync` replicas.
+  if (image.featureLevel < FeatureLevel.V6)
+    return (
+      lossy.some(({ failed }) => failed) && lossy.filter(({ failed, end }) => failed || end === 0).length >= minInsync
+    );
+  const covered = lossy.filter((report) => !report.failed && !isAhead(report, best));
+  // An empty log may have lost its files, so it is no reason to pass over a failed or longer one.
+  const coversEligible = covered.some(
+    ({ wasEligible, end }) => wasEligible && (end > 0 || covered.length === lossy.length),
+  );
+  return !coversEligible && covered.length < replicas.length;
+}

@@ -1,0 +1,63 @@
+/** Without `flush=always`, the controller elects after a power loss by itself. It must not take a stale replica for such a survivor. */
+import { expect, it } from 'vitest';
+import type { Stage } from '../../chaos/workload/index.ts';
+import { fill, isr, segments, SMALL, stages, untilActive } from './damage.ts';
+import { tell } from './story.ts';
+
+const atLevel = (level: number) => ({
+  nodes: 4,
+  voters: 1,
+  settings: [...SMALL.settings, `feature.level.initial=${level}`],
+});
+
+/** Node 4 leaves the ISR, and the others write on. */
+async function leaveBehind(stage: Stage): Promise<number> {
+  const { cluster } = stage;
+  await stage.topic('t', { assignments: [[2, 3, 4]], configs: { flush: 'os' } });
+  await fill(stage);
+  cluster.kill(4);
+  await cluster.until(() => isr(stage).length === 2, 10_000, 'node 4 has left the ISR');
+  await fill(stage);
+  for (const node of [2, 3]) await cluster.wait(cluster.node(node).store.checkpoint());
+  const checkpointed = cluster.replica(2, 't', 0).highWatermark;
+  const writer = stage.writer({ topic: 't', padding: 10 }).start();
+  await cluster.until(() => writer.acked >= 3, 5000, 'records follow the checkpoint');
+  cluster.stopClients();
+  return checkpointed;
+}
+
+/** The log fails at the next start, because the lost bytes may have been followed by more. */
+function halveActiveSegment(stage: Stage, node: number): void {
+  const { disk } = stage.cluster.machine(node);
+  const path = segments(stage, node, 't').at(-1);
+  disk.truncateAtRest(path, disk.cachedBytes(path).length >> 1);
+}
+
+it.each([5, 6])('a stale replica is not elected beside the failed logs of the ISR (level %i)', (level) =>
+  tell(atLevel(level), async (stage) => {
+    const { cluster } = stage;
+    const end = await leaveBehind(stage);
+    for (const node of [2, 3]) cluster.kill(node);
+    for (const node of [2, 3]) halveActiveSegment(stage, node);
+    cluster.startDead();
+    await cluster.run(40_000);
+    expect([cluster.leader('t', 0), stages(stage)]).toEqual([null, ['failed', 'failed', 'active']]);
+    const accept = () => cluster.wait(cluster.node(2).node.losses.accept('t', 0));
+    expect(await accept()).toMatchObject({ status: 503, error: expect.stringContaining('retry') });
+    await cluster.until(() => isr(stage).length === 3, 20_000, 'node 3 is rebuilt');
+    expect(await accept()).toMatchObject({ accepted: { leader: 2, unasked: [] } });
+    await untilActive(stage);
+    expect(cluster.replica(4, 't', 0).logEnd).toBeGreaterThanOrEqual(end);
+  }),
+);
+
+it('an in-sync replica that lost power is elected beside a failed one', () =>
+  tell(atLevel(6), async (stage) => {
+    const { cluster } = stage;
+    const end = await leaveBehind(stage);
+    for (const node of [2, 3]) cluster.powerLoss(node, 'lose-all');
+    halveActiveSegment(stage, 2);
+    cluster.startDead();
+    await untilActive(stage);
+    expect(cluster.replica(4, 't', 0).logEnd).toBeGreaterThanOrEqual(end);
+  }));
