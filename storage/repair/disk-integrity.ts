@@ -189,7 +189,7 @@ export class DiskIntegrity implements LogIntegrity {
     for (const segment of spared) await this.#fillListed(segment, donors);
     await this.#fillUnlisted(donors);
     await this.#recheck();
-    if (this.#refusal !== null) throw this.#refusal;
+    this.#throwIfRefused();
     for (const { base } of this.#damagedSegments())
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
     const failures = this.#failedAttempts();
@@ -198,6 +198,7 @@ export class DiskIntegrity implements LogIntegrity {
     if (reached.size > 0) {
       await this.#narrow();
       await this.#fillUnlisted(donors);
+      this.#throwIfRefused();
       for (const { base } of this.#damagedSegments())
         await this.#useLastCopies(base, donors, this.#isLossNear, mayGuess());
       await this.#fillPartly(donors, 'partial');
@@ -248,6 +249,10 @@ export class DiskIntegrity implements LogIntegrity {
       if (!(error instanceof SpaceRefused)) throw error;
       this.#refusal = error;
     }
+  }
+
+  #throwIfRefused(): void {
+    if (this.#refusal !== null) throw this.#refusal;
   }
 
   /** Gives the replicas some attempts to take a misplaced copy of a missing batch. Then a rewrite quarantines it. */

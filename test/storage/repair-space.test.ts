@@ -41,3 +41,17 @@ it('a large batch is overwritten without free space, unless the file may be spar
   await expect(copy.heal(copies)).rejects.toThrow(/at least 1100000 are needed/);
   expect([copy.holes, copy.store.space.waiting()]).toEqual([[[2, 3]], ['repair']]);
 });
+
+it('reports the lack of space for the part of an unlisted hole that a peer has', async () => {
+  const batches = [0, 1, 2, 3, 4].map((base) => makeBatch(base, 1, { bytes: 100_000 }));
+  const copies = await Copy.many(2, batches, { segmentBytesMax: 1_000_000, indexIntervalBytes: 1_000_000 });
+  const [copy, peer] = copies;
+  copy.limits = { freeBytesMin: 2_000_000 };
+  await peer.restart(() => peer.flip(batches[1]));
+  await copy.restart(() => {
+    overwriteAtRest(copy.disk, copy.segments[0], 100_000, Buffer.alloc(100));
+    overwriteAtRest(copy.disk, copy.segments[0], 301_000, Buffer.alloc(99_000));
+  });
+  await leave(copy, 50_000);
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1100000 are needed/);
+});
