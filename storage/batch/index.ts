@@ -11,6 +11,7 @@ export {
   batchCrc,
   batchEndOffset,
   batchTerm,
+  DELETE_HORIZON_BIT,
   IMPORTED_PRODUCER_MIN,
   isUnverified,
   readBatchHeader,

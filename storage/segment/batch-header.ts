@@ -9,7 +9,7 @@
  * The CRC (Castagnoli) covers bytes 21 to the end; base offset, length and term lie outside of it, which is why
  * journal records and peer frames have a CRC of their own over the first 21 bytes.
  */
-import { crc32c, GAP_SEQUENCE } from '../batch/index.ts';
+import { crc32c, DELETE_HORIZON_BIT, GAP_SEQUENCE } from '../batch/index.ts';
 import { readInt64 } from '../int64.ts';
 
 export const BATCH_HEADER_BYTES = 61;
@@ -20,7 +20,6 @@ export const UNCOVERED_BYTES = 21;
 export const BATCH_BYTES_MAX = 256 * 1024 * 1024;
 
 const CONTROL_BIT = 0x20;
-export const DELETE_HORIZON_BIT = 0x40;
 
 export interface BatchHeader {
   readonly base: number;

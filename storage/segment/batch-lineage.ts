@@ -1,5 +1,5 @@
 /** Whether two batches with the same offsets can be compacted versions of one, by the header fields that compaction keeps. */
-import { DELETE_HORIZON_BIT } from './batch-header.ts';
+import { DELETE_HORIZON_BIT } from '../batch/index.ts';
 import type { BatchHeader } from './batch-header.ts';
 
 export interface Lineage {
