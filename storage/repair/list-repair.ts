@@ -13,9 +13,10 @@ import { FileWindow } from '../segment/file-window.ts';
 import { headerLookalikes } from '../segment/header-search.ts';
 import type { Segment } from '../segment/segment.ts';
 import { askForReports } from './batch-reports.ts';
+import { withoutIntactEnds } from './intact-ends.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
-/** With more lost entries in a row, their batches are copied instead. */
+/** With more lost entries from the first damaged batch to the last, their batches are copied instead. */
 const LOST_MAX = 20_000;
 
 type Placed = Pick<Sighting, 'base' | 'end' | 'bytes' | 'from'>;
@@ -32,14 +33,19 @@ export async function repairList(
   const cursor = new ListCursor(list, true);
   for (let entry = await cursor.at(0); entry !== undefined; entry = await cursor.at(entry.to)) {
     if (entry.term !== UNKNOWN_TERM) continue;
-    const [lost, window] = [entry, await FileWindow.open(log.set.ports, segment.path)];
-    const batches =
-      (await window.use(() => correctOneHeader(window, segment, lost, log.facts))) ??
-      (await searchHeaders(target, segment, lost, donors));
-    for (const [at, batch] of batches?.entries() ?? []) found.set(entry.previous.count + at, batch);
+    let lost = entry;
+    const window = await FileWindow.open(log.set.ports, segment.path);
+    let batches = await window.use(() => correctOneHeader(window, segment, lost, log.facts));
+    if (batches === null && isTooLong(lost)) lost = await withoutIntactEnds(target, segment, lost);
+    if (batches === null && !isTooLong(lost)) batches = await searchHeaders(target, segment, lost, donors);
+    for (const [at, batch] of batches?.entries() ?? []) found.set(lost.previous.count + at, batch);
   }
   if (found.size > 0) await list.rebuildWith(found);
   return !list.isDamaged;
+}
+
+function isTooLong({ count, previous }: ListEntry): boolean {
+  return count - previous.count > LOST_MAX;
 }
 
 async function searchHeaders(
@@ -49,7 +55,6 @@ async function searchHeaders(
   donors: readonly Donor[],
 ): Promise<readonly ListedBatch[] | null> {
   const { log } = target;
-  if (entry.count - entry.previous.count > LOST_MAX) return null;
   const sources = [await ownHeaders(target, segment, entry)];
   for (const donor of donors) {
     const reports = (await askForReports(target, donor, { base: offset(entry.base), end: offset(entry.end) })) ?? [];
