@@ -51,13 +51,6 @@ describe.each([5, 6])('at level %i, a stale replica', (level) => {
     expect(made.world.partition('t').leader).toBe(3);
   });
 
-  it('leads if the disks of all others are empty', () => {
-    const { wipe, leaderAfterWait } = withStale(level);
-    wipe(1);
-    wipe(2);
-    expect(leaderAfterWait()).toBe(3);
-  });
-
   it('still waits after an upgrade', () => {
     const { world, restart, leaderAfterWait } = withStale(level);
     for (const node of [1, 2]) restart(node, FAILED);
@@ -76,6 +69,13 @@ describe('at level 6, a stale replica', () => {
     expect(leaderAfterWait()).toBe(null);
     world.heartbeat(1);
     expect(world.partition('t').leader).toBe(1);
+  });
+
+  it('waits if the disks of all others are empty, whose records may be in a quarantine or on an unmounted volume', () => {
+    const { wipe, leaderAfterWait } = withStale();
+    wipe(1);
+    wipe(2);
+    expect(leaderAfterWait()).toBe(null);
   });
 
   it('waits for an absent replica if the eligible disks are empty', () => {
@@ -138,7 +138,14 @@ describe('a replica that was eligible until the power failed', () => {
   });
 });
 
-it('loses only unsynced records, or those that no disk has any more', () => {
+it.each([5, 6])('a sole replica leads with an empty disk (level %i)', (level) => {
+  const { world, wipe } = scene(level);
+  world.topic('sole', [1], { flush: 'os' });
+  wipe(1);
+  expect(world.partition('sole').leader).toBe(1);
+});
+
+it('loses only unsynced records', () => {
   const step = fc.tuple(
     fc.constantFrom('commit', 'commit', 'fence', 'join', 'restart', 'power', 'fail', 'fail', 'wipe', 'wait'),
     fc.constantFrom(1, 2, 3),
@@ -178,8 +185,7 @@ it('loses only unsynced records, or those that no disk has any more', () => {
         }
         if (world.image.uncleanElections === 0) continue;
         elections += 1;
-        const isRecoverable = [...ends.values()].some((end) => end >= committed - 1);
-        if (isRecoverable) expect(ends.get(world.partition('t').leader)).toBeGreaterThanOrEqual(committed - 1);
+        expect(ends.get(world.partition('t').leader)).toBeGreaterThanOrEqual(committed - 1);
         return;
       }
     },

@@ -40,5 +40,5 @@ export function mayBeStale(
   const coversEligible = covered.some(
     ({ wasEligible, end }) => wasEligible && (end > 0 || covered.length === lossy.length),
   );
-  return !coversEligible && covered.length < replicas.length;
+  return !coversEligible && replicas.length > 1;
 }
