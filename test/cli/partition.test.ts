@@ -77,6 +77,14 @@ describe('partition describe', () => {
     await describePartition(context, 'orders', 0);
     expect(JSON.parse(output())).toMatchObject({ local: { failure: 'damaged', logEnd: 30 } });
   });
+
+  it('names the recovery if a log has failed and nobody leads', async () => {
+    const { context, output } = rig({ failed: [3], format: 'table' });
+    const { getOrNull } = context.access;
+    context.access.getOrNull = async (admin) => ({ ...(await getOrNull(admin)), leader: null });
+    await describePartition(context, 'orders', 0);
+    expect(output()).toMatch(/next +start any missing replicas, or run `flotilla partition recover orders 0`/);
+  });
 });
 
 describe('partition elect', () => {
@@ -209,7 +217,7 @@ describe('partition recover', () => {
 
   it('lists only the failed replicas as failed', async () => {
     await expect(recoverPartition(rig({ failed: [2, 3] }).context, 'orders', 0, yes)).rejects.toThrow(
-      '(node 2: log end 20, node 3: log end 30)',
+      '(node 2: log end 20, damaged; node 3: log end 30, damaged)',
     );
   });
 
@@ -218,6 +226,13 @@ describe('partition recover', () => {
     context.access.post = async () => ({ ...ACCEPTED, lost: { from: 24, to: 24 } });
     await recoverPartition(context, 'orders', 0, yes);
     expect(output()).toMatch(/lost offsets +none known/);
+  });
+
+  it('says that records beyond the log end may be lost too', async () => {
+    const { context, output } = rig({ failed: [2], format: 'table' });
+    context.access.post = async () => ({ ...ACCEPTED, mayLackTail: true });
+    await recoverPartition(context, 'orders', 0, yes);
+    expect(output()).toMatch(/may also be lost +records from offset 24 on/);
   });
 
   it('does nothing without the word', async () => {

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { fill, isr, segments, SMALL, stages, untilActive } from './damage.ts';
+import { commandLine } from './scrub-rig.ts';
 import { tell } from './story.ts';
 
 const atLevel = (level: number) => ({
@@ -42,10 +43,11 @@ it.each([5, 6])('a stale replica is not elected beside the failed logs of the IS
     cluster.startDead();
     await cluster.run(40_000);
     expect([cluster.leader('t', 0), stages(stage)]).toEqual([null, ['failed', 'failed', 'active']]);
-    const accept = () => cluster.wait(cluster.node(2).node.losses.accept('t', 0));
-    expect(await accept()).toMatchObject({ status: 503, error: expect.stringContaining('retry') });
-    await cluster.until(() => isr(stage).length === 3, 20_000, 'node 3 is rebuilt');
-    expect(await accept()).toMatchObject({ accepted: { leader: 2, unasked: [] } });
+    const doctor = await (await commandLine(stage)).request(2, '/v1/doctor');
+    const findings = JSON.parse(doctor.body).findings.filter(({ check }) => check === 'damage');
+    expect(findings).toMatchObject([{ severity: 'error', fix: expect.stringContaining('partition recover t 0') }]);
+    const outcome = await cluster.wait(cluster.node(2).node.losses.accept('t', 0));
+    expect(outcome).toMatchObject({ accepted: { leader: 2, unasked: [], mayLackTail: true } });
     await untilActive(stage);
     expect(cluster.replica(4, 't', 0).logEnd).toBeGreaterThanOrEqual(end);
   }),

@@ -186,6 +186,8 @@ function replicaState(inIsr: boolean | null, voter: boolean | null): string {
 
 function partitionTable(view: PartitionView, replicas: readonly PartitionView[]): string {
   const { local } = view;
+  const hasFailedLog = replicas.some((each) => each.local?.failure != null && each.local.blocked !== true);
+  const next = `start any missing replicas, or run \`flotilla partition recover ${view.topic} ${view.partition}\``;
   const head = facts([
     ['partition', `${view.topic}-${view.partition}`],
     ['replication', view.replication],
@@ -213,6 +215,7 @@ function partitionTable(view: PartitionView, replicas: readonly PartitionView[])
           ['failure', local.failure],
         ] as const)),
     ...replicas.flatMap(damageFacts),
+    ...(view.leader === null && hasFailedLog ? ([['next', next]] as const) : []),
     ...(view.unclean ? ([['unclean', 'the last election may have lost records']] as const) : []),
   ]);
   const states = table(REPLICA_HEADERS, replicaStates(view, replicas).map(replicaRow), REPLICA_FIT);

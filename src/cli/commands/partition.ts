@@ -86,6 +86,10 @@ function lossTable(loss: Loss): string {
       'unconfirmed',
       unconfirmed ? [`${unconfirmed.from} to ${unconfirmed.to - 1}: restored, or given up by another recovery`] : [],
     ),
+    ...rows(
+      'may also be lost',
+      loss.mayLackTail ? [`records from offset ${logEnd} on, whose offsets are used again`] : [],
+    ),
     ...rows('may be restored', loss.mayRestore ? ['intact batches among these offsets, by --accept-loss'] : []),
     ...rows('aborted', aborted),
     ...rows('schedules at risk', loss.schedules ?? []),
@@ -232,6 +236,12 @@ async function failedReplica(
     );
   const unasked = replicas.filter((node) => brokers.find((broker) => broker.node === node)?.fenced !== false);
   if (second === undefined) return { admin: first.admin, unasked, loss: null };
-  const ends = failed.map(({ node, view }) => `node ${node}: log end ${view?.local?.logEnd ?? '?'}`);
-  throw new CliError(EXIT.usage, `several replicas have failed (${ends.join(', ')})`, 'choose one with --node');
+  const ends = failed.map(
+    ({ node, view }) => `node ${node}: log end ${view?.local?.logEnd ?? '?'}, ${view?.local?.failure}`,
+  );
+  throw new CliError(
+    EXIT.usage,
+    `several replicas have failed (${ends.join('; ')})`,
+    'choose the least damaged one with --node: the others fill its holes',
+  );
 }

@@ -97,7 +97,8 @@ export function invalidTarget(facts: TargetFacts, target: readonly number[]): st
 
 function unsafeTarget(facts: TargetFacts, target: readonly number[]): string | null {
   const { configuredMinimum, isQuorum } = facts;
-  if (!facts.hasLeader) return `the partition has no leader; start its nodes (${facts.replicas.join(', ')}) first`;
+  if (!facts.hasLeader)
+    return `the partition has no leader; start its nodes (${facts.replicas.join(', ')}), or see \`flotilla doctor\``;
   const down = target.filter((node) => ['down', 'unregistered'].includes(facts.availability(node)));
   const shrinks = target.length < facts.replicationFactor;
   if (shrinks && !isQuorum && target.length < (configuredMinimum ?? 0))

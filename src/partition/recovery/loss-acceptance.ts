@@ -13,7 +13,7 @@ import type { GroupId } from '../../../raft/index.ts';
 import { describeFailure, DiskError } from '../../../storage/index.ts';
 import type { Salvaged, Store } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ItemResult } from '../../cluster/controller/index.ts';
-import { checkingNodes } from '../../cluster/metadata/index.ts';
+import { checkingNodes, isLive } from '../../cluster/metadata/index.ts';
 import type { ImageWaiters, MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
@@ -41,6 +41,8 @@ type Answer = LossOutcome;
 const TRIES_MAX = 5;
 /** Right after a start, a damaged log may not have failed yet. */
 const CHECKS_WAIT_MS = 20_000;
+/** Longer than the backoff of another failed replica, which is rebuilt once there is a leader. */
+const REBUILDS_WAIT_MS = 12_000;
 const NEEDS_MAJORITY = 'a quorum partition needs a majority, so start or recover its other replicas';
 
 export class LossAcceptance {
@@ -118,15 +120,26 @@ export class LossAcceptance {
   /** A running node's failed replica may have copies once it is rebuilt, so only fenced nodes may go unasked. */
   async #giveUpHoles({ topicId, index }: PartitionRecord, view: LossAccepted, isSalvaged: boolean): Promise<Answer> {
     if (view.leader === null) return refused(503, 'the partition has no leader yet: retry');
+    const hasHoles = (): boolean =>
+      (this.#ports.hosting.partition(topicId, index)?.replica.log.integrity.holes.length ?? 0) > 0;
+    const areRebuilt = ({ topicsById, brokers }: MetadataImage): boolean =>
+      topicsById
+        .get(topicId)
+        ?.partitions[index]?.lossy.some(({ node, failed }) => failed && isLive(brokers.get(node))) !== true;
+    if (hasHoles()) await this.#ports.waiters.until(areRebuilt, REBUILDS_WAIT_MS);
     const outcome = await this.#ports.recovery.run(nodeId(view.leader), { topicId, index, unasked: view.unasked });
     if (outcome.kind === 'accepted') {
       const { damage, aside } = outcome.accepted;
-      const accepted = { ...outcome.accepted, damage: view.damage ?? damage, aside: [...view.aside, ...aside] };
+      const accepted = {
+        ...view,
+        ...outcome.accepted,
+        damage: view.damage ?? damage,
+        aside: [...view.aside, ...aside],
+      };
       return { kind: 'accepted', accepted };
     }
     if (isSalvaged) this.#salvaged += 1;
-    const hasHoles = (this.#ports.hosting.partition(topicId, index)?.replica.log.integrity.holes.length ?? 0) > 0;
-    return hasHoles ? outcome : { kind: 'accepted', accepted: view };
+    return hasHoles() ? outcome : { kind: 'accepted', accepted: view };
   }
 
   async #awaitElection({ topicId, index }: PartitionRecord): Promise<ItemResult> {
@@ -198,6 +211,7 @@ export class LossAcceptance {
       aside: salvaged?.aside ?? [],
       gaps: [],
       withheld: [],
+      ...(salvaged !== null && replica.log.settings.flush !== 'always' && { mayLackTail: true }),
       unasked: record?.replicas.filter((node) => this.#ports.image().brokers.get(node)?.fenced !== false) ?? [],
     };
   }

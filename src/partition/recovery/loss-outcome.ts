@@ -36,6 +36,8 @@ export interface LossAccepted {
   readonly schedules?: readonly string[];
   /** Only in an assessment: the gaps include intact batches without a list entry, which an acceptance may restore. */
   readonly mayRestore?: true;
+  /** A failed log without `flush=always`: it may have had records beyond `logEnd`, whose offsets are used again. */
+  readonly mayLackTail?: true;
   /** Replicas that could not be asked for their copy. */
   readonly unasked: readonly number[];
 }

@@ -271,6 +271,25 @@ function damage(node: ObservedNode): readonly Result[] {
   ];
 }
 
+/** With a leader, a failed replica is rebuilt by itself. */
+function failedLogs({ hosting }: ObservedNode): readonly Result[] {
+  const [first, ...others] = hosting
+    .recovering()
+    .filter(({ record, state }) => state.stage === 'failed' && record.leader === null);
+  if (first === undefined) return [];
+  const { id, failed } = first.partition;
+  const more = others.length === 0 ? '' : ` (and ${others.length} more on this node)`;
+  const message = `${id.topic}-${id.index} has no leader and its log has failed${more}: ${failed}`;
+  return [
+    graded(
+      false,
+      true,
+      message,
+      `start any missing replicas, or run \`flotilla partition recover ${id.topic} ${id.index}\``,
+    ),
+  ];
+}
+
 function scrub(node: ObservedNode): Result {
   const { ageMs, intervalMs } = node.scrub.status();
   if (ageMs === null)
@@ -334,7 +353,7 @@ export function checkNode(
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
     encryption: encryption(node),
     certificates: certificates(node),
-    damage: orPassed(damage(node), 'no known damage'),
+    damage: orPassed([...failedLogs(node), ...damage(node)], 'no known damage'),
     scrub: [scrub(node)],
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
     queues: orPassed(stuckMessages(node.queueEngine), 'no stuck messages'),
