@@ -20,6 +20,7 @@ import type { RepairedLog } from './repaired-log.ts';
 const MARGIN = 512;
 const STEP_ENTRIES = 4096;
 
+/** The part of `lost` that a search must find. It may still be long. */
 export async function withoutIntactEnds(target: RepairedLog, segment: Segment, lost: ListEntry): Promise<ListEntry> {
   const { log, environment } = target;
   const head = new EntryBuffer(segment, lost.previous);

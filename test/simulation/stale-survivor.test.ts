@@ -43,7 +43,7 @@ it.each([5, 6])('a stale replica is not elected beside the failed logs of the IS
     cluster.startDead();
     await cluster.run(40_000);
     expect([cluster.leader('t', 0), stages(stage)]).toEqual([null, ['failed', 'failed', 'active']]);
-    const doctor = await (await commandLine(stage)).request(2, '/v1/doctor');
+    const doctor = await commandLine(stage).request(2, '/v1/doctor');
     const findings = JSON.parse(doctor.body).findings.filter(({ check }) => check === 'damage');
     expect(findings).toMatchObject([{ severity: 'error', fix: expect.stringContaining('partition recover t 0') }]);
     const outcome = await cluster.wait(cluster.node(2).node.losses.accept('t', 0));
