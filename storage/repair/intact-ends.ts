@@ -9,6 +9,8 @@
 import { EntryBuffer, hashBefore, unknownEntry } from '../batch-list/list-entries.ts';
 import type { ListEntry, ListKey, ListPrefix } from '../batch-list/list-entries.ts';
 import { termBefore } from '../segment/batch-place.ts';
+import type { FileWindow } from '../segment/file-window.ts';
+import { headerAt } from '../segment/header-search.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { Steps } from '../steps.ts';
 import { WorkBudget } from '../work-budget.ts';
@@ -21,7 +23,12 @@ const MARGIN = 512;
 const STEP_ENTRIES = 4096;
 
 /** The part of `lost` that a search must find. It may still be long. */
-export async function withoutIntactEnds(target: RepairedLog, segment: Segment, lost: ListEntry): Promise<ListEntry> {
+export async function withoutIntactEnds(
+  target: RepairedLog,
+  segment: Segment,
+  window: FileWindow,
+  lost: ListEntry,
+): Promise<ListEntry> {
   const { log, environment } = target;
   const head = new EntryBuffer(segment, lost.previous);
   const overlaps = ({ from, to }: Extent): boolean => from < lost.to && lost.previous.to < to;
@@ -32,7 +39,8 @@ export async function withoutIntactEnds(target: RepairedLog, segment: Segment, l
       if (!batch.isIntact || !overlaps(batch) || base < lost.base || end > lost.end) continue;
       const follows = from === run.last.to && (log.set.hasGaps ? base >= run.last.end : base === run.last.end);
       if (!follows) run = new EntryBuffer(segment, { count: 0, to: from, end: base, hash: 0 });
-      run.add({ base, end, bytes, crc, term: termBefore(log.facts, end) });
+      const term = end > log.facts.logStart ? termBefore(log.facts, end) : (await headerAt(window, from))?.term;
+      if (term !== undefined) run.add({ base, end, bytes, crc, term });
     }
   const previous = head.length > MARGIN ? head.at(head.length - MARGIN).previous : lost.previous;
   const isTail = run !== head && run.last.to === lost.to && run.last.end === lost.end;

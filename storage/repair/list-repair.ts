@@ -35,9 +35,12 @@ export async function repairList(
     if (entry.term !== UNKNOWN_TERM) continue;
     let lost = entry;
     const window = await FileWindow.open(log.set.ports, segment.path);
-    let batches = await window.use(() => correctOneHeader(window, segment, lost, log.facts));
-    if (batches === null && isTooLong(lost)) lost = await withoutIntactEnds(target, segment, lost);
-    if (batches === null && !isTooLong(lost)) batches = await searchHeaders(target, segment, lost, donors);
+    const corrected = await window.use(async () => {
+      const batches = await correctOneHeader(window, segment, lost, log.facts);
+      if (batches === null && isTooLong(lost)) lost = await withoutIntactEnds(target, segment, window, lost);
+      return batches;
+    });
+    const batches = corrected ?? (await searchHeaders(target, segment, lost, donors));
     for (const [at, batch] of batches?.entries() ?? []) found.set(lost.previous.count + at, batch);
   }
   if (found.size > 0) await list.rebuildWith(found);
@@ -55,6 +58,7 @@ async function searchHeaders(
   donors: readonly Donor[],
 ): Promise<readonly ListedBatch[] | null> {
   const { log } = target;
+  if (isTooLong(entry)) return null;
   const sources = [await ownHeaders(target, segment, entry)];
   for (const donor of donors) {
     const reports = (await askForReports(target, donor, { base: offset(entry.base), end: offset(entry.end) })) ?? [];
