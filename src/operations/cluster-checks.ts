@@ -56,7 +56,7 @@ export function checkHealth({ verdict, reasons }: Pick<Assessment, 'verdict' | '
     'health',
     severity,
     [verdict, ...reasons].join('; '),
-    'start the missing nodes; see `flotilla cluster status` and `flotilla explain partition`',
+    'start the missing nodes; see `flotilla cluster status` and `flotilla explain partition`; if a partition stays leaderless, see "Who may lead" in docs/operate/durability.md',
   );
 }
 

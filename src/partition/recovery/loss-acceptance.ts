@@ -104,7 +104,7 @@ export class LossAcceptance {
     } else if (!partition.replica.log.lossy && stage !== 'rebuilding') {
       return refused(
         409,
-        `the replica of node ${self.node} has not failed: \`flotilla partition elect\` elects a leader`,
+        `the replica of node ${self.node} has not failed: start the other replicas, or accept a loss with \`flotilla partition elect --unclean\``,
       );
     }
     const reopened = hosting.partition(topicId, index);
