@@ -24,6 +24,7 @@ import { BuriedBatches } from '../unlisted/buried-batches.ts';
 import { listSegments } from '../unlisted/first-list.ts';
 import { fillUnlisted } from '../unlisted/unlisted-fill.ts';
 import { findUnproven } from '../unproven/unproven-batches.ts';
+import { AttemptDonors } from './attempt-donors.ts';
 import { reportBatches } from './batch-reports.ts';
 import { donate, Donations } from './donations.ts';
 import type { PieceSource } from './donations.ts';
@@ -53,7 +54,7 @@ export class DiskIntegrity implements LogIntegrity {
   readonly #target: RepairedLog;
   readonly #verifier: LogVerifier;
   readonly #changes = new InTurn();
-  /** The attempts in a row that asked every donor, and how many damaged offsets the last one left. */
+  /** The attempts in a row that exhausted every donor, and how many damaged offsets the last one left. */
   #failures = { count: 0, offsets: 0 };
   /** The next attempt may be the last before a loss. */
   #isLossNear = false;
@@ -165,18 +166,8 @@ export class DiskIntegrity implements LogIntegrity {
     const { log } = this.#target;
     this.#judged.clear();
     this.#refuted = new WeakMap();
-    const reached = new Set<Donor>();
-    const missed = new Set<Donor>();
-    const withUnproven = new Set<Donor>();
-    const donors = given.map((ask) => {
-      const donor: Donor = async (request) => {
-        const response = await ask(request);
-        (response === null ? missed : reached).add(donor);
-        if (response?.kind === 'missing' && response.hasUnproven === true) withUnproven.add(donor);
-        return response;
-      };
-      return donor;
-    });
+    const asked = new AttemptDonors(this.#target, given);
+    const donors = asked.all;
     // Hole marks may still be on their way to the files.
     await log.pipeline.barrier(() => undefined);
     const damaged = this.#damagedSegments();
@@ -194,20 +185,19 @@ export class DiskIntegrity implements LogIntegrity {
       for (const some of this.#sources(donors)) await this.#rewrite(base, new Donations(this.#target, some), 'whole');
     const failures = this.#failedAttempts();
     this.#failures.count = failures;
-    const mayGuess = (): boolean => this.#isLossNear || (missed.size === 0 && failures >= ATTEMPTS_BEFORE_GUESS);
-    if (reached.size > 0) {
+    const mayGuess = (): boolean => this.#isLossNear || (asked.areExhausted && failures >= ATTEMPTS_BEFORE_GUESS);
+    if (asked.hasResponse) {
       await this.#narrow();
       await this.#fillUnlisted(donors);
       this.#throwIfRefused();
       for (const { base } of this.#damagedSegments())
         await this.#useLastCopies(base, donors, this.#isLossNear, mayGuess());
       await this.#fillPartly(donors, 'partial');
-      const answering = donors.filter((donor) => !missed.has(donor));
       // A donor's unproven batches may have a tombstone.
-      if (log.set.hasGaps && mayGuess() && (this.#isLossNear || withUnproven.size === 0))
-        await this.#fillPartly(answering, 'last-resort');
+      if (log.set.hasGaps && mayGuess() && (this.#isLossNear || !asked.hasUnproven))
+        await this.#fillPartly(asked.answering, 'last-resort');
     }
-    this.#failures = { count: missed.size === 0 ? failures + 1 : 0, offsets: this.#damagedOffsets() };
+    this.#failures = { count: asked.areExhausted ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of this.#damagedSegments())
       this.#hasUnproven.set(
         segment,

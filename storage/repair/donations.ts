@@ -22,6 +22,8 @@ import type { RepairedLog } from './repaired-log.ts';
 
 const COPY_BYTES = byteCount(1 << 20);
 
+type DonatedBatches = Extract<CopyResponse, { kind: 'batches' }>;
+
 /** A batch, or without `bytes` a range that no donor could provide. */
 export interface Piece extends OffsetRange {
   readonly bytes: Buffer | null;
@@ -42,6 +44,12 @@ export interface PieceSource {
 export function firstTermOf(facts: LogFacts, { base, end }: OffsetRange): CopyRequest {
   const next = facts.terms.find(({ start }) => start > base)?.start ?? facts.logEnd;
   return { base, end: offset(Math.min(end, next)), term: termBefore(facts, offset(base + 1)) };
+}
+
+/** Whether the donor's compaction has used records that this log has yet to receive. Its compacted ranges cannot be copied until then. */
+export function isCompactedAhead(facts: LogFacts, request: CopyRequest, { compacted }: DonatedBatches): boolean {
+  if (compacted.end > facts.logEnd) return true;
+  return compacted.end > request.base && termBefore(facts, compacted.end) !== compacted.term;
 }
 
 /** `LogIntegrity.copy`. */
@@ -131,12 +139,8 @@ export class Donations implements PieceSource {
     return { pieces: [{ base: request.base, end, bytes: null }], end };
   }
 
-  #checked(
-    donor: Donor,
-    request: CopyRequest,
-    lowest: Offset,
-    { bytes, end, compacted }: Extract<CopyResponse, { kind: 'batches' }>,
-  ): readonly Piece[] | null {
+  #checked(donor: Donor, request: CopyRequest, lowest: Offset, response: DonatedBatches): readonly Piece[] | null {
+    const { bytes, end, compacted } = response;
     const source = asBuffer(bytes);
     const { batches, stoppedBy } = scanSegmentBytes(source);
     if (stoppedBy !== null) return null;
@@ -155,10 +159,8 @@ export class Donations implements PieceSource {
     this.#compactedEnds.set(donor, compacted.end);
     const span = end - Math.min(request.base, pieces[0]?.base ?? end);
     if (records === span) return pieces;
-    // This log must have the records that replaced the missing ones.
     const { facts, set } = this.#log;
-    if (compacted.end > facts.logEnd) return null;
-    if (compacted.end > request.base && termBefore(facts, compacted.end) !== compacted.term) return null;
+    if (isCompactedAhead(facts, request, response)) return null;
     if (offsets < span && !set.hasGaps) {
       set.hasGaps = true;
       throw new RepairAbandoned('the donor has compacted its log');
