@@ -57,19 +57,22 @@ export function blockedBy(layout: Layout, obstacles: readonly Obstacle[]): reado
 
 function explanations(
   layout: Layout,
-  { topic, replicas, hosts, bytes }: PlacedPartition,
+  { topic, partition, replicas, hosts, bytes }: PlacedPartition,
 ): Record<Exclude<Obstacle['reason'], 'no-move'>, readonly [reason: string, next: string]> {
   const unit = unitOf(layout);
   const lower = `, or run \`flotilla topic alter ${topic} --replication-factor ${replicas.length - 1}\``;
   const start = `start its nodes (${hosts.join(', ')})`;
   const remove = topic.startsWith('__') ? '' : `run \`flotilla topic delete ${topic}\`, or `;
+  const down = hosts.filter(
+    (host) => !layout.nodes.some(({ node, availability }) => node === host && availability !== 'down'),
+  );
+  const recover = `if \`flotilla doctor\` reports a failed log, run \`flotilla partition recover ${topic} ${partition}\``;
+  const startDown = `start its nodes (${down.join(', ')})${down.length < hosts.length ? `; ${recover}` : ''}`;
+  const giveUp = `If every copy is gone for good, ${remove}start them with empty disks and run \`flotilla cluster elect --unclean\``;
   return {
     'no-machine': [`no other ${unit} can take its replica`, `add a ${unit}${replicas.length > 1 ? lower : ''}`],
     'no-space': [`no other ${unit} has ${bytesText(bytes)} free for its replica`, `free disk space, or add a ${unit}`],
-    'no-leader': [
-      'the partition has no leader',
-      `${start}. If their data is gone for good, ${remove}start them with empty disks and run \`flotilla cluster elect --unclean\``,
-    ],
+    'no-leader': ['the partition has no leader', down.length === 0 ? recover : `${startDown}. ${giveUp}`],
     'too-few-live': ['too few of its nodes are running', start],
     pinned: ['it was placed by hand', 'move it with `flotilla partition move`'],
   };

@@ -8,8 +8,7 @@
  * ```
  * Interrupted anywhere, it can be asked for again: a salvaged log counts as lossy until its replica was elected.
  */
-import { nodeId } from '../../../raft/index.ts';
-import type { GroupId } from '../../../raft/index.ts';
+import type { GroupId, NodeId } from '../../../raft/index.ts';
 import { describeFailure, DiskError } from '../../../storage/index.ts';
 import type { Salvaged, Store } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ItemResult } from '../../cluster/controller/index.ts';
@@ -43,6 +42,8 @@ const TRIES_MAX = 5;
 const CHECKS_WAIT_MS = 20_000;
 /** Longer than the backoff of another failed replica, which is rebuilt once there is a leader. */
 const REBUILDS_WAIT_MS = 12_000;
+/** Between two requests to a leader that is changing. */
+const RETRY_WAIT_MS = 1000;
 const NEEDS_MAJORITY = 'a quorum partition needs a majority, so start or recover its other replicas';
 
 export class LossAcceptance {
@@ -102,9 +103,12 @@ export class LossAcceptance {
     } else if (record.replication === 'quorum') {
       return refused(409, `the replica of node ${self.node} has not failed: ${NEEDS_MAJORITY}`);
     } else if (!partition.replica.log.lossy && stage !== 'rebuilding') {
+      const other = record.lossy.find(({ node, failed }) => failed && node !== self.node);
+      const command =
+        other === undefined ? 'elect --unclean' : `recover ${partition.id.topic} ${index} --node ${other.node}`;
       return refused(
         409,
-        `the replica of node ${self.node} has not failed: start the other replicas, or accept a loss with \`flotilla partition elect --unclean\``,
+        `the replica of node ${self.node} has not failed: start the other replicas, or accept a loss with \`flotilla partition ${command}\``,
       );
     }
     const reopened = hosting.partition(topicId, index);
@@ -119,7 +123,6 @@ export class LossAcceptance {
 
   /** A running node's failed replica may have copies once it is rebuilt, so only fenced nodes may go unasked. */
   async #giveUpHoles({ topicId, index }: PartitionRecord, view: LossAccepted, isSalvaged: boolean): Promise<Answer> {
-    if (view.leader === null) return refused(503, 'the partition has no leader yet: retry');
     const hasHoles = (): boolean =>
       (this.#ports.hosting.partition(topicId, index)?.replica.log.integrity.holes.length ?? 0) > 0;
     const areRebuilt = ({ topicsById, brokers }: MetadataImage): boolean =>
@@ -127,7 +130,7 @@ export class LossAcceptance {
         .get(topicId)
         ?.partitions[index]?.lossy.some(({ node, failed }) => failed && isLive(brokers.get(node))) !== true;
     if (hasHoles()) await this.#ports.waiters.until(areRebuilt, REBUILDS_WAIT_MS);
-    const outcome = await this.#ports.recovery.run(nodeId(view.leader), { topicId, index, unasked: view.unasked });
+    const outcome = await this.#recoverOnLeader({ topicId, index, unasked: view.unasked }, hasHoles);
     if (outcome.kind === 'accepted') {
       const { damage, aside } = outcome.accepted;
       const accepted = {
@@ -139,7 +142,24 @@ export class LossAcceptance {
       return { kind: 'accepted', accepted };
     }
     if (isSalvaged) this.#salvaged += 1;
-    return hasHoles() ? outcome : { kind: 'accepted', accepted: view };
+    if (view.leader !== null && !hasHoles()) return { kind: 'accepted', accepted: view };
+    // A retry finds no failed log, so it cannot report this.
+    const tail = view.mayLackTail === true ? `, and records from offset ${view.logEnd} on may be lost` : '';
+    return { ...outcome, error: `the replica is back${tail}. As for its damaged ranges, ${outcome.error}` };
+  }
+
+  /** Leadership moves once the preferred replica has caught up, which may be at any time. */
+  async #recoverOnLeader(request: Parameters<GapRecovery['run']>[1], isNeeded: () => boolean): Promise<Answer> {
+    const { image, recovery, waiters } = this.#ports;
+    const leaderIn = ({ topicsById }: MetadataImage): NodeId | null =>
+      topicsById.get(request.topicId)?.partitions[request.index]?.leader ?? null;
+    for (let tries = 1; ; tries += 1) {
+      const leader = leaderIn(image());
+      const outcome =
+        leader === null ? refused(503, 'the partition has no leader yet: retry') : await recovery.run(leader, request);
+      if (outcome.kind === 'accepted' || outcome.status !== 503 || !isNeeded() || tries === TRIES_MAX) return outcome;
+      await waiters.until((applied) => leaderIn(applied) !== leader, RETRY_WAIT_MS);
+    }
   }
 
   async #awaitElection({ topicId, index }: PartitionRecord): Promise<ItemResult> {

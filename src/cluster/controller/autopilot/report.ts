@@ -74,7 +74,7 @@ export interface Round {
 const MOVES_SHOWN_MAX = 1000;
 
 const OBSTACLES: Readonly<Record<Obstacle['reason'], string>> = {
-  'no-leader': 'has no leader; start its nodes',
+  'no-leader': 'has no leader; start its nodes, or see `flotilla doctor`',
   'no-machine': 'has no other stable node to go to; add a node',
   'no-space': 'fits on no other disk; free space or add a node',
   'too-few-live': 'has too few stable nodes',
