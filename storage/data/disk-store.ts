@@ -422,7 +422,9 @@ export class DiskStore implements Store {
     await journal.close(false);
     await files.closeAll();
     await this.#parts.sequences.close();
-    await meta.verify();
+    const check = await meta.verify();
+    if (check.kind === 'failed')
+      host.warn('the key-value store was not verified at the stop', { reason: check.reason });
     await meta.close();
   }
 

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { removeAtRest, removeTreeAtRest, SILENT_DAMAGE_KINDS } from '../../chaos/sim/index.ts';
 import { offset } from '../../raft/index.ts';
 import { NodeClock } from '../../src/platform/runtime/node-clock.ts';
+import { MetaStore } from '../../storage/data/meta-store.ts';
 import { DiskError, openStore } from '../../storage/index.ts';
 import { LevelKeyValueOpener } from '../../storage/level-key-value.ts';
 import { NodeDisk } from '../../storage/node-disk.ts';
@@ -14,8 +15,9 @@ const BATCHES = Array.from({ length: 6 }, (_, base) => makeBatch(base, 1));
 
 describe('LevelDB', () => {
   const options = new StoreRig('real').options();
+  const warn = vi.fn();
   const open = (directory: string, disk = new NodeDisk()) =>
-    openStore({ ...options, directory, disk, keyValues: new LevelKeyValueOpener(disk), clock: new NodeClock() });
+    openStore({ ...options, warn, directory, disk, keyValues: new LevelKeyValueOpener(disk), clock: new NodeClock() });
 
   /** The identity is in a table, and the log's record in the write-ahead file. */
   async function running() {
@@ -113,6 +115,18 @@ describe('LevelDB', () => {
     await store.checkpoint();
     await expectWhole(killedCopy());
     await store.close();
+  });
+
+  it('warns if a stop has no space to check it', async () => {
+    const { store, meta } = await running();
+    vi.spyOn(MetaStore.prototype, 'verify').mockResolvedValueOnce({
+      kind: 'failed',
+      reason: `${meta} cannot be checked`,
+    });
+    await store.close();
+    expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('key-value store'), {
+      reason: `${meta} cannot be checked`,
+    });
   });
 
   it('does not bring back a data directory that was removed', async () => {
