@@ -27,6 +27,7 @@ export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   'autopilot-cancel':
     'Autopilot cancelled its move: the old replica caught up, or the new one was full or made no progress.',
   'loss-accepted': 'An operator ran `flotilla partition recover`.',
+  'gaps-changed': 'Damaged offsets were given up as a gap, or the log start passed such a gap.',
   'election-wait-expired': 'The controller stopped waiting for missing replicas.',
   'terms-skipped': 'Metadata may have been lost, so the controller skipped the terms that it may have used.',
   'restore-finished': 'The restore ended, and the replicas began to elect their own leader.',

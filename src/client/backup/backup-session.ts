@@ -181,6 +181,8 @@ class Session implements BackupSession {
     if (source === undefined) throw new RangeError(`${topic}-${index} is not in the cut`);
     const request = { backupId, metadataEnd: this.#metadataEnd, topicId, index, term, end, lastTerm, from, bytesMax };
     let attempts = 0;
+    /** The leader says why it cannot serve the records. Other nodes may only lack a replica. */
+    let leaderError: ClientError | undefined;
     return client.retry(async () => {
       // A node may have joined, or moved to another address.
       if (attempts > 0) await client.refresh([]);
@@ -196,7 +198,10 @@ class Session implements BackupSession {
       if (!source.isFixed && node === source.node) source.node = this.#otherNode(node, response?.leader ?? -1);
       if (result.status === 'rejected') throw result.reason as Error;
       const code = result.value.errorCode || errorCode('NOT_LEADER_OR_FOLLOWER');
-      throw refusal(code, `read ${topic}-${index} from node ${node}`, result.value.errorMessage);
+      const error = refusal(code, `read ${topic}-${index} from node ${node}`, result.value.errorMessage);
+      if (error.code !== 'NOT_LEADER_OR_FOLLOWER') throw error;
+      if (result.value.leader === node) leaderError = error;
+      throw leaderError ?? error;
     });
   }
 

@@ -104,13 +104,19 @@ function stateOf({ leader, leaderTerm, replicas, isr, elr }: Partition): Partiti
   return { leader, term: leaderTerm, replicas, isr, elr };
 }
 
+/** Of the records that carry no cause. */
+const IMPLIED_REASONS: Readonly<Partial<Record<MetadataRecord['kind'], string>>> = {
+  'quorum-voters-reported': 'voters-changed',
+  'gaps-set': 'gaps-changed',
+};
+
 function changeOf(
   record: MetadataRecord,
   before: Partition | undefined,
   after: Partition,
 ): Omit<PartitionEvent, 'offset' | 'time'> {
   const cause = 'cause' in record ? record.cause : undefined;
-  const fallback = record.kind === 'quorum-voters-reported' ? 'voters-changed' : 'unknown';
+  const fallback = IMPLIED_REASONS[record.kind] ?? 'unknown';
   return {
     version: after.version,
     reason: before === undefined ? 'created' : (cause?.reason ?? fallback),

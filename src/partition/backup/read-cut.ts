@@ -6,6 +6,7 @@
  */
 import { byteCount, offset, termBefore } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
+import { RangeDamaged } from '../../../storage/index.ts';
 import type { BatchRun } from '../../../storage/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Partition } from '../partition.ts';
@@ -29,7 +30,7 @@ export interface CutRead {
 
 export type CutReadRefusal =
   /** Another replica may be able to serve it, or this one later. */
-  | { readonly kind: 'elsewhere'; readonly leader: NodeId | null }
+  | { readonly kind: 'elsewhere'; readonly leader: NodeId | null; readonly reason?: string }
   | { readonly kind: 'deleted' }
   /** The cut can no longer be copied. */
   | { readonly kind: 'lost'; readonly reason: string };
@@ -47,6 +48,8 @@ export async function readCut(
   if (refusal !== null || partition === null) return refusal ?? elsewhere(request, image());
   const limit = { end: offset(end), bytesMax: byteCount(bytesMax), atLeastOne: true, failsAtHole: true };
   const [read] = await Promise.allSettled([partition.replica.log.read(offset(from), limit)]);
+  if (read.status === 'rejected' && read.reason instanceof RangeDamaged)
+    return elsewhere(request, image(), describeHole(partition, read.reason));
   // The log reports its own failure, which takes the replica offline.
   if (read.status === 'rejected') return elsewhere(request, image());
   const run = read.value;
@@ -57,8 +60,14 @@ export async function readCut(
   return later;
 }
 
-function elsewhere({ topicId, index }: CutRead, image: MetadataImage): CutReadRefusal {
-  return { kind: 'elsewhere', leader: image.topicsById.get(topicId)?.partitions[index]?.leader ?? null };
+function elsewhere({ topicId, index }: CutRead, image: MetadataImage, reason?: string): CutReadRefusal {
+  const leader = image.topicsById.get(topicId)?.partitions[index]?.leader ?? null;
+  return { kind: 'elsewhere', leader, ...(reason !== undefined && { reason }) };
+}
+
+function describeHole({ id }: Partition, { hole }: RangeDamaged): string {
+  const next = `see \`flotilla partition recover ${id.topic} ${id.index}\`, or leave the topic out with --exclude`;
+  return `offsets ${hole.base} to ${hole.end - 1} are damaged and not yet repaired: ${next}`;
 }
 
 function refusalOf(request: CutRead, image: MetadataImage, partition: Partition | null): CutReadRefusal | null {

@@ -32,7 +32,7 @@ function readResponse(result: CutReadResult): HandlerResult<Encodable<typeof API
     }
     case 'elsewhere':
       return respond({
-        ...failed('NOT_LEADER_OR_FOLLOWER', 'this node lacks the records'),
+        ...failed('NOT_LEADER_OR_FOLLOWER', result.reason ?? 'this node lacks the records'),
         leader: result.leader ?? -1,
       });
     case 'deleted':
