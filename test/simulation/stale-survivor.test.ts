@@ -91,15 +91,19 @@ it('a recovery follows the leadership to the preferred replica', () =>
     const { cluster } = stage;
     await leaveBehind(stage, [4, 2, 3]);
     await failInSyncLogs(stage);
-    const run = vi.spyOn(GapRecovery.prototype, 'run');
-    onTestFinished(() => run.mockRestore());
+    const { run: original } = GapRecovery.prototype;
     const operator = cluster.client('slow');
-    run.mockImplementationOnce(async function (...args) {
+    const run = vi.spyOn(GapRecovery.prototype, 'run').mockImplementation(async function (...args) {
       while (cluster.leader('t', 0) !== 4) await operator.sleep(100);
-      return this.run(...args);
+      const result = await original.apply(this, args);
+      // The new leader's log may have grown, which must not move the reported start of the lost tail.
+      if (result.kind === 'accepted') result.accepted.logEnd += 5;
+      return result;
     });
+    onTestFinished(() => run.mockRestore());
     const outcome = await cluster.wait(cluster.node(2).node.losses.accept('t', 0), 400_000);
-    expect(outcome).toMatchObject({ accepted: { leader: 4, mayLackTail: true } });
+    expect(outcome).toMatchObject({ accepted: { node: 2, leader: 4, mayLackTail: true } });
+    expect(outcome.accepted.logEnd).toBe(cluster.replica(4, 't', 0).logEnd);
     await untilActive(stage);
   }));
 
@@ -115,4 +119,19 @@ it('a recovery that cannot give up the holes still reports the possible loss of 
       status: 503,
       error: expect.stringMatching(/records from offset \d+ on may be lost/),
     });
+  }));
+
+it('a recovery whose response is lost does not report that nothing was lost', () =>
+  tell(atLevel(6), async (stage) => {
+    const { cluster } = stage;
+    await leaveBehind(stage);
+    await failInSyncLogs(stage);
+    const run = vi.spyOn(GapRecovery.prototype, 'run');
+    onTestFinished(() => run.mockRestore());
+    run.mockImplementationOnce(async function (...args) {
+      expect((await this.run(...args)).accepted.gaps).not.toEqual([]);
+      return { kind: 'refused', status: 503, error: 'leader 2: timed out' };
+    });
+    const outcome = await cluster.wait(cluster.node(2).node.losses.accept('t', 0), 60_000);
+    expect(outcome).toMatchObject({ status: 503, error: expect.stringContaining('timed out') });
   }));

@@ -68,11 +68,15 @@ function explanations(
   );
   const recover = `if \`flotilla doctor\` reports a failed log, run \`flotilla partition recover ${topic} ${partition}\``;
   const startDown = `start its nodes (${down.join(', ')})${down.length < hosts.length ? `; ${recover}` : ''}`;
+  const elect = `Otherwise wait for an election, or accept a loss with \`flotilla partition elect ${topic} ${partition} --unclean\``;
   const giveUp = `If every copy is gone for good, ${remove}start them with empty disks and run \`flotilla cluster elect --unclean\``;
   return {
     'no-machine': [`no other ${unit} can take its replica`, `add a ${unit}${replicas.length > 1 ? lower : ''}`],
     'no-space': [`no other ${unit} has ${bytesText(bytes)} free for its replica`, `free disk space, or add a ${unit}`],
-    'no-leader': ['the partition has no leader', down.length === 0 ? recover : `${startDown}. ${giveUp}`],
+    'no-leader': [
+      'the partition has no leader',
+      down.length === 0 ? `${recover}. ${elect}` : `${startDown}. ${giveUp}`,
+    ],
     'too-few-live': ['too few of its nodes are running', start],
     pinned: ['it was placed by hand', 'move it with `flotilla partition move`'],
   };

@@ -25,7 +25,7 @@ import type { Partition } from '../partition.ts';
 import { gapRuns } from './gap-batches.ts';
 import type { GapPlan, LastBatch } from './gap-planner.ts';
 import type { GapWriter } from './gap-writer.ts';
-import { refused } from './loss-outcome.ts';
+import { changed, refused } from './loss-outcome.ts';
 import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
 import { areWithin, findInterrupted, planFrom, planGaps } from './plan-gaps.ts';
 import { electorsOf, isUncommitted } from './unfilled-holes.ts';
@@ -86,9 +86,6 @@ interface Damage {
   readonly unasked: readonly NodeId[];
   readonly hasUnproven?: boolean;
 }
-
-const changed = (): LossOutcome =>
-  refused(503, 'the partition changed during the recovery: nothing was given up, retry');
 
 export class GapRecovery {
   /** Since the node started. */

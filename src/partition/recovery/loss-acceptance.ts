@@ -20,7 +20,7 @@ import { partitionGroup } from '../hosting/hosting.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 import type { GapRecovery } from './gap-recovery.ts';
-import { refused } from './loss-outcome.ts';
+import { changed, isChanged, refused } from './loss-outcome.ts';
 import type { LossAccepted, LossOptions, LossOutcome } from './loss-outcome.ts';
 
 export interface LossAcceptancePorts {
@@ -129,35 +129,39 @@ export class LossAcceptance {
       topicsById
         .get(topicId)
         ?.partitions[index]?.lossy.some(({ node, failed }) => failed && isLive(brokers.get(node))) !== true;
-    if (hasHoles()) await this.#ports.waiters.until(areRebuilt, REBUILDS_WAIT_MS);
-    const outcome = await this.#recoverOnLeader({ topicId, index, unasked: view.unasked }, hasHoles);
+    const hadHoles = hasHoles();
+    if (hadHoles) await this.#ports.waiters.until(areRebuilt, REBUILDS_WAIT_MS);
+    const outcome = await this.#recoverOnLeader({ topicId, index, unasked: view.unasked });
     if (outcome.kind === 'accepted') {
-      const { damage, aside } = outcome.accepted;
+      const { node, damage, aside } = outcome.accepted;
       const accepted = {
         ...view,
         ...outcome.accepted,
+        ...(view.mayLackTail === true && { logEnd: view.logEnd }),
+        node: view.node,
         damage: view.damage ?? damage,
-        aside: [...view.aside, ...aside],
+        aside: node === view.node ? [...view.aside, ...aside] : view.aside,
       };
       return { kind: 'accepted', accepted };
     }
     if (isSalvaged) this.#salvaged += 1;
-    if (view.leader !== null && !hasHoles()) return { kind: 'accepted', accepted: view };
+    const mayBeGivenUp = hadHoles && outcome.status !== 409;
+    const leader = this.#ports.image().topicsById.get(topicId)?.partitions[index]?.leader ?? null;
+    if (leader !== null && !hasHoles() && !mayBeGivenUp) return { kind: 'accepted', accepted: { ...view, leader } };
     // A retry finds no failed log, so it cannot report this.
     const tail = view.mayLackTail === true ? `, and records from offset ${view.logEnd} on may be lost` : '';
     return { ...outcome, error: `the replica is back${tail}. As for its damaged ranges, ${outcome.error}` };
   }
 
   /** Leadership moves once the preferred replica has caught up, which may be at any time. */
-  async #recoverOnLeader(request: Parameters<GapRecovery['run']>[1], isNeeded: () => boolean): Promise<Answer> {
+  async #recoverOnLeader(request: Parameters<GapRecovery['run']>[1]): Promise<Answer> {
     const { image, recovery, waiters } = this.#ports;
     const leaderIn = ({ topicsById }: MetadataImage): NodeId | null =>
       topicsById.get(request.topicId)?.partitions[request.index]?.leader ?? null;
     for (let tries = 1; ; tries += 1) {
       const leader = leaderIn(image());
-      const outcome =
-        leader === null ? refused(503, 'the partition has no leader yet: retry') : await recovery.run(leader, request);
-      if (outcome.kind === 'accepted' || outcome.status !== 503 || !isNeeded() || tries === TRIES_MAX) return outcome;
+      const outcome = leader === null ? changed() : await recovery.run(leader, request);
+      if (!isChanged(outcome) || tries === TRIES_MAX) return outcome;
       await waiters.until((applied) => leaderIn(applied) !== leader, RETRY_WAIT_MS);
     }
   }
@@ -231,7 +235,7 @@ export class LossAcceptance {
       aside: salvaged?.aside ?? [],
       gaps: [],
       withheld: [],
-      ...(salvaged !== null && replica.log.settings.flush !== 'always' && { mayLackTail: true }),
+      ...(salvaged !== null && replica.log.settings.flush !== 'always' && { mayLackTail: true, logEnd: salvaged.end }),
       unasked: record?.replicas.filter((node) => this.#ports.image().brokers.get(node)?.fenced !== false) ?? [],
     };
   }

@@ -49,3 +49,15 @@ export type LossOutcome =
 export function refused(status: 404 | 409 | 500 | 503, error: string): LossOutcome {
   return { kind: 'refused', status, error };
 }
+
+const CHANGED = 'the partition changed during the recovery: nothing was given up, retry';
+
+/** The leader or its log changed before anything was given up. */
+export function changed(): LossOutcome {
+  return refused(503, CHANGED);
+}
+
+/** Whether a retry is safe. After another 503, a loss may have been accepted, which the retry would not report. */
+export function isChanged(outcome: LossOutcome): boolean {
+  return outcome.kind === 'refused' && outcome.error === CHANGED;
+}
