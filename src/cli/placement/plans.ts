@@ -57,29 +57,30 @@ export function blockedBy(layout: Layout, obstacles: readonly Obstacle[]): reado
 
 function explanations(
   layout: Layout,
-  { topic, partition, replicas, hosts, bytes }: PlacedPartition,
+  partition: PlacedPartition,
 ): Record<Exclude<Obstacle['reason'], 'no-move'>, readonly [reason: string, next: string]> {
+  const { topic, replicas, hosts, bytes } = partition;
   const unit = unitOf(layout);
   const lower = `, or run \`flotilla topic alter ${topic} --replication-factor ${replicas.length - 1}\``;
-  const start = `start its nodes (${hosts.join(', ')})`;
-  const remove = topic.startsWith('__') ? '' : `run \`flotilla topic delete ${topic}\`, or `;
+  return {
+    'no-machine': [`no other ${unit} can take its replica`, `add a ${unit}${replicas.length > 1 ? lower : ''}`],
+    'no-space': [`no other ${unit} has ${bytesText(bytes)} free for its replica`, `free disk space, or add a ${unit}`],
+    'no-leader': ['the partition has no leader', noLeaderAdvice(layout, partition)],
+    'too-few-live': ['too few of its nodes are running', `start its nodes (${hosts.join(', ')})`],
+    pinned: ['it was placed by hand', 'move it with `flotilla partition move`'],
+  };
+}
+
+function noLeaderAdvice(layout: Layout, { topic, partition, hosts }: PlacedPartition): string {
   const down = hosts.filter(
     (host) => !layout.nodes.some(({ node, availability }) => node === host && availability !== 'down'),
   );
   const recover = `if \`flotilla doctor\` reports a failed log, run \`flotilla partition recover ${topic} ${partition}\``;
-  const startDown = `start its nodes (${down.join(', ')})${down.length < hosts.length ? `; ${recover}` : ''}`;
-  const elect = `Otherwise wait for an election, or accept a loss with \`flotilla partition elect ${topic} ${partition} --unclean\``;
-  const giveUp = `If every copy is gone for good, ${remove}start them with empty disks and run \`flotilla cluster elect --unclean\``;
-  return {
-    'no-machine': [`no other ${unit} can take its replica`, `add a ${unit}${replicas.length > 1 ? lower : ''}`],
-    'no-space': [`no other ${unit} has ${bytesText(bytes)} free for its replica`, `free disk space, or add a ${unit}`],
-    'no-leader': [
-      'the partition has no leader',
-      down.length === 0 ? `${recover}. ${elect}` : `${startDown}. ${giveUp}`,
-    ],
-    'too-few-live': ['too few of its nodes are running', start],
-    pinned: ['it was placed by hand', 'move it with `flotilla partition move`'],
-  };
+  if (down.length === 0)
+    return `${recover}. Otherwise wait for an election, or accept a loss with \`flotilla partition elect ${topic} ${partition} --unclean\``;
+  const start = `start its nodes (${down.join(', ')})${down.length < hosts.length ? `; ${recover}` : ''}`;
+  const remove = topic.startsWith('__') ? '' : `run \`flotilla topic delete ${topic}\`, or `;
+  return `${start}. If every copy is gone for good, ${remove}start them with empty disks and run \`flotilla cluster elect --unclean\``;
 }
 
 /** What a replica needs one of. */

@@ -146,7 +146,7 @@ export class LossAcceptance {
     }
     if (isSalvaged) this.#salvaged += 1;
     const mayBeGivenUp = hadHoles && outcome.status !== 409;
-    const leader = this.#ports.image().topicsById.get(topicId)?.partitions[index]?.leader ?? null;
+    const leader = leaderOf(this.#ports.image(), { topicId, index });
     if (leader !== null && !hasHoles() && !mayBeGivenUp) return { kind: 'accepted', accepted: { ...view, leader } };
     // A retry finds no failed log, so it cannot report this.
     const tail = view.mayLackTail === true ? `, and records from offset ${view.logEnd} on may be lost` : '';
@@ -156,20 +156,16 @@ export class LossAcceptance {
   /** Leadership moves once the preferred replica has caught up, which may be at any time. */
   async #recoverOnLeader(request: Parameters<GapRecovery['run']>[1]): Promise<Answer> {
     const { image, recovery, waiters } = this.#ports;
-    const leaderIn = ({ topicsById }: MetadataImage): NodeId | null =>
-      topicsById.get(request.topicId)?.partitions[request.index]?.leader ?? null;
     for (let tries = 1; ; tries += 1) {
-      const leader = leaderIn(image());
+      const leader = leaderOf(image(), request);
       const outcome = leader === null ? changed() : await recovery.run(leader, request);
       if (!isChanged(outcome) || tries === TRIES_MAX) return outcome;
-      await waiters.until((applied) => leaderIn(applied) !== leader, RETRY_WAIT_MS);
+      await waiters.until((applied) => leaderOf(applied, request) !== leader, RETRY_WAIT_MS);
     }
   }
 
-  async #awaitElection({ topicId, index }: PartitionRecord): Promise<ItemResult> {
-    const hasLeader = (image: MetadataImage): boolean =>
-      image.topicsById.get(topicId)?.partitions[index]?.leader != null;
-    const isElected = await this.#ports.waiters.until(hasLeader, REQUEST_TIMEOUT);
+  async #awaitElection(record: PartitionRecord): Promise<ItemResult> {
+    const isElected = await this.#ports.waiters.until((image) => leaderOf(image, record) !== null, REQUEST_TIMEOUT);
     return isElected ? { kind: 'done', value: null } : unanswered(`the replica is back, but ${NEEDS_MAJORITY}`);
   }
 
@@ -239,6 +235,10 @@ export class LossAcceptance {
       unasked: record?.replicas.filter((node) => this.#ports.image().brokers.get(node)?.fenced !== false) ?? [],
     };
   }
+}
+
+function leaderOf(image: MetadataImage, { topicId, index }: { topicId: string; index: number }): NodeId | null {
+  return image.topicsById.get(topicId)?.partitions[index]?.leader ?? null;
 }
 
 function unanswered(message: string): Extract<ItemResult, { kind: 'refused' }> {
