@@ -101,6 +101,8 @@ export class DiskStore implements Store {
   readonly #deleting = new Map<string, string>();
   /** Of which a directory may be there, though the disk refused the rest. */
   readonly #unmade = new Map<GroupId, GroupRecord>();
+  /** Open only to be checked. A repair would be cut short, and lose what it had copied. */
+  readonly #probed = new Set<GroupId>();
   #closing = false;
   #verifying: Promise<StoreCheck> | null = null;
   #identity: StoredIdentity;
@@ -198,7 +200,7 @@ export class DiskStore implements Store {
   }
 
   logOf(group: GroupId): ReplicaLog | null {
-    return this.#logs.get(group) ?? null;
+    return this.#probed.has(group) ? null : (this.#logs.get(group) ?? null);
   }
 
   closeLog(group: GroupId): Promise<void> {
@@ -441,8 +443,13 @@ export class DiskStore implements Store {
     const { host } = this.#parts;
     const log = await reopenLog(host, this.#path(record), record, { ...PLAIN_LOG, flush: record.flush }, true);
     this.#logs.set(record.group, log);
-    if (!log.offline) await this.#welcomeBack(log, record);
-    await this.#closeLog(record.group);
+    this.#probed.add(record.group);
+    try {
+      if (!log.offline) await this.#welcomeBack(log, record);
+      await this.#closeLog(record.group);
+    } finally {
+      this.#probed.delete(record.group);
+    }
     return log.record;
   }
 

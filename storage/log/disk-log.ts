@@ -532,7 +532,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.holes.wake();
     this.#environment.tails.forget(this.#tail);
     const stopped = this.pipeline.stop();
-    return this.#checking?.then(() => stopped) ?? stopped;
+    const checked = this.#checking?.then(() => stopped) ?? stopped;
+    return this.#cleaner.fileStep?.then(() => checked) ?? checked;
   }
 
   /** What is told of changes that are held back waits with them, and is nothing when they are cut off before. */

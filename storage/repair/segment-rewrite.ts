@@ -12,7 +12,7 @@ import { MARK_TERM, UNKNOWN_CRC } from '../batch-list/list-entries.ts';
 import { emptyBatch, holeMark } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
-import { removeRest, saveCleanedList, swap } from '../log/compaction/compaction.ts';
+import { openCleaned, removeRest, saveCleanedList, swap } from '../log/compaction/compaction.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced, termBefore } from '../segment/batch-place.ts';
@@ -164,7 +164,7 @@ async function replaceFile(
     if (next.holes.length > 0 || givenUp.length > 0 || needsWhole)
       await quarantineStretches(target, segment, givenUp, needsWhole);
   } catch (error) {
-    if (log.unusable() === null) await removeRest(set, next);
+    if (log.unusable() === null) await files.whileOpen(() => removeRest(set, next));
     throw error;
   }
   next.writtenAt = segment.writtenAt;
@@ -235,7 +235,7 @@ async function writeFile(
   take: TakeSpace,
 ): Promise<number> {
   const { set } = files;
-  const file = await set.ports.disk.open(`${next.path}${CLEANED_SUFFIX}`, 'create');
+  const file = await openCleaned(files, next);
   let [sum, written] = [0, 0];
   let unwritten: Buffer[] = [];
   const flush = async (): Promise<void> => {

@@ -69,6 +69,8 @@ export interface Compactable {
   isCut(): boolean;
   /** Runs `action` when nothing else touches the files; false when the log ended before. */
   exclusively(action: () => Promise<void>): Promise<boolean>;
+  /** For a step that names a file outside `exclusively`. Closing the log waits for it, and it rejects afterwards. */
+  whileOpen<T>(step: () => Promise<T>): Promise<T>;
   /** Reads wait until `action` is done; those that run begin anew. */
   whileMoving(action: () => Promise<void>): Promise<void>;
 }
@@ -279,8 +281,14 @@ export async function removeRest(set: SegmentSet, cleaned: Segment): Promise<voi
   await set.removeLists(cleaned, CLEANED_SUFFIX);
 }
 
-export async function saveCleanedList({ set, formatVersion }: Compactable, cleaned: Segment): Promise<void> {
-  await (cleaned.list?.save(CLEANED_SUFFIX) ?? cleaned.checksums.save(set.ports.disk, formatVersion, CLEANED_SUFFIX));
+export function openCleaned(log: Compactable, cleaned: Segment): Promise<DiskFile> {
+  return log.whileOpen(() => log.set.ports.disk.open(`${cleaned.path}${CLEANED_SUFFIX}`, 'create'));
+}
+
+export async function saveCleanedList(log: Compactable, { list, checksums }: Segment): Promise<void> {
+  await log.whileOpen(
+    async () => list?.save(CLEANED_SUFFIX) ?? checksums.save(log.set.ports.disk, log.formatVersion, CLEANED_SUFFIX),
+  );
 }
 
 /**
@@ -329,13 +337,13 @@ async function writeCleaned(
   } catch (error) {
     if (!(error instanceof DiskError) || error.kind !== 'full') throw error;
     // What was written of it takes space that is wanted.
-    await removeRest(set, cleaned);
+    await pass.log.whileOpen(() => removeRest(set, cleaned));
     const refusal = new CompactionNeedsSpace(error.message, { cause: error });
     if (error instanceof SpaceRefused) refusal.neededBytes = error.neededBytes;
     throw refusal;
   }
   if (group.some((segment) => segment.removed)) {
-    await removeRest(set, cleaned);
+    await pass.log.whileOpen(() => removeRest(set, cleaned));
     return null;
   }
   cleaned.writtenAt = group.at(-1)?.writtenAt ?? null;
@@ -352,7 +360,7 @@ async function fillCleaned(
   clean: (batch: Buffer) => Steps<Buffer | null>,
   take: TakeSpace,
 ): Promise<void> {
-  const file = await pass.log.set.ports.disk.open(`${cleaned.path}${CLEANED_SUFFIX}`, 'create');
+  const file = await openCleaned(pass.log, cleaned);
   try {
     await file.truncate(0);
     const writing: Writing = { file, cleaned, synced: 0, clean, take };

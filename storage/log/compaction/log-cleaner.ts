@@ -18,6 +18,7 @@ import { AGES_FORMAT } from '../checkpoint/group-record.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { haveExpired } from './leftovers.ts';
 import type { HostedLog, LogEnvironment } from '../log-environment.ts';
+import type { LogFailed } from '../log-failed.ts';
 import { drawOf, isOldSegment, segmentAgeMax } from '../log-life.ts';
 import type { LogPipeline } from '../write/log-pipeline.ts';
 import type { LogFacts } from '../log-state.ts';
@@ -33,6 +34,7 @@ export interface CleanedLog extends HostedLog {
   readonly facts: LogFacts;
   /** Rises with every cut and move of files. */
   readonly cuts: number;
+  unusable(): LogFailed | null;
 }
 
 export interface CleanerHooks {
@@ -54,6 +56,8 @@ export class LogCleaner {
   readonly #rewrites = new InTurn();
   /** Repairs that wait for the pass to stop. */
   #waiting = 0;
+  /** Rewrites run in turn, so there is at most one. */
+  #fileStep: Promise<unknown> | null = null;
 
   constructor(
     log: CleanedLog,
@@ -115,6 +119,23 @@ export class LogCleaner {
     }
   }
 
+  /** What a rewrite is doing to a file of the directory, which the log's next opening must not meet. Never rejects. */
+  get fileStep(): Promise<unknown> | null {
+    return this.#fileStep;
+  }
+
+  async #whileOpen<T>(step: () => Promise<T>): Promise<T> {
+    const failed = this.#log.unusable();
+    if (failed !== null) throw failed;
+    const result = step();
+    this.#fileStep = Promise.allSettled([result]);
+    try {
+      return await result;
+    } finally {
+      this.#fileStep = null;
+    }
+  }
+
   #begin(): Compactable {
     const { set, pipeline } = this.#log;
     this.#isCut = false;
@@ -129,6 +150,7 @@ export class LogCleaner {
       store: (record, move) => this.#hooks.store(record, move),
       isCut: () => this.#isCut,
       exclusively: (action) => pipeline.exclusively(action),
+      whileOpen: (step) => this.#whileOpen(step),
       whileMoving: (action) => this.#moves.during(action),
     };
   }
