@@ -12,14 +12,14 @@
  */
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { isEmptyBatch, isGapBatch, readBatchHeader, storedRecords, walkRawRecords } from '../batch/index.ts';
+import { isEmptyBatch, isGapBatch, readBatchHeader } from '../batch/index.ts';
 import { covers } from '../log-integrity.ts';
 import type { OffsetRange, Sighting } from '../log-integrity.ts';
+import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { MAGIC_AT } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
-import type { Steps } from '../steps.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
 import type { Piece, PieceSource } from './donations.ts';
@@ -356,17 +356,6 @@ async function* withoutOverlaps(pieces: AsyncIterable<NewPiece>): AsyncGenerator
     held = piece;
   }
   if (held !== null) yield held;
-}
-
-function* hasTombstoneOrMarker(batch: Buffer): Steps<boolean> {
-  const header = readBatchHeader(batch);
-  const records = header.control ? null : yield* storedRecords(batch, header);
-  if (records === null) return true;
-  let found = false;
-  yield* walkRawRecords(records, header.recordCount, ({ isTombstone }) => {
-    found ||= isTombstone;
-  });
-  return found;
 }
 
 /** A batch without records may still hold its producer's sequence. */

@@ -22,6 +22,8 @@ import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { TakeSpace } from '../space-account.ts';
 import type { Piece } from './donations.ts';
+import { isListed, overlapping, searchHoles } from './hole-search.ts';
+import type { Candidate } from './hole-search.ts';
 import { quarantineStretches } from './quarantine-stretches.ts';
 import type { ByteRange } from './quarantine-stretches.ts';
 import { RepairAbandoned } from './repaired-log.ts';
@@ -108,7 +110,12 @@ export async function fileBytes({ environment }: RepairedLog, segment: Segment):
 /** The byte from which the file may be a restored version. Without a hole mark, that has another size, and all later batches move. */
 export async function restoredFrom(target: RepairedLog, segment: Segment): Promise<number> {
   const last = segment.holes.at(-1);
-  return last?.to === segment.bytes && (await fileBytes(target, segment)) !== segment.bytes ? last.from : Infinity;
+  if (last?.to !== segment.bytes) return Infinity;
+  if ((await fileBytes(target, segment)) !== segment.bytes) return last.from;
+  // It may have been written over the longer file.
+  const hasMoved = (each: Candidate): boolean => isListed(each) && each.batch.to !== each.entry.to;
+  const isLast = overlapping({ base: segment.end - 1, end: segment.end });
+  return (await (await searchHoles(target, segment)).hasCandidate(hasMoved, isLast)) ? last.from : Infinity;
 }
 
 /**

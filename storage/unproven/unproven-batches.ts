@@ -6,11 +6,13 @@ import { offset } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
 import { emptyBatch } from '../batch/index.ts';
 import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
+import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
 import type { Piece, PieceSource } from '../repair/donations.ts';
 import { isListed, isNewerThanMark, isUnproven, searchHoles } from '../repair/hole-search.ts';
 import { RepairAbandoned } from '../repair/repaired-log.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import { restoredFrom } from '../repair/segment-rewrite.ts';
+import type { OwnBatch } from '../repair/segment-rewrite.ts';
 import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -47,10 +49,11 @@ export async function findUnproven(
   const { own, served } = evidence;
   const candidates = await search.candidatesAmong(own);
   const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
-  const { listed, confirmed } = judged.own;
-  // Against the list, only a confirmed batch counts.
+  const { listed } = judged.own;
+  // The list rules these out, however well they fit.
   const restored = await restoredFrom(target, segment);
   const newer = new Set(candidates.filter((each) => isNewerThanMark(each, restored)).map(({ batch }) => batch));
+  const confirmed = judged.own.confirmed.filter((batch) => !newer.has(batch));
   const unconfirmed = judged.own.unconfirmed.filter((batch) => !newer.has(batch));
   const disputed = judged.own.disputed.filter((batch) => !newer.has(batch));
   const refuted = evidence.isForeign ? own.filter(({ isIntact }) => isIntact) : judged.own.refuted;
@@ -69,15 +72,18 @@ export async function findUnproven(
     gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > log.facts.logStart);
   const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
   // A peer may have compacted away a tombstone or marker that this log's earlier records still need.
-  const isUsed = (batch: Sighting): boolean =>
-    log.set.hasGaps && !doubtful.has(batch) ? isOpen(batch) : isNeeded(batch);
+  const compactedAway =
+    log.set.hasGaps && !isSuspect ? confirmed.filter((each) => isOpen(each) && !isNeeded(each)) : [];
+  const cancelling = await withTombstonesOrMarkers(target, segment, compactedAway);
   // Batches that have only moved would lose their entries in a hole mark.
   const moved = new Set(
     candidates.filter((each) => isListed(each) || each.batch.merged !== undefined).map(({ batch }) => batch),
   );
-  const used = [...listed.filter((batch) => isOpen(batch) || moved.has(batch)), ...trusted.filter(isUsed)].sort(
-    (left, right) => left.base - right.base || left.from - right.from,
-  );
+  const used = [
+    ...listed.filter((batch) => isOpen(batch) || moved.has(batch)),
+    ...trusted.filter(isNeeded),
+    ...cancelling,
+  ].sort((left, right) => left.base - right.base || left.from - right.from);
   const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);
   // In a compacted log, a later fill could not align the batches that a hole mark keeps.
   const mayWaitInMark = (): boolean =>
@@ -99,6 +105,23 @@ export async function findUnproven(
     isRefuted: ({ from, to }) => unrefuted({ base: from, end: to }).length === 0,
     read: (range) => read(target, segment, used, outsideGaps, range),
   };
+}
+
+async function withTombstonesOrMarkers(
+  { log, environment }: RepairedLog,
+  segment: Segment,
+  entries: readonly Sighting[],
+): Promise<readonly Sighting[]> {
+  if (entries.length === 0) return [];
+  const budget = WorkBudget.of(environment.clock);
+  const window = await FileWindow.open(log.set.ports, segment.path);
+  return window.use(async () => {
+    const found = new Set<Sighting>();
+    for (const entry of entries)
+      for await (const { bytes } of readEntry(window, entry, log))
+        if (!found.has(entry) && (await budget.run(hasTombstoneOrMarker(bytes)))) found.add(entry);
+    return [...found];
+  });
 }
 
 /** Whether they lie in order, each in the hole that has its offsets. Only then does a hole mark keep those that are not used. */
@@ -160,7 +183,7 @@ async function* readEntry(
   window: FileWindow,
   entry: Sighting,
   { set, facts }: RepairedLog['log'],
-): AsyncGenerator<Piece> {
+): AsyncGenerator<OwnBatch> {
   for (let { from, base: least } = entry, digest = 0; from < entry.to;) {
     const header = await window.batchAt(from, entry.to);
     if (typeof header === 'string' || misnamed(header, facts) !== null) throw new RepairAbandoned(NEW_DAMAGE);

@@ -62,3 +62,14 @@ describe('a repair waits for an intact donor instead of guessing', () => {
     await expectRepairFrom(donor, copy);
   });
 });
+
+it.each([5, 11, 20])(
+  'no foreign batch replaces one that the donor has compacted, if its log starts at %i',
+  async (logStart) => {
+    const [copy, donor] = await damagedBesideCompacted(BATCHES.length);
+    await donor.persist(donor.log, { logStart });
+    await healAll([copy, donor]);
+    await copy.persist(copy.log, { logStart });
+    await expectRepairFrom(donor, copy);
+  },
+);

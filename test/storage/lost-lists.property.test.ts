@@ -389,6 +389,19 @@ it('a file that is also truncated does not pass for a restored one', async () =>
   expect((await salvaged(copy))[0]).toEqual([20, 24]);
 });
 
+it('a foreign block that fits exactly does not fill a hole mark that was written without batches', async () => {
+  const copy = await withMark();
+  const [{ path, holes }] = copy.log.set.segments;
+  const foreign = [5, 6].map((at) =>
+    keyed(4 * at, ...['a', 'b', 'c', 'd'].map((key) => `${key}${at}=${'w'.repeat(65)}`)),
+  );
+  await copy.restart(() =>
+    overwriteAtRest(copy.disk, path, holes[0].from, fileOf(foreign).subarray(0, holes[0].to - holes[0].from)),
+  );
+  expect(await salvaged(copy)).toEqual([[20, 24]]);
+  expect(await copy.contents(24)).toEqual(hex(OWN.slice(6)));
+});
+
 it('a restored file fills a hole mark that was written without batches', async () => {
   const copy = await withMark();
   await copy.restart(() => overwriteAtRest(copy.disk, copy.segments.toSorted()[0], 0, fileOf(OWN)));

@@ -164,3 +164,15 @@ function* withHorizon(header: BatchHeader, bytes: Uint8Array, moment: CleaningMo
   });
   return yield* compressedBatchSteps({ ...header, baseTimestamp, hasDeleteHorizon: true }, target);
 }
+
+/** Whether dropping the batch could revive earlier records. */
+export function* hasTombstoneOrMarker(batch: Buffer): Steps<boolean> {
+  const header = readBatchHeader(batch);
+  const records = header.control ? null : yield* storedRecords(batch, header);
+  if (records === null) return true;
+  let found = false;
+  yield* walkRawRecords(records, header.recordCount, ({ isTombstone }) => {
+    found ||= isTombstone;
+  });
+  return found;
+}
