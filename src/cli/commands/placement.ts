@@ -18,7 +18,7 @@ import {
   setThrottle,
 } from '../placement/moves.ts';
 import type { Intent, MoveOptions, MoveResult, Target } from '../placement/moves.ts';
-import { blockedBy, planFor, unitOf } from '../placement/plans.ts';
+import { blockedBy, blockedLines, planFor, refuseBlocked, unitOf } from '../placement/plans.ts';
 import type { Blocked } from '../placement/plans.ts';
 import { followMoves, readWaits } from '../placement/progress.ts';
 import type { Move } from '../placement/progress.ts';
@@ -44,7 +44,6 @@ interface Drain {
 
 /** A rebalance leaves this much free on a disk: with less, a node with default settings may be low on space. */
 const REBALANCE_RESERVE_BYTES = 192 << 20;
-const BLOCKED_SHOWN_MAX = 20;
 
 export async function movePartition(context: CliContext, name: PartitionName, options: Options): Promise<void> {
   const { to, cancel = false } = options;
@@ -295,18 +294,6 @@ async function planDrain(
   // No copy is given up for a node that cannot leave yet.
   const held = new Set(all.length === 0 ? [] : dropped.map(nameOf));
   return { moves: moves.filter((move) => !held.has(nameOf(move))), blocked: all };
-}
-
-function refuseBlocked(failure: string, blocked: readonly Blocked[]): void {
-  if (blocked.length === 0) return;
-  const message = [`${failure}: ${counted(blocked.length, 'partition')} cannot move`, ...blockedLines(blocked)];
-  const next = [...new Set(blocked.map((each) => `${each.topic}: ${each.next}`))].slice(0, BLOCKED_SHOWN_MAX);
-  throw new CliError(EXIT.data, message.join('\n  '), [...next, 'then run this command again'].join('\n'));
-}
-
-function blockedLines(blocked: readonly Blocked[]): readonly string[] {
-  const lines = blocked.slice(0, BLOCKED_SHOWN_MAX).map((each) => `${nameOf(each)}: ${each.reason}`);
-  return blocked.length > lines.length ? [...lines, `and ${blocked.length - lines.length} more`] : lines;
 }
 
 function byName<T extends PartitionName>(items: readonly T[]): readonly T[] {

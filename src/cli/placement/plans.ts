@@ -2,9 +2,12 @@
 import { present } from '../../../raft/index.ts';
 import { planMoves } from '../../cluster/controller/placement/index.ts';
 import type { Goal, Obstacle, Plan, PlanNode } from '../../cluster/controller/placement/index.ts';
-import { bytesText } from '../output.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+import { bytesText, counted } from '../output.ts';
 import { nameOf } from './layout.ts';
 import type { Layout, PartitionName, PlacedPartition } from './layout.ts';
+
+const BLOCKED_SHOWN_MAX = 20;
 
 interface Intent {
   readonly goals: readonly Goal[];
@@ -81,6 +84,25 @@ function noLeaderAdvice(layout: Layout, { topic, partition, hosts }: PlacedParti
   const start = `start its nodes (${down.join(', ')})${down.length < hosts.length ? `; ${recover}` : ''}`;
   const remove = topic.startsWith('__') ? '' : `run \`flotilla topic delete ${topic}\`, or `;
   return `${start}. If every copy is gone for good, ${remove}start them with empty disks and run \`flotilla cluster elect --unclean\``;
+}
+
+export function refuseBlocked(failure: string, blocked: readonly Blocked[]): void {
+  if (blocked.length === 0) return;
+  const message = [`${failure}: ${counted(blocked.length, 'partition')} cannot move`, ...blockedLines(blocked)];
+  // Advice may name its partition, so one for each topic and reason comes first.
+  const firsts = new Map<string, Blocked>();
+  for (const each of blocked) {
+    const kind = `${each.topic} ${each.reason}`;
+    if (!firsts.has(kind)) firsts.set(kind, each);
+  }
+  const advice = [...firsts.values(), ...blocked].map((each) => `${each.topic}: ${each.next}`);
+  const next = [...new Set(advice)].slice(0, BLOCKED_SHOWN_MAX);
+  throw new CliError(EXIT.data, message.join('\n  '), [...next, 'then run this command again'].join('\n'));
+}
+
+export function blockedLines(blocked: readonly Blocked[]): readonly string[] {
+  const lines = blocked.slice(0, BLOCKED_SHOWN_MAX).map((each) => `${nameOf(each)}: ${each.reason}`);
+  return blocked.length > lines.length ? [...lines, `and ${blocked.length - lines.length} more`] : lines;
 }
 
 /** What a replica needs one of. */
