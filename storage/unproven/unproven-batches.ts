@@ -5,7 +5,7 @@
 import { offset } from '../../raft/index.ts';
 import { firstAbove } from '../batch-list/list-entries.ts';
 import { emptyBatch } from '../batch/index.ts';
-import type { Donor, OffsetRange, Sighting } from '../log-integrity.ts';
+import type { Donor, OffsetRange, ReportedBatch, Sighting } from '../log-integrity.ts';
 import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
 import type { Piece, PieceSource } from '../repair/donations.ts';
 import { isListed, isNewerThanMark, isUnproven, searchHoles } from '../repair/hole-search.ts';
@@ -13,6 +13,7 @@ import { RepairAbandoned } from '../repair/repaired-log.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import { restoredFrom } from '../repair/segment-rewrite.ts';
 import type { OwnBatch } from '../repair/segment-rewrite.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -71,10 +72,9 @@ export async function findUnproven(
   const isGapInDoubt = (gap: Gap): boolean =>
     gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > log.facts.logStart);
   const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
-  // A peer may have compacted away a tombstone or marker that this log's earlier records still need.
-  const compactedAway =
-    log.set.hasGaps && !isSuspect ? confirmed.filter((each) => isOpen(each) && !isNeeded(each)) : [];
-  const cancelling = await withTombstonesOrMarkers(target, segment, compactedAway);
+  // A compacted log keeps its own version of a batch, which shows what it has dropped. A peer's version may revive that.
+  const ownVersions = log.set.hasGaps && !isSuspect ? confirmed.filter((each) => isOpen(each) && !isNeeded(each)) : [];
+  const kept = await withoutCompactedAway(target, segment, ownVersions, evidence.listed);
   // Batches that have only moved would lose their entries in a hole mark.
   const moved = new Set(
     candidates.filter((each) => isListed(each) || each.batch.merged !== undefined).map(({ batch }) => batch),
@@ -82,7 +82,7 @@ export async function findUnproven(
   const used = [
     ...listed.filter((batch) => isOpen(batch) || moved.has(batch)),
     ...trusted.filter(isNeeded),
-    ...cancelling,
+    ...kept,
   ].sort((left, right) => left.base - right.base || left.from - right.from);
   const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);
   // In a compacted log, a later fill could not align the batches that a hole mark keeps.
@@ -107,21 +107,29 @@ export async function findUnproven(
   };
 }
 
-async function withTombstonesOrMarkers(
+/**
+ * Leaves out the batches that no list has any version of, because nothing would show that one is another log's.
+ * Tombstones and markers stay, which this log's earlier records may still need.
+ */
+async function withoutCompactedAway(
   { log, environment }: RepairedLog,
   segment: Segment,
   entries: readonly Sighting[],
+  listed: readonly ReportedBatch[],
 ): Promise<readonly Sighting[]> {
   if (entries.length === 0) return [];
+  const unlisted = without(listed.filter(({ bytes }) => bytes > BATCH_HEADER_BYTES));
+  const isInGap = (entry: Span): boolean =>
+    unlisted(entry).some(({ base, end }) => base === entry.base && end === entry.end);
+  const dropped = new Set(entries.filter(isInGap));
   const budget = WorkBudget.of(environment.clock);
   const window = await FileWindow.open(log.set.ports, segment.path);
-  return window.use(async () => {
-    const found = new Set<Sighting>();
-    for (const entry of entries)
+  await window.use(async () => {
+    for (const entry of dropped)
       for await (const { bytes } of readEntry(window, entry, log))
-        if (!found.has(entry) && (await budget.run(hasTombstoneOrMarker(bytes)))) found.add(entry);
-    return [...found];
+        if (dropped.has(entry) && (await budget.run(hasTombstoneOrMarker(bytes)))) dropped.delete(entry);
   });
+  return entries.filter((entry) => !dropped.has(entry));
 }
 
 /** Whether they lie in order, each in the hole that has its offsets. Only then does a hole mark keep those that are not used. */

@@ -422,6 +422,45 @@ it('a restored file that is damaged too gives back the batch that it has', async
   expect((await salvaged(copy)).flat()).toEqual([16, 20, 24, 28]);
 });
 
+it.each(['always', 'os'])(
+  'a start keeps the end of a restored file that replaces a shorter one (flush=%s)',
+  async (flush) => {
+    const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6, flush });
+    await copy.restart(() => (copy.flip(OWN[1], 7), copy.disk.truncateAtRest(copy.segments[0], 3000)));
+    expect(await salvaged(copy)).toHaveLength(1);
+    await copy.restart(() => overwriteAtRest(copy.disk, copy.segments.toSorted()[0], 0, fileOf(OWN)));
+    expect(await salvaged(copy)).toEqual([]);
+    expect(await copy.contents()).toEqual(hex(OWN));
+  },
+);
+
+it.each([10, 26])(
+  'compacted batches keep a key deleted whose tombstone a peer has lost (%i is destroyed)',
+  async (destroyed) => {
+    const valueAt = { 2: 'gone=1', 11: 'gone=' };
+    const batches = Array.from({ length: 16 }, (_, at) => keyed(2 * at, valueAt[at] ?? `k${at}=1`, `x=${at}`));
+    const copies = await ListedCopy.many(2, batches, {
+      compact: true,
+      segmentBytesMax: fileOf(batches.slice(0, 15)).length,
+    });
+    const [compacted, donor] = copies;
+    for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
+    const destroy = ({ disk, segments }, base) => {
+      const [path] = segments.toSorted();
+      const stored = scanSegmentBytes(Buffer.from(disk.cachedBytes(path))).batches;
+      const { header, position } = stored.find((each) => each.header.base === base);
+      overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
+    };
+    await compacted.restart(() => (removeLists(compacted), destroy(compacted, destroyed)));
+    await donor.restart(() => destroy(donor, 22));
+    await healAll(copies);
+    for (const copy of copies) {
+      expect(copy.holes).toEqual([]);
+      expect((await records(copy, copy.log)).filter((record) => record.includes('gone'))).toEqual([]);
+    }
+  },
+);
+
 it('a deleted key does not return while its tombstone is unproven, or once it is restored', async () => {
   const later = Array.from({ length: 28 }, (_, at) => keyed(at + 2, at === 18 ? 'a=' : `k${at}=1`));
   const batches = [keyed(0, 'a=1', 'b=1'), ...later];
