@@ -422,18 +422,6 @@ it('a restored file that is damaged too gives back the batch that it has', async
   expect((await salvaged(copy)).flat()).toEqual([16, 20, 24, 28]);
 });
 
-it.each(['always', 'os'])(
-  'a start keeps the end of a restored file that replaces a shorter one (flush=%s)',
-  async (flush) => {
-    const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6, flush });
-    await copy.restart(() => (copy.flip(OWN[1], 7), copy.disk.truncateAtRest(copy.segments[0], 3000)));
-    expect(await salvaged(copy)).toHaveLength(1);
-    await copy.restart(() => overwriteAtRest(copy.disk, copy.segments.toSorted()[0], 0, fileOf(OWN)));
-    expect(await salvaged(copy)).toEqual([]);
-    expect(await copy.contents()).toEqual(hex(OWN));
-  },
-);
-
 it.each([10, 26])(
   'compacted batches keep a key deleted whose tombstone a peer has lost (%i is destroyed)',
   async (destroyed) => {

@@ -82,9 +82,7 @@ export async function recoverFiles(
     fileBytes = last === undefined ? 0 : await ports.files.sizeOf(last.path);
   }
   if (plan.scan === null) {
-    // Nothing was appended to it, so an operator may have restored the batches that it lacks.
-    const mayBeRestored = last?.wasClosed === true && last.holes.length > 0 && !wasWritten(record, plan);
-    if (last?.isDoubted === false && fileBytes > last.bytes && !mayBeRestored) await cutFile(set, last);
+    if (last?.isDoubted === false && fileBytes > last.bytes) await cutFile(set, last);
     // The old file may be why they had to be rescued.
     if (record.rescued && plan.batches !== null) await set.close();
     // Batches below the log start are not replayed. Appending after an older end would mark the log as having gaps.
@@ -103,13 +101,9 @@ export async function recoverFiles(
 /** The segments that {@link recoverFiles} leaves, if that does not depend on the files. Otherwise null. */
 export function idleSegments(record: GroupRecord, plan: RecoveryPlan): readonly SegmentSummary[] | null {
   const { logStart, logEnd } = plan.facts;
-  if (wasWritten(record, plan) || record.segments.some(({ end }) => end > logEnd)) return null;
+  const wasWritten = record.flush === 'always' ? plan.touchesFiles : plan.scan !== null;
+  if (wasWritten || record.segments.some(({ end }) => end > logEnd)) return null;
   return record.segments.filter(({ base, end }) => base < logEnd && end > logStart);
-}
-
-/** Whether its files may have changed since the checkpoint. */
-function wasWritten({ flush }: GroupRecord, plan: RecoveryPlan): boolean {
-  return flush === 'always' ? plan.touchesFiles : plan.scan !== null;
 }
 
 /**
