@@ -311,20 +311,27 @@ export class RewritingFill {
         if (piece.end > own.base) kept = own;
       } else if (piece.end === own.end) {
         const gain = weightOf(piece.bytes) - weightOf(own.bytes);
-        kept = (gain < 0 && drops) || (gain > 0 && adds) ? piece : own;
+        kept = (gain < 0 && drops) || (gain > 0 && adds && (await this.#mayAdd(piece.bytes))) ? piece : own;
       } else if ((adds || rotted?.wasDropped(piece) === true) && piece.end <= own.base && !isEmptyBatch(piece.bytes)) {
+        if (rotted?.wasDropped(piece) !== true && !(await this.#mayAdd(piece.bytes))) continue;
         this.#hasAdjusted = true;
         yield piece;
       } else rotted?.compare(piece, own);
     }
     const isReduced = kept === null || (kept.bytes !== null && weightOf(kept.bytes) < weightOf(own.bytes));
-    if (isReduced && own.end > this.#keepsTombstonesFrom) {
-      const budget = WorkBudget.of(this.#target.environment.clock);
-      if (await budget.run(hasTombstoneOrMarker(own.bytes))) kept = own;
-    }
+    if (isReduced && own.end > this.#keepsTombstonesFrom && (await this.#hasTombstoneOrMarker(own.bytes))) kept = own;
     if (rotted !== null) kept = rotted.settle(own, kept);
     this.#hasAdjusted ||= kept !== own;
     if (kept !== null) yield kept;
+  }
+
+  /** A damaged donor may lack the tombstone or marker that ended a batch. The hole's records need only those. */
+  async #mayAdd(batch: Buffer): Promise<boolean> {
+    return this.#effort !== 'last-resort' || this.#hasTombstoneOrMarker(batch);
+  }
+
+  async #hasTombstoneOrMarker(batch: Buffer): Promise<boolean> {
+    return WorkBudget.of(this.#target.environment.clock).run(hasTombstoneOrMarker(batch));
   }
 }
 

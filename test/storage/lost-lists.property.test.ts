@@ -422,7 +422,7 @@ it('a restored file that is damaged too gives back the batch that it has', async
   expect((await salvaged(copy)).flat()).toEqual([16, 20, 24, 28]);
 });
 
-it.each([10, 26])(
+it.each([0, 10, 26])(
   'compacted batches keep a key deleted whose tombstone a peer has lost (%i is destroyed)',
   async (destroyed) => {
     const valueAt = { 2: 'gone=1', 11: 'gone=' };
