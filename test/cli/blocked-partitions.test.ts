@@ -1,3 +1,4 @@
+/** What a command that cannot move some partitions advises. */
 import { expect, it } from 'vitest';
 import { refuseBlocked } from '../../src/cli/placement/plans.ts';
 
