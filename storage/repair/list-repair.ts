@@ -7,12 +7,13 @@ import { UNKNOWN_TERM } from '../batch-list/list-entries.ts';
 import type { ListedBatch, ListEntry } from '../batch-list/list-entries.ts';
 import { headerToList } from '../batch-list/list-rebuild.ts';
 import { findLostEntries } from '../batch-list/list-search.ts';
-import type { Donor, Sighting } from '../log-integrity.ts';
+import type { Donor, ReportedBatch, Sighting } from '../log-integrity.ts';
 import { termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerLookalikes } from '../segment/header-search.ts';
 import type { Segment } from '../segment/segment.ts';
 import { askForReports } from './batch-reports.ts';
+import { searchHoles } from './hole-search.ts';
 import { withoutIntactEnds } from './intact-ends.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -20,6 +21,8 @@ import type { RepairedLog } from './repaired-log.ts';
 const LOST_MAX = 20_000;
 
 type Placed = Pick<Sighting, 'base' | 'end' | 'bytes' | 'from'>;
+/** The headers of each replica. */
+type Sources = readonly (readonly ListedBatch[])[];
 
 /** Resolves to whether the list matches its hash again. */
 export async function repairList(
@@ -60,12 +63,30 @@ async function searchHeaders(
   const { log } = target;
   if (isTooLong(entry)) return null;
   const sources = [await ownHeaders(target, segment, entry)];
+  const range = { base: offset(entry.base), end: offset(entry.end) };
+  const own = await (await searchHoles(target, segment)).near(range);
+  const intact: (readonly ReportedBatch[])[] = [own.filter(({ isIntact }) => isIntact)];
   for (const donor of donors) {
-    const reports = (await askForReports(target, donor, { base: offset(entry.base), end: offset(entry.end) })) ?? [];
+    const reports = (await askForReports(target, donor, range)) ?? [];
+    for (const { listed, found } of reports)
+      intact.push(
+        listed,
+        found.filter(({ isIntact }) => isIntact),
+      );
     const batches = reports.flatMap((report) => [...report.listed, ...withCorrections(report.found, log.set.hasGaps)]);
     sources.push(batches.map((batch) => ({ ...batch, term: termBefore(log.facts, batch.end) })));
   }
-  return findLostEntries(segment, entry, sources, log.set.hasGaps);
+  // Each damaged header beside an intact one multiplies the sequences, and is rarely the right one.
+  const likely = withoutDamagedRivals(sources, intact.flat());
+  const search = (among: Sources): readonly ListedBatch[] | null =>
+    findLostEntries(segment, entry, among, log.set.hasGaps);
+  return search(likely) ?? (likely.flat().length < sources.flat().length ? search(sources) : null);
+}
+
+function withoutDamagedRivals(sources: Sources, intact: readonly ReportedBatch[]): Sources {
+  const bases = new Set(intact.map(({ base }) => base));
+  const names = new Set(intact.map(({ base, crc }) => `${base} ${crc}`));
+  return sources.map((batches) => batches.filter(({ base, crc }) => !bases.has(base) || names.has(`${base} ${crc}`)));
 }
 
 async function ownHeaders(

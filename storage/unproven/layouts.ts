@@ -215,5 +215,6 @@ function splitPoints(accepted: Header, rejected: Header): number {
   const isAtSector =
     Math.floor((before.to - 1) / SECTOR_BYTES) !== Math.floor((after.from + UNCOVERED_BYTES - 1) / SECTOR_BYTES);
   const mayFit = isAtSector && before.to - before.from === after.to - after.from;
-  return mayFit || rejected.claim.hasLookalike ? POINTS.splitAtLookalike : POINTS.split;
+  const mayBeEdge = isAtSector || before.sighting?.isIntact !== true || after.sighting?.isIntact !== true;
+  return mayFit || (mayBeEdge && rejected.claim.hasLookalike) ? POINTS.splitAtLookalike : POINTS.split;
 }

@@ -525,3 +525,40 @@ it('a zeroed segment gets all that its peer has, however many holes stay', async
   await copy.heal([donor]);
   expect([holes.length, copy.holes]).toEqual([70, holes]);
 });
+
+it('the hash tells two intact batches with one offset apart, amid many damaged headers', async () => {
+  const batchesOf = (fill) => Array.from({ length: 24 }, (_, at) => keyed(at, `k${at % 10}=${fill.repeat(100)}`));
+  const [batches, foreign] = [batchesOf('v'), batchesOf('w')];
+  const copies = await ListedCopy.many(2, batches, { segmentBytesMax: 1e6 });
+  const size = batches[0].bytes.length;
+  for (const [replica, copy] of copies.entries())
+    await copy.restart(() => {
+      const [path] = copy.segments;
+      removeLists(copy);
+      for (const at of batches.keys()) {
+        if (at % 2 !== replica) continue;
+        overwriteAtRest(copy.disk, path, at * size, foreign[at].bytes);
+        if (at !== 3) copy.disk.flipBit(path, (at * size + 70) * 8);
+      }
+    });
+  await healAll(copies);
+  for (const copy of copies) expect([copy.holes, await copy.contents()]).toEqual([[], hex(batches)]);
+});
+
+it('of two intact batches with one offset, the one that ends a misplaced sector is refuted', async () => {
+  const batchesOf = (fill) => Array.from({ length: 10 }, (_, at) => keyed(at, `k=${fill.repeat(313)}`));
+  const [batches, foreign] = [batchesOf('v'), batchesOf('w')];
+  expect(4 * batches[0].bytes.length).toBe(3 * 512);
+  const copies = await ListedCopy.many(2, batches, { segmentBytesMax: 1e6 });
+  for (const [replica, copy] of copies.entries())
+    await copy.restart(() => {
+      const [path] = copy.segments;
+      removeLists(copy);
+      // Then no hash decides.
+      overwriteAtRest(copy.disk, path, copy.find(batches[8]).at, Buffer.alloc(40));
+      if (replica === 0) copy.flip(batches[4]);
+      else overwriteAtRest(copy.disk, path, 1024, fileOf(foreign).subarray(1024, 1536));
+    });
+  await healAll(copies);
+  for (const copy of copies) expect([copy.holes, copy.find(batches[3]) !== undefined]).toEqual([[[8, 9]], true]);
+});
