@@ -13,15 +13,18 @@
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch, isGapBatch, readBatchHeader } from '../batch/index.ts';
+import { ListCursor } from '../batch-list/list-cursor.ts';
 import { covers } from '../log-integrity.ts';
 import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
+import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { MAGIC_AT } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
 import { WorkBudget } from '../work-budget.ts';
+import { donate, Donations } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { hasCandidate, isListed, isNewerThanMark, isUnproven, overlapping, searchHoles } from './hole-search.ts';
 import type { Candidate, Extent, HoleSearch } from './hole-search.ts';
@@ -29,6 +32,8 @@ import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, restoredFrom, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
+import { undecidedBatches } from './undecided-batches.ts';
+import type { IsUndecided } from './undecided-batches.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
@@ -36,6 +41,8 @@ const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
 const LISTED_REMAINS_BYTES = REMAINS_BYTES_MAX / 2;
 /** Of the batches that fill a hole, this many are remembered, so that no hole mark keeps their copies. */
 const WRITTEN_MAX = 1 << 16;
+
+const MARKER_MAY_BE_LOST = 'a transaction may have lost its marker';
 
 /**
  * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor that is damaged where the
@@ -67,6 +74,8 @@ export class RewritingFill {
   #search: HoleSearch | null = null;
   /** That segment is compacted and has unproven batches. */
   #hasUnprovenGaps = false;
+  /** Only for the last resort: whether a batch of the donor, or of this log, may have lost its marker. */
+  #undecided: { readonly theirs: IsUndecided; readonly own: IsUndecided } | null = null;
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -100,12 +109,24 @@ export class RewritingFill {
       if (this.#holes.length === 0) return;
       this.#requireSearched(searched);
       if (log.set.hasGaps && this.#donations.isOwn !== true) await this.#compareSizes();
+      if (this.#effort === 'last-resort') this.#watchMarkers();
       const before = log.set.segments.filter(({ base, end }) => base < segment.base && end <= this.#dropsUntil);
       const after = log.set.segments.filter(({ base }) => base > segment.base && base >= this.#addsFrom);
       for (const other of [...before, ...after.toReversed()])
         if (await this.#needsAdjusting(other)) await this.#rewrite(files, other);
       await this.#rewrite(files, segment);
     });
+  }
+
+  #watchMarkers(): void {
+    const target = this.#target;
+    const { logStart, logEnd } = target.log.facts;
+    const own = new Donations(target, [(request) => donate(target, request)]);
+    const others = this.#fallback === undefined ? [own] : [this.#fallback, own];
+    this.#undecided = {
+      theirs: undecidedBatches(this.#donations, others, { base: this.#segment.base, end: logEnd }),
+      own: undecidedBatches(own, [this.#donations], { base: logStart, end: this.#segment.end }),
+    };
   }
 
   /** A mark that is filled loses its remains, which may have the last copy of a batch in a newer hole. */
@@ -188,7 +209,9 @@ export class RewritingFill {
     let missingEnd: Offset | null = null;
     const written = new Map<number, number>();
     const missing: Piece = { ...hole, bytes: null };
+    const entries = segment.list && new ListCursor(segment.list);
     for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
+      if (piece.bytes !== null && !(await this.#mayFillWith(piece.bytes, piece, entries))) continue;
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       if (piece.bytes === null) {
         await this.#requireMayStay(segment, piece);
@@ -205,6 +228,16 @@ export class RewritingFill {
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
     }
+  }
+
+  /** The last resort takes back nothing that this log had dropped, as far as its list shows, except what {@link #mayAdd} allows. */
+  async #mayFillWith(batch: Buffer, { base, end }: OffsetRange, entries: ListCursor | null): Promise<boolean> {
+    if (this.#undecided === null || isEmptyBatch(batch)) return true;
+    const entry = await entries?.seek(base);
+    if (entry !== undefined && entry.base >= end) return this.#mayAdd(batch);
+    if (!(await this.#undecided.theirs(batch))) return true;
+    if (entry === undefined || entry.term < 0) throw new RepairAbandoned(MARKER_MAY_BE_LOST);
+    return entry.bytes > BATCH_HEADER_BYTES;
   }
 
   /** The new file would lack what can still prove a batch, or a gap between two: the entries, their hash and the neighbours. */
@@ -305,6 +338,9 @@ export class RewritingFill {
       if (piece.bytes === null) {
         if (((drops && piece.end > own.base) || adds) && this.#effort !== 'last-resort')
           throw new RepairAbandoned('the donor is damaged where the two logs differ');
+        // The donor's own repair shows whether it had dropped the batch.
+        if (drops && piece.end > own.base && (await this.#undecided?.own(own.bytes)) === true)
+          throw new RepairAbandoned(MARKER_MAY_BE_LOST);
         if (piece.end > own.base) kept = own;
       } else if (isGapBatch(piece.bytes) || isGapBatch(own.bytes)) {
         // An accepted loss is no result of compaction.
@@ -327,7 +363,8 @@ export class RewritingFill {
 
   /** A damaged donor may lack the tombstone or marker that ended a batch. The hole's records need only those. */
   async #mayAdd(batch: Buffer): Promise<boolean> {
-    return this.#effort !== 'last-resort' || this.#hasTombstoneOrMarker(batch);
+    if (this.#undecided === null) return true;
+    return (await this.#hasTombstoneOrMarker(batch)) && !(await this.#undecided.theirs(batch));
   }
 
   async #hasTombstoneOrMarker(batch: Buffer): Promise<boolean> {
