@@ -87,6 +87,8 @@ export interface BatchReport {
   /** Where its list names none, with their neighbours in the file. */
   readonly found: readonly Sighting[];
   readonly hole?: SearchedHole;
+  /** Its list names every batch that it had in this hole. */
+  readonly hasAllEntries?: boolean;
 }
 
 /** Called with the bytes that were read. False stops the work. */

@@ -56,7 +56,8 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   const found = (await search?.near({ base: request.base, end }))?.filter(isUnknown) ?? [];
   // An empty report would let the other replica guess.
   if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
-  const report = { base: request.base, end, isServed: false, listed, found };
+  const hasAllEntries = unknown.length === 0 && !segment.isDoubted;
+  const report = { base: request.base, end, isServed: false, listed, found, hasAllEntries };
   return limited(hole === undefined ? report : { ...report, hole: describeHole(segment, hole) });
 }
 

@@ -36,6 +36,7 @@ export interface PieceSource {
   readonly compactedEnd: Offset;
   /** Its batches are of this log, and so are compacted like the rest. */
   readonly isOwn?: boolean;
+  readonly donors?: readonly Donor[];
   /** The part of `range` above the log start, ascending. Its first batch may begin as low as `floor`. */
   read(range: OffsetRange, floor?: Offset): AsyncGenerator<Piece>;
 }
@@ -100,13 +101,13 @@ async function tracesOf(
 /** Reads ranges from donors, and checks what they send. */
 export class Donations implements PieceSource {
   compactedEnd: Offset = offset(0);
+  readonly donors: readonly Donor[];
   readonly #log: RepairedLog['log'];
-  readonly #donors: readonly Donor[];
   readonly #compactedEnds = new Map<Donor, Offset>();
 
   constructor({ log }: RepairedLog, donors: readonly Donor[]) {
     this.#log = log;
-    this.#donors = donors;
+    this.donors = donors;
   }
 
   /** Each piece is from the first donor that has it. */
@@ -125,7 +126,7 @@ export class Donations implements PieceSource {
 
   async #ask(request: CopyRequest, lowest: Offset): Promise<{ pieces: readonly Piece[]; end: Offset }> {
     let { end } = request;
-    for (const donor of this.#donors) {
+    for (const donor of this.donors) {
       const response = await donor(request);
       if (response === null || response.kind === 'absent') continue;
       if (!(response.end > request.base && response.end <= request.end)) continue;

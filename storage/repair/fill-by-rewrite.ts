@@ -32,8 +32,7 @@ import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, restoredFrom, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
-import { undecidedBatches } from './undecided-batches.ts';
-import type { IsUndecided } from './undecided-batches.ts';
+import { UndecidedBatches } from './undecided-batches.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
@@ -41,8 +40,6 @@ const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
 const LISTED_REMAINS_BYTES = REMAINS_BYTES_MAX / 2;
 /** Of the batches that fill a hole, this many are remembered, so that no hole mark keeps their copies. */
 const WRITTEN_MAX = 1 << 16;
-
-const MARKER_MAY_BE_LOST = 'a transaction may have lost its marker';
 
 /**
  * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor that is damaged where the
@@ -64,6 +61,8 @@ export class RewritingFill {
   #addsFrom = Infinity;
   #holes: readonly SegmentHole[] = [];
   #remainsBytes = 0;
+  /** In the holes that stay in the segment that is being rewritten. */
+  #missingOffsets = 0;
   /** The last hole mark has only the intact batches of its own offsets. */
   #keepsIntactOnly = false;
   #hasAdjusted = false;
@@ -74,8 +73,10 @@ export class RewritingFill {
   #search: HoleSearch | null = null;
   /** That segment is compacted and has unproven batches. */
   #hasUnprovenGaps = false;
-  /** Only for the last resort: whether a batch of the donor, or of this log, may have lost its marker. */
-  #undecided: { readonly theirs: IsUndecided; readonly own: IsUndecided } | null = null;
+  /** Only for the last resort: the batches of the donor, and of this log, that may have lost their marker. */
+  #undecided: { readonly theirs: UndecidedBatches; readonly own: UndecidedBatches } | null = null;
+  /** This log keeps such a batch, which the donor may have dropped. */
+  #keepsUndecided = false;
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -124,8 +125,8 @@ export class RewritingFill {
     const own = new Donations(target, [(request) => donate(target, request)]);
     const others = this.#fallback === undefined ? [own] : [this.#fallback, own];
     this.#undecided = {
-      theirs: undecidedBatches(this.#donations, others, { base: this.#segment.base, end: logEnd }),
-      own: undecidedBatches(own, [this.#donations], { base: logStart, end: this.#segment.end }),
+      theirs: new UndecidedBatches(target, this.#donations, others, { base: this.#segment.base, end: logEnd }),
+      own: new UndecidedBatches(target, own, [this.#donations], { base: logStart, end: this.#segment.end }),
     };
   }
 
@@ -198,8 +199,12 @@ export class RewritingFill {
     const { log } = this.#target;
     this.#search = this.#effort === 'whole' || segment.list === null ? null : await searchHoles(this.#target, segment);
     this.#hasUnprovenGaps = log.set.hasGaps && (await this.#search?.hasCandidate(isUnproven)) === true;
+    this.#missingOffsets = 0;
     for (const stretch of stretches)
       yield* stretch.hole === null ? this.#adjusted(segment, stretch) : this.#filled(segment, stretch.hole);
+    const damagedOffsets = this.#holes.reduce((sum, { base, end }) => sum + end - base, 0);
+    if (segment === this.#segment && this.#undecided !== null && this.#missingOffsets >= damagedOffsets)
+      throw new RepairAbandoned('a transaction may have lost its marker');
   }
 
   async *#filled(segment: Segment, hole: SegmentHole): AsyncGenerator<NewPiece> {
@@ -209,12 +214,11 @@ export class RewritingFill {
     let missingEnd: Offset | null = null;
     const written = new Map<number, number>();
     const missing: Piece = { ...hole, bytes: null };
-    const entries = segment.list && new ListCursor(segment.list);
-    for await (const piece of isCompared ? this.#donations.read(hole) : [missing]) {
-      if (piece.bytes !== null && !(await this.#mayFillWith(piece.bytes, piece, entries))) continue;
+    for await (const piece of isCompared ? this.#fillOf(segment, hole) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       if (piece.bytes === null) {
         await this.#requireMayStay(segment, piece);
+        this.#missingOffsets += piece.end - piece.base;
         const mark = { ...piece, hasBatches: await this.#hasBatches(segment, piece) };
         const kept = { ...hole, ...piece.within };
         yield piece.base === missingEnd && !this.#keepsIntactOnly
@@ -230,14 +234,24 @@ export class RewritingFill {
     }
   }
 
-  /** The last resort takes back nothing that this log had dropped, as far as its list shows, except what {@link #mayAdd} allows. */
-  async #mayFillWith(batch: Buffer, { base, end }: OffsetRange, entries: ListCursor | null): Promise<boolean> {
-    if (this.#undecided === null || isEmptyBatch(batch)) return true;
-    const entry = await entries?.seek(base);
-    if (entry !== undefined && entry.base >= end) return this.#mayAdd(batch);
-    if (!(await this.#undecided.theirs(batch))) return true;
-    if (entry === undefined || entry.term < 0) throw new RepairAbandoned(MARKER_MAY_BE_LOST);
-    return entry.bytes > BATCH_HEADER_BYTES;
+  /**
+   * The donor's pieces for a hole. The last resort takes back nothing that this log's list shows as dropped, except what
+   * {@link #mayAdd} allows. It leaves missing what could separate a transactional batch from its marker.
+   */
+  async *#fillOf(segment: Segment, hole: SegmentHole): AsyncGenerator<Piece> {
+    const pieces = this.#donations.read(hole);
+    if (this.#undecided === null) return yield* pieces;
+    const { own, theirs } = this.#undecided;
+    const entries = segment.list && new ListCursor(segment.list);
+    for await (const piece of this.#keepsUndecided ? own.keepingMarkersMissing(pieces, hole) : pieces) {
+      const entry = await entries?.seek(piece.base);
+      if (piece.bytes === null || isEmptyBatch(piece.bytes)) yield piece;
+      else if (entry !== undefined && entry.base >= piece.end) {
+        if (await this.#mayAdd(piece.bytes)) yield piece;
+      } else if (!(await theirs.has(piece.bytes))) yield piece;
+      else if (entry === undefined || entry.term < 0) yield { ...piece, bytes: null };
+      else if (entry.bytes > BATCH_HEADER_BYTES) yield piece;
+    }
   }
 
   /** The new file would lack what can still prove a batch, or a gap between two: the entries, their hash and the neighbours. */
@@ -334,14 +348,12 @@ export class RewritingFill {
     rotted: RottedOffsets | null,
   ): AsyncGenerator<Piece> {
     let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
+    let isUncompared = false;
     for await (const piece of theirs) {
       if (piece.bytes === null) {
         if (((drops && piece.end > own.base) || adds) && this.#effort !== 'last-resort')
           throw new RepairAbandoned('the donor is damaged where the two logs differ');
-        // The donor's own repair shows whether it had dropped the batch.
-        if (drops && piece.end > own.base && (await this.#undecided?.own(own.bytes)) === true)
-          throw new RepairAbandoned(MARKER_MAY_BE_LOST);
-        if (piece.end > own.base) kept = own;
+        if (piece.end > own.base) [kept, isUncompared] = [own, true];
       } else if (isGapBatch(piece.bytes) || isGapBatch(own.bytes)) {
         // An accepted loss is no result of compaction.
         if (piece.end > own.base) kept = own;
@@ -358,13 +370,15 @@ export class RewritingFill {
     if (isReduced && own.end > this.#keepsTombstonesFrom && (await this.#hasTombstoneOrMarker(own.bytes))) kept = own;
     if (rotted !== null) kept = rotted.settle(own, kept);
     this.#hasAdjusted ||= kept !== own;
+    if (drops && kept === own && (isReduced || isUncompared))
+      this.#keepsUndecided ||= (await this.#undecided?.own.has(own.bytes)) === true;
     if (kept !== null) yield kept;
   }
 
   /** A damaged donor may lack the tombstone or marker that ended a batch. The hole's records need only those. */
   async #mayAdd(batch: Buffer): Promise<boolean> {
     if (this.#undecided === null) return true;
-    return (await this.#hasTombstoneOrMarker(batch)) && !(await this.#undecided.theirs(batch));
+    return (await this.#hasTombstoneOrMarker(batch)) && !(await this.#undecided.theirs.has(batch));
   }
 
   async #hasTombstoneOrMarker(batch: Buffer): Promise<boolean> {

@@ -8,15 +8,20 @@ import { contentOf, keyed } from './keyed-batches.ts';
 import { healAll, ListedCopy } from './repair-rig.ts';
 
 const PRODUCER = { id: 1, epoch: 0 };
+const LAST = keyed(9, `last=${'v'.repeat(300)}`);
 
 function stored(base, built) {
   const bytes = Buffer.from(built);
   stampBatch(bytes, base, 1);
-  return { bytes, position: { base, end: base + 1, term: 1, bytes: bytes.length, control: null } };
+  return {
+    bytes,
+    position: { base, end: base + readBatchHeader(bytes).recordCount, term: 1, bytes: bytes.length, control: null },
+  };
 }
 
-function transactional(base, baseSequence, key, value) {
+function transactional(base, baseSequence, key, value, deleted) {
   const records = [{ key: Buffer.from(key), value: value && Buffer.from(value), timestamp: 1000 + base }];
+  if (deleted !== undefined) records.push({ key: Buffer.from(deleted), value: null, timestamp: 1000 + base });
   return stored(base, buildBatch({ records, transactional: true, producer: { ...PRODUCER, baseSequence } }));
 }
 
@@ -41,6 +46,15 @@ async function committed(copy) {
   return [...visible, ...open.map((record) => `open ${record}`)];
 }
 
+async function compactedCopies(batches, ...passes) {
+  const segmentBytesMax = batches.slice(0, -1).reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
+  for (const [at, copy] of copies.entries())
+    for (const now of [1e4, 1e12, 2e12].slice(0, passes[at].count))
+      await copy.run(copy.log.compact(now, copy.log.logEnd, passes[at].aborted ?? []));
+  return copies;
+}
+
 async function replicas(value, destroyed) {
   const batches = [
     keyed(0, 'live=1', 'x=1'),
@@ -51,13 +65,11 @@ async function replicas(value, destroyed) {
     keyed(6, 'x=3'),
     transactional(7, 1, 'next', '1'),
     marker(8, 'commit'),
-    keyed(9, `last=${'v'.repeat(300)}`),
+    LAST,
   ];
-  const segmentBytesMax = batches.slice(0, -1).reduce((sum, { bytes }) => sum + bytes.length, 0);
-  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
-  const [compacted, other] = copies;
   const aborted = [{ producerId: 1, firstOffset: 2, markerOffset: 5 }];
-  for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, aborted));
+  const copies = await compactedCopies(batches, { count: 3, aborted }, { count: 0 });
+  const [compacted, other] = copies;
   await compacted.restart(() => destroy(compacted, ...destroyed));
   await other.restart(() => destroy(other, 5));
   return copies;
@@ -83,12 +95,36 @@ describe.each([
   });
 });
 
-it('both replicas keep their holes if no list shows that the batch was dropped', async () => {
+it('only the batch and its marker stay missing if no list shows that it was dropped', async () => {
   const copies = await replicas('2', [0, 3]);
   const [compacted, other] = copies;
   await compacted.restart(() =>
     removeAtRest(compacted.disk, compacted.segments.toSorted()[0].replace(/log$/, 'batches')),
   );
   await healAll(copies);
-  expect([compacted.holes[0][0], other.holes]).toEqual([0, [[5, 6]]]);
+  expect([compacted.holes, other.holes]).toEqual([[[2, 3]], [[5, 6]]]);
+  expect(await compacted.contents(3)).toHaveLength(6);
+});
+
+it('an aborted tombstone that the donor has dropped does not outlive its marker', async () => {
+  const batches = [keyed(0, 'live=1', 'x=1'), keyed(2, 'a=1'), transactional(3, 0, 'live', null), keyed(4, 'b=1')];
+  batches.push(marker(5, 'abort'), keyed(6, 'x=2'), transactional(7, 1, 'next', '1'), marker(8, 'commit'), LAST);
+  const aborted = [{ producerId: 1, firstOffset: 3, markerOffset: 5 }];
+  const [compacted, other] = await compactedCopies(batches, { count: 3, aborted }, { count: 0 });
+  await compacted.restart(() => destroy(compacted, 0));
+  await other.restart(() => destroy(other, 5));
+  await healAll([other, compacted]);
+  for (const copy of [compacted, other])
+    expect((await committed(copy)).filter((record) => record.includes('live'))).toEqual(['0:live=1']);
+});
+
+it('a gap inside a transaction holds up no repair if the list shows that it had no marker', async () => {
+  const batches = [transactional(0, 0, 'a', '1', 'd1'), keyed(2, 'b=1', 'd2='), keyed(4, 'x=1'), marker(5, 'commit')];
+  batches.push(transactional(6, 2, 'c', '1', 'd3'), keyed(8, 'e=1', 'd4='), keyed(10, 'x=2'), marker(11, 'commit'));
+  batches.push(keyed(12, 'x=3'), keyed(13, `last=${'v'.repeat(300)}`));
+  const copies = await compactedCopies(batches, { count: 2 }, { count: 1 });
+  await copies[0].restart(() => destroy(copies[0], 2, 6));
+  await copies[1].restart(() => destroy(copies[1], 0, 8));
+  await healAll(copies);
+  expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
 });
