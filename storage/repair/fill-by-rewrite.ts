@@ -61,8 +61,6 @@ export class RewritingFill {
   #addsFrom = Infinity;
   #holes: readonly SegmentHole[] = [];
   #remainsBytes = 0;
-  /** In the holes that stay in the segment that is being rewritten. */
-  #missingOffsets = 0;
   /** The last hole mark has only the intact batches of its own offsets. */
   #keepsIntactOnly = false;
   #hasAdjusted = false;
@@ -115,6 +113,7 @@ export class RewritingFill {
       const after = log.set.segments.filter(({ base }) => base > segment.base && base >= this.#addsFrom);
       for (const other of [...before, ...after.toReversed()])
         if (await this.#needsAdjusting(other)) await this.#rewrite(files, other);
+      if (await this.#waitsForMarkers()) throw new RepairAbandoned('a transaction may have lost its marker');
       await this.#rewrite(files, segment);
     });
   }
@@ -128,6 +127,22 @@ export class RewritingFill {
       theirs: new UndecidedBatches(target, this.#donations, others, { base: this.#segment.base, end: logEnd }),
       own: new UndecidedBatches(target, own, [this.#donations], { base: logStart, end: this.#segment.end }),
     };
+  }
+
+  /** Whether the segment has only hole marks, and {@link #fillOf} would leave them as they are. */
+  async #waitsForMarkers(): Promise<boolean> {
+    const segment = this.#segment;
+    if (this.#undecided === null || this.#holes.some(({ kind }) => kind !== 'mark')) return false;
+    for (const stretch of stretchesOf(segment)) {
+      if (stretch.hole !== null) {
+        let missing = 0;
+        for await (const { base, end, bytes } of this.#fillOf(segment, stretch.hole))
+          if (bytes === null) missing += end - base;
+        if (missing < stretch.end - stretch.base) return false;
+      } else if (stretch.end <= this.#dropsUntil)
+        for await (const _piece of this.#adjusted(segment, stretch)) if (this.#keepsUndecided) break;
+    }
+    return true;
   }
 
   /** A mark that is filled loses its remains, which may have the last copy of a batch in a newer hole. */
@@ -199,12 +214,8 @@ export class RewritingFill {
     const { log } = this.#target;
     this.#search = this.#effort === 'whole' || segment.list === null ? null : await searchHoles(this.#target, segment);
     this.#hasUnprovenGaps = log.set.hasGaps && (await this.#search?.hasCandidate(isUnproven)) === true;
-    this.#missingOffsets = 0;
     for (const stretch of stretches)
       yield* stretch.hole === null ? this.#adjusted(segment, stretch) : this.#filled(segment, stretch.hole);
-    const damagedOffsets = this.#holes.reduce((sum, { base, end }) => sum + end - base, 0);
-    if (segment === this.#segment && this.#undecided !== null && this.#missingOffsets >= damagedOffsets)
-      throw new RepairAbandoned('a transaction may have lost its marker');
   }
 
   async *#filled(segment: Segment, hole: SegmentHole): AsyncGenerator<NewPiece> {
@@ -218,7 +229,6 @@ export class RewritingFill {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       if (piece.bytes === null) {
         await this.#requireMayStay(segment, piece);
-        this.#missingOffsets += piece.end - piece.base;
         const mark = { ...piece, hasBatches: await this.#hasBatches(segment, piece) };
         const kept = { ...hole, ...piece.within };
         yield piece.base === missingEnd && !this.#keepsIntactOnly
@@ -240,11 +250,12 @@ export class RewritingFill {
    */
   async *#fillOf(segment: Segment, hole: SegmentHole): AsyncGenerator<Piece> {
     const pieces = this.#donations.read(hole);
-    if (this.#undecided === null) return yield* pieces;
+    // Without a list, every gap in a transaction could be its marker, and replicas would wait for each other.
+    if (this.#undecided === null || segment.list === null) return yield* pieces;
     const { own, theirs } = this.#undecided;
-    const entries = segment.list && new ListCursor(segment.list);
+    const entries = new ListCursor(segment.list);
     for await (const piece of this.#keepsUndecided ? own.keepingMarkersMissing(pieces, hole) : pieces) {
-      const entry = await entries?.seek(piece.base);
+      const entry = await entries.seek(piece.base);
       if (piece.bytes === null || isEmptyBatch(piece.bytes)) yield piece;
       else if (entry !== undefined && entry.base >= piece.end) {
         if (await this.#mayAdd(piece.bytes)) yield piece;
@@ -348,12 +359,11 @@ export class RewritingFill {
     rotted: RottedOffsets | null,
   ): AsyncGenerator<Piece> {
     let kept: Piece | null = drops && !isEmptyBatch(own.bytes) ? null : own;
-    let isUncompared = false;
     for await (const piece of theirs) {
       if (piece.bytes === null) {
         if (((drops && piece.end > own.base) || adds) && this.#effort !== 'last-resort')
           throw new RepairAbandoned('the donor is damaged where the two logs differ');
-        if (piece.end > own.base) [kept, isUncompared] = [own, true];
+        if (piece.end > own.base) kept = own;
       } else if (isGapBatch(piece.bytes) || isGapBatch(own.bytes)) {
         // An accepted loss is no result of compaction.
         if (piece.end > own.base) kept = own;
@@ -370,7 +380,7 @@ export class RewritingFill {
     if (isReduced && own.end > this.#keepsTombstonesFrom && (await this.#hasTombstoneOrMarker(own.bytes))) kept = own;
     if (rotted !== null) kept = rotted.settle(own, kept);
     this.#hasAdjusted ||= kept !== own;
-    if (drops && kept === own && (isReduced || isUncompared))
+    if (drops && kept !== null && own.end > this.#keepsTombstonesFrom)
       this.#keepsUndecided ||= (await this.#undecided?.own.has(own.bytes)) === true;
     if (kept !== null) yield kept;
   }

@@ -5,7 +5,7 @@ import { buildControlBatch, markerBody } from '../../storage/batch/control-batch
 import { buildBatch, readBatchHeader, stampBatch } from '../../storage/batch/index.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { contentOf, keyed } from './keyed-batches.ts';
-import { healAll, ListedCopy } from './repair-rig.ts';
+import { Copy, healAll, ListedCopy } from './repair-rig.ts';
 
 const PRODUCER = { id: 1, epoch: 0 };
 const LAST = keyed(9, `last=${'v'.repeat(300)}`);
@@ -46,46 +46,47 @@ async function committed(copy) {
   return [...visible, ...open.map((record) => `open ${record}`)];
 }
 
-async function compactedCopies(batches, ...passes) {
+async function compactedCopies(batches, passes, kind = ListedCopy) {
   const segmentBytesMax = batches.slice(0, -1).reduce((sum, { bytes }) => sum + bytes.length, 0);
-  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
+  const copies = await kind.many(passes.length, batches, { compact: true, segmentBytesMax });
   for (const [at, copy] of copies.entries())
     for (const now of [1e4, 1e12, 2e12].slice(0, passes[at].count))
       await copy.run(copy.log.compact(now, copy.log.logEnd, passes[at].aborted ?? []));
   return copies;
 }
 
-async function replicas(value, destroyed) {
+async function replicas(value, destroyed, others = 1, x = '3') {
   const batches = [
     keyed(0, 'live=1', 'x=1'),
     transactional(2, 0, 'live', value),
     keyed(3, 'a=1'),
     keyed(4, 'b=1'),
     marker(5, 'abort'),
-    keyed(6, 'x=3'),
+    keyed(6, `x=${x}`),
     transactional(7, 1, 'next', '1'),
     marker(8, 'commit'),
     LAST,
   ];
   const aborted = [{ producerId: 1, firstOffset: 2, markerOffset: 5 }];
-  const copies = await compactedCopies(batches, { count: 3, aborted }, { count: 0 });
-  const [compacted, other] = copies;
+  const copies = await compactedCopies(batches, [{ count: 3, aborted }, ...Array(others).fill({ count: 0 })]);
+  const [compacted, ...rest] = copies;
   await compacted.restart(() => destroy(compacted, ...destroyed));
-  await other.restart(() => destroy(other, 5));
+  for (const other of rest) await other.restart(() => destroy(other, 5));
   return copies;
 }
 
 describe.each([
-  ['before it', [0]],
-  ['around it', [0, 3]],
-])('with the hole %s', (_, destroyed) => {
+  ['before it', 1, [0]],
+  ['around it', 1, [0, 3]],
+  ['before it', 2, [0]],
+])('with the hole %s, and %i replicas without the marker', (_, others, destroyed) => {
   it.each([
     ['value', '2', false],
     ['value', '2', true],
     ['tombstone', null, false],
     ['tombstone', null, true],
   ])('an aborted %s (%s) stays invisible (the other replica repairs first: %s)', async (_kind, value, isReversed) => {
-    const copies = await replicas(value, destroyed);
+    const copies = await replicas(value, destroyed, others);
     await healAll(isReversed ? copies.toReversed() : copies);
     for (const copy of copies) {
       expect(copy.holes).toEqual([]);
@@ -96,21 +97,26 @@ describe.each([
 });
 
 it('only the batch and its marker stay missing if no list shows that it was dropped', async () => {
-  const copies = await replicas('2', [0, 3]);
+  // More than a rewrite buffers.
+  const copies = await replicas('2', [0, 3], 1, 'v'.repeat(5 << 20));
   const [compacted, other] = copies;
   await compacted.restart(() =>
     removeAtRest(compacted.disk, compacted.segments.toSorted()[0].replace(/log$/, 'batches')),
   );
   await healAll(copies);
   expect([compacted.holes, other.holes]).toEqual([[[2, 3]], [[5, 6]]]);
-  expect(await compacted.contents(3)).toHaveLength(6);
+  expect((await compacted.readAll(compacted.log, 3)).length).toBe(6);
+  const written = [];
+  for (const { disk } of copies) disk.watch = (operation, _phase, path) => operation === 'write' && written.push(path);
+  await healAll(copies);
+  expect(written.filter((path) => path.endsWith('.cleaned')).length).toBe(0);
 });
 
 it('an aborted tombstone that the donor has dropped does not outlive its marker', async () => {
   const batches = [keyed(0, 'live=1', 'x=1'), keyed(2, 'a=1'), transactional(3, 0, 'live', null), keyed(4, 'b=1')];
   batches.push(marker(5, 'abort'), keyed(6, 'x=2'), transactional(7, 1, 'next', '1'), marker(8, 'commit'), LAST);
   const aborted = [{ producerId: 1, firstOffset: 3, markerOffset: 5 }];
-  const [compacted, other] = await compactedCopies(batches, { count: 3, aborted }, { count: 0 });
+  const [compacted, other] = await compactedCopies(batches, [{ count: 3, aborted }, { count: 0 }]);
   await compacted.restart(() => destroy(compacted, 0));
   await other.restart(() => destroy(other, 5));
   await healAll([other, compacted]);
@@ -118,11 +124,14 @@ it('an aborted tombstone that the donor has dropped does not outlive its marker'
     expect((await committed(copy)).filter((record) => record.includes('live'))).toEqual(['0:live=1']);
 });
 
-it('a gap inside a transaction holds up no repair if the list shows that it had no marker', async () => {
+it.each([
+  ['with', ListedCopy],
+  ['without', Copy],
+])('a gap inside a transaction holds up no repair %s lists', async (_, kind) => {
   const batches = [transactional(0, 0, 'a', '1', 'd1'), keyed(2, 'b=1', 'd2='), keyed(4, 'x=1'), marker(5, 'commit')];
   batches.push(transactional(6, 2, 'c', '1', 'd3'), keyed(8, 'e=1', 'd4='), keyed(10, 'x=2'), marker(11, 'commit'));
   batches.push(keyed(12, 'x=3'), keyed(13, `last=${'v'.repeat(300)}`));
-  const copies = await compactedCopies(batches, { count: 2 }, { count: 1 });
+  const copies = await compactedCopies(batches, [{ count: 2 }, { count: 1 }], kind);
   await copies[0].restart(() => destroy(copies[0], 2, 6));
   await copies[1].restart(() => destroy(copies[1], 0, 8));
   await healAll(copies);
