@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createCore, step } from '../../raft/index.ts';
 import { listMoves } from '../../src/cli/commands/placement.ts';
 import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
+import { partitionVoters } from '../../src/cluster/metadata/index.ts';
 import { segments, SMALL } from './damage.ts';
 import { commandLine, flip, isIntact, makeOlder, write } from './scrub-rig.ts';
 import { tell } from './story.ts';
@@ -88,6 +89,26 @@ it('gives a new log to a node that was removed while it was down', async () => {
     await move([1, 2]);
     await stage.cluster.startAll();
     await move([3]);
+    await stage.end();
+  });
+});
+
+it('replaces a dead voter while another node of the target has not seen its earlier removal', async () => {
+  await tell({ nodes: 6, voters: 3, settings: ['broker.session.timeout.ms=60000'] }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 5]], configs: { replication: 'quorum' } });
+    stage.writer({ topic: 't', idempotent: true, everyMs: 100 }).start();
+    const { move, start, arrive } = operator(stage);
+    cluster.machine(5).pause();
+    await move([1, 2, 6]);
+    await start([1, 4, 5]);
+    cluster.kill(5);
+    cluster.kill(6);
+    const voters = () => partitionVoters(cluster.record('t', 0)).map(({ node }) => node);
+    await cluster.until(() => voters().join() === '1,2,4', 10_000, 'node 4 to vote in place of node 6');
+    expect(cluster.record('t', 0).replicas).not.toContain(5);
+    await cluster.startAll();
+    await arrive([1, 4, 5]);
     await stage.end();
   });
 });

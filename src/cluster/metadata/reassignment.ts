@@ -27,7 +27,7 @@ export function isOnlyBalancing(image: MetadataImage, { reassignment, isr }: Par
   return reassignment.original.every((node) => isr.includes(node) && !isCordoned(image, node));
 }
 
-/** The nodes that should vote in a quorum partition. A target counts once all its nodes host a replica. */
+/** The replicas that the partition should end up with. A target counts once all its nodes host a replica. */
 export function intendedReplicas({ replicas, reassignment }: Partition): readonly NodeId[] {
   if (reassignment === undefined) return replicas;
   return reassignment.target.every((node) => replicas.includes(node)) ? reassignment.target : reassignment.original;

@@ -15,13 +15,7 @@ import {
 import type { CatchUpRound, NodeId, Voter } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportQuorumVoters } from '../../cluster/controller/index.ts';
-import {
-  machineOf,
-  partitionVoters,
-  targetVoters,
-  intendedReplicas,
-  reachesTarget,
-} from '../../cluster/metadata/index.ts';
+import { machineOf, partitionVoters, reachesTarget, targetVoters } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -94,7 +88,7 @@ export class VoterReconciler {
       if (leading === null) continue;
       const record = image.topicsById.get(id.topicId)?.partitions[id.index];
       if (record?.leaderTerm === leading.term)
-        add(`${id.topic}-${id.index}`, replica, intendedReplicas(record), record);
+        add(`${id.topic}-${id.index}`, replica, record.reassignment?.target ?? record.replicas, record);
     }
     return groups;
   }
@@ -124,7 +118,9 @@ export class VoterReconciler {
   }
 
   #step({ name, replica, target, record }: LedGroup, round: CatchUpRound): void {
-    const voters = nextVoters(replica.core, target, round, (node) => machineOf(this.#ports.image(), node));
+    // A node of the target that is not a replica yet may still have the log that it is about to delete.
+    const mayJoin = (node: NodeId): boolean => record?.replicas.includes(node) ?? true;
+    const voters = nextVoters(replica.core, target, round, (node) => machineOf(this.#ports.image(), node), mayJoin);
     if (voters === null) return;
     if (record !== null && voters.every(({ node }) => node !== this.#ports.self.node)) {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.

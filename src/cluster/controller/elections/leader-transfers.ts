@@ -6,7 +6,6 @@ import type { NodeId, Term } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { defineMethod, hasFields } from '../../../replication/rpc/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
-import { intendedReplicas } from '../../metadata/index.ts';
 import type { MetadataRecord, Partition } from '../../metadata/index.ts';
 import type { ElectLeaders } from '../commands/command.ts';
 import type { DecisionContext } from '../commands/decision.ts';
@@ -116,5 +115,5 @@ function handoverReason({ image, lowOnSpace }: Facts, partition: Partition, lead
   if (broker?.leaving === true) return 'controlled-shutdown';
   if (broker?.demotion !== undefined) return broker.demotion.reason;
   if (lowOnSpace?.includes(leader) === true) return 'disk-full';
-  return intendedReplicas(partition).includes(leader) ? null : 'reassignment';
+  return partition.reassignment?.target.includes(leader) === false ? 'reassignment' : null;
 }
