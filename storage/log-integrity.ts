@@ -4,6 +4,7 @@
  * A damaged range is a *hole*. The log keeps its term, vote and end, accepts appends and serves all other ranges.
  * Holes are known in memory only: after a restart, a read or `verify` finds them again.
  */
+import { offset } from '../raft/index.ts';
 import type { LogPosition, Offset, Term } from '../raft/index.ts';
 import type { Lineage } from './segment/batch-lineage.ts';
 
@@ -14,6 +15,14 @@ export interface OffsetRange {
 
 export function covers(outer: OffsetRange, inner: OffsetRange): boolean {
   return outer.base <= inner.base && inner.end <= outer.end;
+}
+
+export function sharesOffsets(left: OffsetRange, right: OffsetRange): boolean {
+  return Math.max(left.base, right.base) < Math.min(left.end, right.end);
+}
+
+export function intersection(left: OffsetRange, right: OffsetRange): OffsetRange {
+  return { base: offset(Math.max(left.base, right.base)), end: offset(Math.min(left.end, right.end)) };
 }
 
 export interface Hole extends OffsetRange {

@@ -53,6 +53,11 @@ export function isCompactedAhead(facts: LogFacts, request: CopyRequest, { compac
   return compacted.end > request.base && termBefore(facts, compacted.end) !== compacted.term;
 }
 
+/** The log as a donor to its own repair. */
+export function selfDonor(target: RepairedLog): Donor {
+  return (request) => donate(target, request);
+}
+
 /** `LogIntegrity.copy`. */
 export async function donate(target: RepairedLog, request: CopyRequest): Promise<CopyResponse> {
   const { log, holes } = target;

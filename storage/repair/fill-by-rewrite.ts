@@ -13,26 +13,21 @@
 import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch, isGapBatch, readBatchHeader } from '../batch/index.ts';
-import { ListCursor } from '../batch-list/list-cursor.ts';
 import { covers } from '../log-integrity.ts';
 import type { OffsetRange, Sighting } from '../log-integrity.ts';
-import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
-import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { MAGIC_AT } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import { RottedOffsets } from '../unlisted/rotted-offsets.ts';
-import { WorkBudget } from '../work-budget.ts';
-import { donate, Donations } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { hasCandidate, isListed, isNewerThanMark, isUnproven, overlapping, searchHoles } from './hole-search.ts';
 import type { Candidate, Extent, HoleSearch } from './hole-search.ts';
+import { LastResort } from './last-resort.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, restoredFrom, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
 import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
-import { UndecidedBatches } from './undecided-batches.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
@@ -43,7 +38,7 @@ const WRITTEN_MAX = 1 << 16;
 
 /**
  * `whole`: every hole is filled, or none. `partial`: holes may stay. `last-resort`: also from a donor that is damaged where the
- * two logs must be compared. The other donors stand in there.
+ * two logs must be compared (`last-resort.ts`).
  */
 export type Effort = 'whole' | 'partial' | 'last-resort';
 
@@ -54,8 +49,6 @@ export class RewritingFill {
   readonly #donations: PieceSource;
   readonly #effort: Effort;
   readonly #fallback: PieceSource | undefined;
-  /** From here on, a value may stay that the donor has dropped. */
-  #keepsTombstonesFrom = Infinity;
   /** Good batches that end by here, or begin from here, are adjusted. */
   #dropsUntil = -Infinity;
   #addsFrom = Infinity;
@@ -71,10 +64,7 @@ export class RewritingFill {
   #search: HoleSearch | null = null;
   /** That segment is compacted and has unproven batches. */
   #hasUnprovenGaps = false;
-  /** Only for the last resort: the batches of the donor, and of this log, that may have lost their marker. */
-  #undecided: { readonly theirs: UndecidedBatches; readonly own: UndecidedBatches } | null = null;
-  /** This log keeps such a batch, which the donor may have dropped. */
-  #keepsUndecided = false;
+  #lastResort: LastResort | null = null;
 
   /** In a log with gaps, `donations` must come from one donor. */
   constructor(target: RepairedLog, segment: Segment, donations: PieceSource, effort: Effort, fallback?: PieceSource) {
@@ -108,7 +98,8 @@ export class RewritingFill {
       if (this.#holes.length === 0) return;
       this.#requireSearched(searched);
       if (log.set.hasGaps && this.#donations.isOwn !== true) await this.#compareSizes();
-      if (this.#effort === 'last-resort') this.#watchMarkers();
+      if (this.#effort === 'last-resort')
+        this.#lastResort = new LastResort(this.#target, segment, this.#donations, this.#fallback);
       const before = log.set.segments.filter(({ base, end }) => base < segment.base && end <= this.#dropsUntil);
       const after = log.set.segments.filter(({ base }) => base > segment.base && base >= this.#addsFrom);
       for (const other of [...before, ...after.toReversed()])
@@ -118,29 +109,18 @@ export class RewritingFill {
     });
   }
 
-  #watchMarkers(): void {
-    const target = this.#target;
-    const { logStart, logEnd } = target.log.facts;
-    const own = new Donations(target, [(request) => donate(target, request)]);
-    const others = this.#fallback === undefined ? [own] : [this.#fallback, own];
-    this.#undecided = {
-      theirs: new UndecidedBatches(target, this.#donations, others, { base: this.#segment.base, end: logEnd }),
-      own: new UndecidedBatches(target, own, [this.#donations], { base: logStart, end: this.#segment.end }),
-    };
-  }
-
-  /** Whether the segment has only hole marks, and {@link #fillOf} would leave them as they are. */
+  /** Whether the segment has only hole marks, and the last resort would leave them as they are. */
   async #waitsForMarkers(): Promise<boolean> {
-    const segment = this.#segment;
-    if (this.#undecided === null || this.#holes.some(({ kind }) => kind !== 'mark')) return false;
+    const [segment, lastResort] = [this.#segment, this.#lastResort];
+    if (lastResort === null || this.#holes.some(({ kind }) => kind !== 'mark')) return false;
     for (const stretch of stretchesOf(segment)) {
       if (stretch.hole !== null) {
         let missing = 0;
-        for await (const { base, end, bytes } of this.#fillOf(segment, stretch.hole))
+        for await (const { base, end, bytes } of lastResort.fill(stretch.hole))
           if (bytes === null) missing += end - base;
         if (missing < stretch.end - stretch.base) return false;
       } else if (stretch.end <= this.#dropsUntil)
-        for await (const _piece of this.#adjusted(segment, stretch)) if (this.#keepsUndecided) break;
+        for await (const _piece of this.#adjusted(segment, stretch)) if (lastResort.keepsUndecided) break;
     }
     return true;
   }
@@ -225,7 +205,7 @@ export class RewritingFill {
     let missingEnd: Offset | null = null;
     const written = new Map<number, number>();
     const missing: Piece = { ...hole, bytes: null };
-    for await (const piece of isCompared ? this.#fillOf(segment, hole) : [missing]) {
+    for await (const piece of isCompared ? (this.#lastResort?.fill(hole) ?? this.#donations.read(hole)) : [missing]) {
       this.#hasGapBatches ||= piece.bytes !== null && isGapBatch(piece.bytes);
       if (piece.bytes === null) {
         await this.#requireMayStay(segment, piece);
@@ -241,27 +221,6 @@ export class RewritingFill {
       }
       // Each hole that is left keeps them, because any of these may be filled first.
       missingEnd = piece.bytes === null ? piece.end : null;
-    }
-  }
-
-  /**
-   * The donor's pieces for a hole. The last resort takes back nothing that this log's list shows as dropped, except what
-   * {@link #mayAdd} allows. It leaves missing what could separate a transactional batch from its marker.
-   */
-  async *#fillOf(segment: Segment, hole: SegmentHole): AsyncGenerator<Piece> {
-    const pieces = this.#donations.read(hole);
-    // Without a list, every gap in a transaction could be its marker, and replicas would wait for each other.
-    if (this.#undecided === null || segment.list === null) return yield* pieces;
-    const { own, theirs } = this.#undecided;
-    const entries = new ListCursor(segment.list);
-    for await (const piece of this.#keepsUndecided ? own.keepingMarkersMissing(pieces, hole) : pieces) {
-      const entry = await entries.seek(piece.base);
-      if (piece.bytes === null || isEmptyBatch(piece.bytes)) yield piece;
-      else if (entry !== undefined && entry.base >= piece.end) {
-        if (await this.#mayAdd(piece.bytes)) yield piece;
-      } else if (!(await theirs.has(piece.bytes))) yield piece;
-      else if (entry === undefined || entry.term < 0) yield { ...piece, bytes: null };
-      else if (entry.bytes > BATCH_HEADER_BYTES) yield piece;
     }
   }
 
@@ -327,7 +286,7 @@ export class RewritingFill {
     // A hole can end at padding, which lies inside the donor's batch.
     const floor = segment.holes.find(({ to }) => to === stretch.from)?.base ?? stretch.base;
     const theirs = new PieceCursor((base) =>
-      this.#theirs({ base, end: stretch.end }, base === stretch.base ? floor : base),
+      (this.#lastResort ?? this.#donations).read({ base, end: stretch.end }, base === stretch.base ? floor : base),
     );
     let previousEnd = stretch.base;
     const rotted = segment.list === null ? new RottedOffsets() : null;
@@ -337,16 +296,6 @@ export class RewritingFill {
       if (own.end <= logStart || !(drops || (adds && lacksRecords))) yield own;
       else yield* this.#merged(own, theirs.read(range), drops, adds && lacksRecords, rotted);
       previousEnd = own.end;
-    }
-  }
-
-  async *#theirs(range: OffsetRange, floor: Offset): AsyncGenerator<Piece> {
-    for await (const piece of this.#donations.read(range, floor)) {
-      if (piece.bytes !== null || this.#effort !== 'last-resort') yield piece;
-      else {
-        this.#keepsTombstonesFrom = Math.min(this.#keepsTombstonesFrom, piece.base);
-        yield* this.#fallback?.read(piece) ?? [piece];
-      }
     }
   }
 
@@ -377,22 +326,15 @@ export class RewritingFill {
       } else rotted?.compare(piece, own);
     }
     const isReduced = kept === null || (kept.bytes !== null && weightOf(kept.bytes) < weightOf(own.bytes));
-    if (isReduced && own.end > this.#keepsTombstonesFrom && (await this.#hasTombstoneOrMarker(own.bytes))) kept = own;
+    if (isReduced && (await this.#lastResort?.mustKeep(own)) === true) kept = own;
     if (rotted !== null) kept = rotted.settle(own, kept);
     this.#hasAdjusted ||= kept !== own;
-    if (drops && kept !== null && own.end > this.#keepsTombstonesFrom)
-      this.#keepsUndecided ||= (await this.#undecided?.own.has(own.bytes)) === true;
+    if (drops && kept !== null) await this.#lastResort?.noteKept(own);
     if (kept !== null) yield kept;
   }
 
-  /** A damaged donor may lack the tombstone or marker that ended a batch. The hole's records need only those. */
   async #mayAdd(batch: Buffer): Promise<boolean> {
-    if (this.#undecided === null) return true;
-    return (await this.#hasTombstoneOrMarker(batch)) && !(await this.#undecided.theirs.has(batch));
-  }
-
-  async #hasTombstoneOrMarker(batch: Buffer): Promise<boolean> {
-    return WorkBudget.of(this.#target.environment.clock).run(hasTombstoneOrMarker(batch));
+    return this.#lastResort?.mayAdd(batch) ?? true;
   }
 }
 

@@ -16,7 +16,7 @@ import type { BatchHeader } from '../segment/batch-header.ts';
 import { misnamed } from '../segment/batch-place.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { FileWindow } from '../segment/file-window.ts';
-import { donate, firstTermOf } from './donations.ts';
+import { firstTermOf, selfDonor } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -39,8 +39,7 @@ export class ListedCopies implements PieceSource {
     this.#requireUncut = () => {
       if (target.holes.cuts !== cuts) throw new RepairAbandoned('the log was truncated');
     };
-    const self: Donor = (request) => donate(target, request);
-    const searches = [self, ...donors].map(
+    const searches = [selfDonor(target), ...donors].map(
       (donor): Donor =>
         (request) =>
           donor({ ...request, wantsFound: true }),

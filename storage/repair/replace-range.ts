@@ -2,7 +2,7 @@
 import { offset } from '../../raft/index.ts';
 import { batchBaseOffset, batchEndOffset, clipEmptyBatch, isEmptyBatch } from '../batch/index.ts';
 import { asBuffer } from '../int64.ts';
-import { covers } from '../log-integrity.ts';
+import { covers, intersection, sharesOffsets } from '../log-integrity.ts';
 import type { OffsetRange } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -45,14 +45,6 @@ export async function replaceRange(
 
 function hasDamagedBytes({ hole, from, to }: Stretch): boolean {
   return hole !== null && (hole.kind !== 'mark' || to - from > BATCH_HEADER_BYTES);
-}
-
-function sharesOffsets(left: OffsetRange, right: OffsetRange): boolean {
-  return Math.max(left.base, right.base) < Math.min(left.end, right.end);
-}
-
-function intersection(left: OffsetRange, right: OffsetRange): OffsetRange {
-  return { base: offset(Math.max(left.base, right.base)), end: offset(Math.min(left.end, right.end)) };
 }
 
 /** The part of `piece` in `range`. Only holes and empty batches can be split. */

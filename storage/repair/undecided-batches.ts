@@ -4,14 +4,15 @@
  */
 import { offset } from '../../raft/index.ts';
 import { isEmptyBatch, readBatchHeader } from '../batch/index.ts';
+import { intersection, sharesOffsets } from '../log-integrity.ts';
 import type { Donor, OffsetRange } from '../log-integrity.ts';
-import { without } from '../unproven/spans.ts';
+import { without } from '../spans.ts';
 import { askForReports } from './batch-reports.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
 /** A marker's batch has a fixed size, until a delete horizon lengthens its timestamp delta. */
-const MARKER_BYTES = { least: 78, most: 88 } as const;
+export const MARKER_BYTES = { least: 78, most: 88 } as const;
 
 interface Undecided {
   readonly bases: ReadonlySet<number>;
@@ -109,9 +110,7 @@ async function possibleMarkers(
 }
 
 function intersections(ranges: readonly OffsetRange[], within: OffsetRange): readonly OffsetRange[] {
-  return ranges
-    .map(({ base, end }) => ({ base: offset(Math.max(base, within.base)), end: offset(Math.min(end, within.end)) }))
-    .filter(({ base, end }) => base < end);
+  return ranges.filter((range) => sharesOffsets(range, within)).map((range) => intersection(range, within));
 }
 
 /** Padding, or a marker that compaction has emptied. */

@@ -14,7 +14,7 @@ import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import { headerAt, headerLookalikes } from '../segment/header-search.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
-import { donate } from '../repair/donations.ts';
+import { selfDonor } from '../repair/donations.ts';
 import type { Piece, PieceSource } from '../repair/donations.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import { chainsOf, compareChain, endsOf, isInPlace, NEIGHBOURS, tracedByDonors } from './witnesses.ts';
@@ -49,7 +49,7 @@ export class BuriedBatches implements PieceSource {
 
   async #judge(target: RepairedLog, window: FileWindow, donors: readonly Donor[]): Promise<void> {
     const segment = this.#segment;
-    const witnesses: readonly Donor[] = [(request) => donate(target, request), ...donors];
+    const witnesses: readonly Donor[] = [selfDonor(target), ...donors];
     const isMissing = ({ header }: FoundBatch): boolean =>
       header.end > target.log.facts.logStart &&
       segment.holes.some(({ base, end }) => base <= header.base && header.end <= end);

@@ -2,13 +2,12 @@
 import type { ReportedBatch, SearchedHole, Sighting } from '../log-integrity.ts';
 import { BatchTable } from '../repair/batch-table.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
+import type { Span } from '../spans.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
 
 /** A header is compared with at most this many claims on its offset. A payload can hold any number. */
 const RIVALS_MAX = 64;
-
-export type Span = Pick<Sighting, 'base' | 'end'>;
 
 export interface ReplicaHole extends SearchedHole {
   /** 0 is this one. */

@@ -9,9 +9,10 @@ import type { HoleSearch } from '../repair/hole-search.ts';
 import { RepairAbandoned } from '../repair/repaired-log.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import type { Segment } from '../segment/segment.ts';
-import type { Evidence, ReplicaHole, Span } from './claims.ts';
+import { without } from '../spans.ts';
+import type { Span } from '../spans.ts';
+import type { Evidence, ReplicaHole } from './claims.ts';
 import { contested, mergeRuns, runEnds } from './merged-runs.ts';
-import { without } from './spans.ts';
 
 /** With more headers in memory, runs that contradict each other are merged too, and compared at their ends. */
 const CONTESTED_HEADERS_MAX = 1 << 17;

@@ -8,11 +8,12 @@ import type { Sighting } from '../log-integrity.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
+import { without } from '../spans.ts';
+import type { Span } from '../spans.ts';
 import { collectClaims, runsOf } from './claims.ts';
-import type { Claim, Evidence, Header, ReplicaHole, Span } from './claims.ts';
+import type { Claim, Evidence, Header, ReplicaHole } from './claims.ts';
 import { DECISIVE_LEAD, leadsOf } from './layout-search.ts';
 import { showsGap } from './layouts.ts';
-import { without } from './spans.ts';
 
 /** `unconfirmed`: the best layout has it, but is not far ahead. `disputed`: a layout with it is as good, or not far behind. */
 export type Verdict = 'listed' | 'confirmed' | 'unconfirmed' | 'disputed' | 'refuted';

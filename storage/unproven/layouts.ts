@@ -11,9 +11,10 @@ import { SECTOR_BYTES } from '../segment/file-window.ts';
 import { mix } from '../segment/mix.ts';
 import { eachItem } from '../steps.ts';
 import type { Steps } from '../steps.ts';
+import { without } from '../spans.ts';
+import type { Span } from '../spans.ts';
 import { areConsecutive, isSound, jointsOf, mayFollow, runsOf } from './claims.ts';
-import type { Claim, Evidence, Header, ReplicaHole, Span } from './claims.ts';
-import { without } from './spans.ts';
+import type { Claim, Evidence, Header, ReplicaHole } from './claims.ts';
 
 const POINTS = {
   /** For a run of batches in one file, which is otherwise a misdirected write. One more each time that it doubles `LARGE_RUN`. */

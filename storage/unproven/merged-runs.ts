@@ -7,7 +7,7 @@
 import type { ReportedBatch, Sighting } from '../log-integrity.ts';
 import { areInConflict } from '../repair/batch-table.ts';
 import { mix } from '../segment/mix.ts';
-import type { Span } from './claims.ts';
+import type { Span } from '../spans.ts';
 
 const MERGED_MIN = 8;
 

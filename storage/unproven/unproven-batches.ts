@@ -18,12 +18,12 @@ import { misnamed, termBefore } from '../segment/batch-place.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
 import { WorkBudget } from '../work-budget.ts';
-import type { Span } from './claims.ts';
+import { without } from '../spans.ts';
+import type { Span } from '../spans.ts';
 import { gatherEvidence } from './evidence.ts';
 import { judgeHeaders } from './header-verdicts.ts';
 import type { Gap } from './header-verdicts.ts';
 import { digestWith } from './merged-runs.ts';
-import { without } from './spans.ts';
 
 const NEW_DAMAGE = 'the segment has new damage';
 

@@ -7,7 +7,7 @@ import { stampBatch } from '../../storage/batch/index.ts';
 import { compareLineages, lineageOf } from '../../storage/segment/batch-lineage.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed, records } from './keyed-batches.ts';
-import { healAll, hex, ListedCopy } from './repair-rig.ts';
+import { healAll, hex, ListedCopy, zeroBatches } from './repair-rig.ts';
 
 const BATCHES = Array.from({ length: 12 }, (_, at) => keyed(2 * at, `a${at}=${'v'.repeat(at)}`, `b${at}=1`));
 const index = fc.nat(BATCHES.length - 1);
@@ -200,15 +200,6 @@ async function withOneCompacted(keys: string) {
   const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
   await copies[0].run(copies[0].log.compact(1e4, copies[0].log.logEnd, []));
   return copies;
-}
-
-/** Zeroes batches of the first segment, and returns a function that restores them. */
-function zeroBatches({ disk, segments }, ...bases: number[]) {
-  const [path] = segments.toSorted();
-  const before = Buffer.from(disk.cachedBytes(path));
-  for (const { header, position } of scanSegmentBytes(before).batches)
-    if (bases.includes(header.base)) overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
-  return () => overwriteAtRest(disk, path, 0, before);
 }
 
 it('a batch below the log start shows the compaction gap after it', async () => {
@@ -433,14 +424,8 @@ it.each([0, 10, 26])(
     });
     const [compacted, donor] = copies;
     for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
-    const destroy = ({ disk, segments }, base) => {
-      const [path] = segments.toSorted();
-      const stored = scanSegmentBytes(Buffer.from(disk.cachedBytes(path))).batches;
-      const { header, position } = stored.find((each) => each.header.base === base);
-      overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
-    };
-    await compacted.restart(() => (removeLists(compacted), destroy(compacted, destroyed)));
-    await donor.restart(() => destroy(donor, 22));
+    await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, destroyed)));
+    await donor.restart(() => zeroBatches(donor, 22));
     await healAll(copies);
     for (const copy of copies) {
       expect(copy.holes).toEqual([]);

@@ -1,11 +1,11 @@
 /** One replica has compacted away an aborted transaction and is damaged. The other still has it, and has lost its marker. */
 import { describe, expect, it } from 'vitest';
-import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
+import { removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { buildControlBatch, markerBody } from '../../storage/batch/control-batch.ts';
 import { buildBatch, readBatchHeader, stampBatch } from '../../storage/batch/index.ts';
-import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
+import { MARKER_BYTES } from '../../storage/repair/undecided-batches.ts';
 import { contentOf, keyed } from './keyed-batches.ts';
-import { Copy, healAll, ListedCopy } from './repair-rig.ts';
+import { Copy, healAll, ListedCopy, zeroBatches } from './repair-rig.ts';
 
 const PRODUCER = { id: 1, epoch: 0 };
 const LAST = keyed(9, `last=${'v'.repeat(300)}`);
@@ -27,12 +27,6 @@ function transactional(base, baseSequence, key, value, deleted) {
 
 const marker = (base, type) =>
   stored(base, buildControlBatch({ type, body: markerBody(0), timestamp: 1000 + base, producer: PRODUCER }));
-
-function destroy({ disk, segments }, ...bases) {
-  const [path] = segments.toSorted();
-  for (const { header, position } of scanSegmentBytes(Buffer.from(disk.cachedBytes(path))).batches)
-    if (bases.includes(header.base)) overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
-}
 
 /** What a reader of committed records gets. */
 async function committed(copy) {
@@ -70,8 +64,8 @@ async function replicas(value, destroyed, others = 1, x = '3') {
   const aborted = [{ producerId: 1, firstOffset: 2, markerOffset: 5 }];
   const copies = await compactedCopies(batches, [{ count: 3, aborted }, ...Array(others).fill({ count: 0 })]);
   const [compacted, ...rest] = copies;
-  await compacted.restart(() => destroy(compacted, ...destroyed));
-  for (const other of rest) await other.restart(() => destroy(other, 5));
+  await compacted.restart(() => zeroBatches(compacted, ...destroyed));
+  for (const other of rest) await other.restart(() => zeroBatches(other, 5));
   return copies;
 }
 
@@ -117,8 +111,8 @@ it('an aborted tombstone that the donor has dropped does not outlive its marker'
   batches.push(marker(5, 'abort'), keyed(6, 'x=2'), transactional(7, 1, 'next', '1'), marker(8, 'commit'), LAST);
   const aborted = [{ producerId: 1, firstOffset: 3, markerOffset: 5 }];
   const [compacted, other] = await compactedCopies(batches, [{ count: 3, aborted }, { count: 0 }]);
-  await compacted.restart(() => destroy(compacted, 0));
-  await other.restart(() => destroy(other, 5));
+  await compacted.restart(() => zeroBatches(compacted, 0));
+  await other.restart(() => zeroBatches(other, 5));
   await healAll([other, compacted]);
   for (const copy of [compacted, other])
     expect((await committed(copy)).filter((record) => record.includes('live'))).toEqual(['0:live=1']);
@@ -132,8 +126,15 @@ it.each([
   batches.push(transactional(6, 2, 'c', '1', 'd3'), keyed(8, 'e=1', 'd4='), keyed(10, 'x=2'), marker(11, 'commit'));
   batches.push(keyed(12, 'x=3'), keyed(13, `last=${'v'.repeat(300)}`));
   const copies = await compactedCopies(batches, [{ count: 2 }, { count: 1 }], kind);
-  await copies[0].restart(() => destroy(copies[0], 2, 6));
-  await copies[1].restart(() => destroy(copies[1], 0, 8));
+  await copies[0].restart(() => zeroBatches(copies[0], 2, 6));
+  await copies[1].restart(() => zeroBatches(copies[1], 0, 8));
   await healAll(copies);
   expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
+});
+
+it('knows the size of a marker, also with the longest timestamp delta', () => {
+  const { bytes } = marker(0, 'commit');
+  const LONGEST_VARLONG = 10;
+  expect(bytes.length).toBe(MARKER_BYTES.least);
+  expect(bytes.length - 1 + LONGEST_VARLONG).toBeLessThanOrEqual(MARKER_BYTES.most);
 });

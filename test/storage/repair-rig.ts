@@ -1,8 +1,10 @@
 /** Replicas of one log on simulated machines, which repair each other. */
+import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
 import { offset, present } from '../../raft/index.ts';
 import type { Donor, LogSettings, ReplicaLog, Store, StoredBatch } from '../../storage/index.ts';
 import type { DiskLog } from '../../storage/log/disk-log.ts';
 import { ATTEMPTS_BEFORE_GUESS } from '../../storage/repair/disk-integrity.ts';
+import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { StoreRig } from './store-rig.ts';
 
 export class Copy extends StoreRig {
@@ -128,4 +130,13 @@ export async function healAll(copies: readonly Copy[]): Promise<void> {
     for (const copy of copies) await copy.heal(copies);
     idle = before === state() ? idle + 1 : 0;
   }
+}
+
+/** Zeroes batches of the first segment, and returns a function that restores them. */
+export function zeroBatches({ disk, segments }, ...bases: number[]) {
+  const [path] = segments.toSorted();
+  const before = Buffer.from(disk.cachedBytes(path));
+  for (const { header, position } of scanSegmentBytes(before).batches)
+    if (bases.includes(header.base)) overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
+  return () => overwriteAtRest(disk, path, 0, before);
 }

@@ -1,7 +1,11 @@
 /** Subtracts a set of offset ranges, which may overlap, from any number of others. Pure. */
-import { present } from '../../raft/index.ts';
-import { firstAbove } from '../batch-list/list-entries.ts';
-import type { Span } from './claims.ts';
+import { present } from '../raft/index.ts';
+import { firstAbove } from './batch-list/list-entries.ts';
+
+export interface Span {
+  readonly base: number;
+  readonly end: number;
+}
 
 /** Returns a function that gives the parts of a span that none of `others` covers. */
 export function without(others: readonly Span[]): (span: Span) => readonly Span[] {
