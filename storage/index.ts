@@ -57,7 +57,7 @@ export {
 export { SnapshotFiles } from './data/snapshot-files.ts';
 export { openStore } from './data/open.ts';
 export { describeFailure, lastingFailure } from './log-failure.ts';
-export { failureOf, LogFailed, RangeDamaged } from './log/log-failed.ts';
+export { failureOf, LogClosed, LogFailed, RangeDamaged } from './log/log-failed.ts';
 export * from './log-integrity.ts';
 export { forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
 export { finish } from './steps.ts';

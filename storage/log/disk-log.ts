@@ -48,7 +48,7 @@ import { captureOf } from './checkpoint/log-capture.ts';
 import type { LogCapture } from './checkpoint/log-capture.ts';
 import { LogCleaner } from './compaction/log-cleaner.ts';
 import type { HostedLog, LogEnvironment } from './log-environment.ts';
-import { failureOf, LogFailed } from './log-failed.ts';
+import { failureOf, LogClosed, LogFailed } from './log-failed.ts';
 import { LogHealth } from './log-health.ts';
 import { LogPipeline } from './write/log-pipeline.ts';
 import type { LogStep } from './write/log-pipeline.ts';
@@ -174,8 +174,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   }
 
   unusable(): LogFailed | null {
-    if (!this.#closed) return this.health.offlineError();
-    return new LogFailed({ kind: 'disk', path: this.set.directory, position: null, reason: 'the log is closed' });
+    return this.#closed ? new LogClosed(this.set.directory) : this.health.offlineError();
   }
 
   onHoles(): void {

@@ -16,6 +16,13 @@ export class LogFailed extends Error {
   }
 }
 
+/** The log was closed during the call. Nothing is wrong with it. */
+export class LogClosed extends LogFailed {
+  constructor(path: string) {
+    super({ kind: 'disk', path, position: null, reason: 'the log is closed' });
+  }
+}
+
 /** A read of a hole. The log is online, and the read may succeed after a repair. */
 export class RangeDamaged extends LogFailed {
   readonly hole: Hole;

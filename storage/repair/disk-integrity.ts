@@ -12,7 +12,7 @@ import type {
   Sighting,
   Verified,
 } from '../log-integrity.ts';
-import { failureOf, LogFailed } from '../log/log-failed.ts';
+import { failureOf, LogClosed, LogFailed } from '../log/log-failed.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import { DamageError } from '../segment/damage.ts';
 import { FileWindow } from '../segment/file-window.ts';
@@ -145,7 +145,7 @@ export class DiskIntegrity implements LogIntegrity {
       if (error instanceof DiskError && error.kind === 'denied') throw onFault(error);
       const cause = error instanceof RepairAbandoned ? new DamageError(log.set.directory, null, error.message) : error;
       const failure = failureOf(cause);
-      throw failure === null ? error : new LogFailed(failure, { cause: error });
+      throw failure === null || error instanceof LogClosed ? error : new LogFailed(failure, { cause: error });
     }
   }
 

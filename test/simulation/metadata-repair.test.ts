@@ -54,7 +54,10 @@ async function prepare(stage, { snapshots = [], end = 'stop' } = {}) {
 async function expectHealed(stage) {
   const { cluster } = stage;
   await cluster.startAll();
-  for (const node of cluster.numbers()) cluster.powerLoss(node, 'lose-all');
+  for (const node of cluster.numbers()) {
+    expect(errors(stage, node, 'the log is closed')).toEqual([]);
+    cluster.powerLoss(node, 'lose-all');
+  }
   await cluster.startAll();
   expect(cluster.ends).toEqual([]);
   for (const { node, store } of cluster.nodes()) {

@@ -1,7 +1,15 @@
 /** Fills the holes of this node's logs from the other replicas, and serves their requests. See docs/internals/repair.md. */
 import { millis } from '../../../raft/index.ts';
 import type { GroupId, NodeId } from '../../../raft/index.ts';
-import { covers, describeFailure, isName, isWhole, lastingFailure, LogFailed } from '../../../storage/index.ts';
+import {
+  covers,
+  describeFailure,
+  isName,
+  isWhole,
+  lastingFailure,
+  LogClosed,
+  LogFailed,
+} from '../../../storage/index.ts';
 import type {
   Clock,
   CopyRequest,
@@ -52,6 +60,8 @@ export interface RepairOutcome {
   readonly hasUnproven?: true;
   /** What this node's disk refused. */
   readonly error: string | null;
+  /** The log was closed during the attempt. */
+  readonly wasClosed?: true;
 }
 
 export interface LogRepairsOptions {
@@ -206,6 +216,7 @@ export class LogRepairs {
       unasked: [...unasked],
       lacking: [...lacking],
       error,
+      ...(repaired instanceof LogClosed && { wasClosed: true }),
       ...(unproven.size > 0 && { unproven: [...unproven] }),
       ...((unproven.size > 0 || log.integrity.hasUnproven) && { hasUnproven: true }),
     };
@@ -275,7 +286,7 @@ export class LogRepairs {
     if (this.#holesOf(group).length === 0) this.#damage.delete(group);
     else this.#schedule(group, damage, Math.max(backoff, rest));
     if (damage.unfilled.length > 0) {
-      this.#warn(group, damage, outcome);
+      if (outcome.wasClosed !== true) this.#warn(group, damage, outcome);
       onUnfilled?.(group, outcome);
     }
     this.#startDue();
