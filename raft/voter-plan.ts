@@ -6,7 +6,7 @@
  *   at once would allow two disjoint majorities if the old directory returned.
  * - A vote moves within a machine so that the machine never has two, and a commit never needs fewer machines. Of an odd number
  *   of voters it takes the same two steps, and of an even number one. A sole voter is joined first: a majority then needs both.
- * - Additions come before removals, and the leader is removed last.
+ * - An addition that is ready comes before a removal, and the leader is removed last.
  * - No step is taken unless a majority of the resulting voters has caught up.
  */
 import type { Voter } from './batch-position.ts';
@@ -44,13 +44,18 @@ export function isCaughtUp(state: CoreState, voter: Voter, round: CatchUpRound):
   return progress.markAt > round.startedAt && progress.match >= round.end;
 }
 
-/** The voters after the next step towards `target`. Null when no step is needed, or none is safe yet. */
+/**
+ * The voters after the next step towards `target`. Null when no step is needed, or none is safe yet.
+ *
+ * @param keptUntilJoined how many voters stay until all of a smaller target vote
+ */
 export function nextVoters(
   state: CoreState,
   target: readonly Voter[],
   round: CatchUpRound,
   machineOf: (node: NodeId) => NodeId = (node) => node,
   mayJoin: (node: NodeId) => boolean = () => true,
+  keptUntilJoined = 0,
 ): readonly Voter[] | null {
   const voters = votersOf(state) ?? [];
   const ready = (voter: Voter): boolean => isCaughtUp(state, voter, round);
@@ -69,11 +74,12 @@ export function nextVoters(
     voters.length % 2 === 0 ? added.filter((voter) => siblingsOf(voter).includes(old)).slice(0, 1) : [];
   // One machine at a time is without its vote.
   const replaced = voters.length < target.length ? [] : unwanted(added.flatMap(siblingsOf));
+  const fewest = Math.max(target.length, target.every((voter) => includesVoter(voters, voter)) ? 0 : keptUntilJoined);
   const steps = [
     ...added.filter(mayAdd).map((voter) => [...voters, voter]),
     ...joining.filter((voter) => hasNode(voters, voter)).map(without),
     ...replaced.map((old) => [...without(old), ...successorOf(old)]),
-    ...unwanted(voters.length > target.length ? voters : sharing).map(without),
+    ...unwanted(voters.length > fewest ? voters : sharing).map(without),
   ];
   return steps.find((next) => 2 * next.filter(ready).length > next.length) ?? null;
 }

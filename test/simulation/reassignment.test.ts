@@ -113,6 +113,27 @@ it('replaces a dead voter while another node of the target has not seen its earl
   });
 });
 
+it.each([[[4]], [[2, 4]]])('keeps three voters until the new node of the smaller target %j votes', async (target) => {
+  await tell({ nodes: 4, voters: 3 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]], configs: { replication: 'quorum' } });
+    const { start, arrive, throttle } = operator(stage);
+    const writer = stage.writer({ topic: 't', idempotent: true, everyMs: 100, padding: 10_000 }).start();
+    await cluster.run(2000);
+    await throttle(1);
+    await start(target);
+    await cluster.run(3000);
+    expect(partitionVoters(cluster.record('t', 0))).toHaveLength(3);
+    cluster.kill(cluster.leader('t', 0));
+    const { acked } = writer;
+    await cluster.until(() => writer.acked > acked + 3, 10_000, 'writes without the old leader');
+    await cluster.startAll();
+    await throttle(1e6);
+    await arrive(target);
+    await stage.end();
+  });
+});
+
 it('derives min.insync.replicas from the replication factor of each partition', async () => {
   await tell({}, async (stage) => {
     await stage.topic('t', {

@@ -120,7 +120,8 @@ export class VoterReconciler {
   #step({ name, replica, target, record }: LedGroup, round: CatchUpRound): void {
     // A node of the target that is not a replica yet may still have the log that it is about to delete.
     const mayJoin = (node: NodeId): boolean => record?.replicas.includes(node) ?? true;
-    const voters = nextVoters(replica.core, target, round, (node) => machineOf(this.#ports.image(), node), mayJoin);
+    const machine = (node: NodeId): NodeId => machineOf(this.#ports.image(), node);
+    const voters = nextVoters(replica.core, target, round, machine, mayJoin, record?.reassignment?.original.length);
     if (voters === null) return;
     if (record !== null && voters.every(({ node }) => node !== this.#ports.self.node)) {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.
