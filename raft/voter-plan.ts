@@ -47,7 +47,7 @@ export function isCaughtUp(state: CoreState, voter: Voter, round: CatchUpRound):
 /**
  * The voters after the next step towards `target`. Null when no step is needed, or none is safe yet.
  *
- * @param keptUntilJoined how many voters stay until all of a smaller target vote
+ * @param keptWhileCopying how many voters stay while the new nodes of a smaller target catch up
  */
 export function nextVoters(
   state: CoreState,
@@ -55,7 +55,7 @@ export function nextVoters(
   round: CatchUpRound,
   machineOf: (node: NodeId) => NodeId = (node) => node,
   mayJoin: (node: NodeId) => boolean = () => true,
-  keptUntilJoined = 0,
+  keptWhileCopying = 0,
 ): readonly Voter[] | null {
   const voters = votersOf(state) ?? [];
   const ready = (voter: Voter): boolean => isCaughtUp(state, voter, round);
@@ -74,7 +74,9 @@ export function nextVoters(
     voters.length % 2 === 0 ? added.filter((voter) => siblingsOf(voter).includes(old)).slice(0, 1) : [];
   // One machine at a time is without its vote.
   const replaced = voters.length < target.length ? [] : unwanted(added.flatMap(siblingsOf));
-  const fewest = Math.max(target.length, target.every((voter) => includesVoter(voters, voter)) ? 0 : keptUntilJoined);
+  // A voter that is ready to join may need a dead one removed first.
+  const isCopying = joining.length === 0 && !target.every((voter) => includesVoter(voters, voter));
+  const fewest = Math.max(target.length, isCopying ? keptWhileCopying : 0);
   const steps = [
     ...added.filter(mayAdd).map((voter) => [...voters, voter]),
     ...joining.filter((voter) => hasNode(voters, voter)).map(without),

@@ -134,6 +134,29 @@ it.each([[[4]], [[2, 4]]])('keeps three voters until the new node of the smaller
   });
 });
 
+it('drops a dead voter to make room for a smaller target on another worker', async () => {
+  await tell({ nodes: 8, workers: 2, voters: 3 }, async (stage) => {
+    await stage.topic('t', { assignments: [[1, 2, 4]], configs: { replication: 'quorum' } });
+    await write(stage, 2);
+    stage.cluster.kill(4);
+    await operator(stage).move([1, 6]);
+  });
+});
+
+it('drops the dead voters beyond three while a smaller target is copied', async () => {
+  await tell({ nodes: 6, voters: 3 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3, 4, 5]], configs: { replication: 'quorum' } });
+    const { start, fill, throttle } = operator(stage);
+    await fill(0, 8);
+    for (const node of [4, 5]) cluster.kill(node);
+    await throttle(1);
+    await start([1, 2, 6]);
+    await cluster.run(3000);
+    expect(partitionVoters(cluster.record('t', 0)).map(({ node }) => node)).toEqual([1, 2, 3]);
+  });
+});
+
 it('derives min.insync.replicas from the replication factor of each partition', async () => {
   await tell({}, async (stage) => {
     await stage.topic('t', {

@@ -26,6 +26,8 @@ import type { QuorumHandover } from './quorum-handover.ts';
 
 /** Interval between checks while any group differs from its target. */
 const CHECK_INTERVAL = millis(50);
+/** The fewest voters that survive a failure. Keeping more could keep dead ones, which raise the majority. */
+const KEPT_WHILE_COPYING = 3;
 
 export interface VoterReconcilerPorts {
   readonly self: BrokerLife;
@@ -121,7 +123,7 @@ export class VoterReconciler {
     // A node of the target that is not a replica yet may still have the log that it is about to delete.
     const mayJoin = (node: NodeId): boolean => record?.replicas.includes(node) ?? true;
     const machine = (node: NodeId): NodeId => machineOf(this.#ports.image(), node);
-    const voters = nextVoters(replica.core, target, round, machine, mayJoin, record?.reassignment?.original.length);
+    const voters = nextVoters(replica.core, target, round, machine, mayJoin, record === null ? 0 : KEPT_WHILE_COPYING);
     if (voters === null) return;
     if (record !== null && voters.every(({ node }) => node !== this.#ports.self.node)) {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.
