@@ -6,6 +6,7 @@ import type { ListEntry } from '../batch-list/list-entries.ts';
 import type { OffsetRange, SearchedHole, Sighting } from '../log-integrity.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
+import type { Span } from '../spans.ts';
 import { searchSection } from './hole-sections.ts';
 import type { SectionStart } from './hole-sections.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -171,8 +172,6 @@ export async function withEntries({ list }: Segment, batches: readonly Sighting[
   }
   return candidates;
 }
-
-type Span = Pick<Extent, 'base' | 'end'>;
 
 export function overlapping({ base, end }: Span): (each: Span | undefined) => boolean {
   return (each) => each !== undefined && base < each.end && each.base < end;

@@ -136,7 +136,11 @@ export async function healAll(copies: readonly Copy[]): Promise<void> {
 export function zeroBatches({ disk, segments }, ...bases: number[]) {
   const [path] = segments.toSorted();
   const before = Buffer.from(disk.cachedBytes(path));
-  for (const { header, position } of scanSegmentBytes(before).batches)
-    if (bases.includes(header.base)) overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
+  const { batches } = scanSegmentBytes(before);
+  for (const base of bases) {
+    const batch = batches.find(({ header }) => header.base === base);
+    const { header, position } = present(batch, `batch ${base}`);
+    overwriteAtRest(disk, path, position, Buffer.alloc(header.bytes));
+  }
   return () => overwriteAtRest(disk, path, 0, before);
 }
