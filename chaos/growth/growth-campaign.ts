@@ -7,7 +7,7 @@
  */
 import { millis, present, seededRandom } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
+import { THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
 import { describeCluster } from '../checkers/index.ts';
 import { failureOf, shuffled } from '../nemesis/index.ts';
@@ -97,7 +97,7 @@ async function addBallast(stage: GrowthStage): Promise<void> {
 
 async function upgrade(stage: GrowthStage): Promise<void> {
   const { node } = present(stage.cluster.nodes()[0], 'a node');
-  const command = { kind: 'raise-feature-level', level: FeatureLevel.V6, validateOnly: false } as const;
+  const command = { kind: 'raise-feature-level', level: THIS_SOFTWARE.maxLevel, validateOnly: false } as const;
   await stage.wait(node.commands().submit(command, millis(5000)));
 }
 

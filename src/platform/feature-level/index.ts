@@ -12,6 +12,7 @@ export const FeatureLevel = {
   V4: 4,
   V5: 5,
   V6: 6,
+  V7: 7,
 } as const;
 
 /** Name of the level in Kafka's ApiVersions and UpdateFeatures. */
@@ -27,7 +28,7 @@ export interface Software extends LevelRange {
   readonly version: string;
 }
 
-export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V6 };
+export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V7 };
 
 /** Assumed for a node that advertises nothing. */
 export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };
