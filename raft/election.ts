@@ -13,6 +13,7 @@
  *   of them although it is refused, or it can never be heard again (etcd #8243).
  */
 import { assert } from './assert.ts';
+import type { LogPosition } from './batch-position.ts';
 import { diskStallTimeout } from './config.ts';
 import { type Millis, millis, type NodeId, term } from './ids.ts';
 import { isUpToDate, lastPosition, loggedVoters } from './log-view.ts';
@@ -187,12 +188,20 @@ function reportPosition(state: CoreState, to: NodeId, { log }: PreVote): void {
   if (!isUpToDate(lastPosition(state.log), log)) send(state, to, preVoteOf(state));
 }
 
+/**
+ * A voter that has received nothing does not know that it is one, and must vote all the same (thesis 4.1). It does not help to found
+ * a group, or if its disk may have been rolled back to nothing.
+ */
+function mayAnswer(state: CoreState, candidate: LogPosition): boolean {
+  return votersOf(state) !== null || (candidate.end > 0 && state.guard?.unverified !== true);
+}
+
 function answerPreVote(state: CoreState, from: NodeId, message: PreVote): void {
   if (!maySupport(state, message))
     return send(state, from, { kind: 'pre-vote-reply', term: state.term, granted: false });
   const mayVote =
     !isWritingVote(state) && !isBelowFloor(state, message.log) && isUpToDate(message.log, lastPosition(state.log));
-  const granted = votersOf(state) !== null && !isSticky(state) && message.term > state.term && mayVote;
+  const granted = mayAnswer(state, message.log) && !isSticky(state) && message.term > state.term && mayVote;
   if (granted && state.config.uncomparedTermMargin !== undefined && !isCompared(state, message))
     return send(state, from, { kind: 'pre-vote-reply', term: message.term, granted, uncompared: true });
   send(state, from, { kind: 'pre-vote-reply', term: granted ? message.term : state.term, granted });
@@ -225,7 +234,7 @@ export function onVote(state: CoreState, from: NodeId, message: Vote): void {
   const free = state.votedFor === null || sameVoter(state.votedFor, message.candidate);
   const granted =
     (message.transfer || maySupport(state, message)) &&
-    votersOf(state) !== null &&
+    mayAnswer(state, message.log) &&
     free &&
     state.role.kind !== 'leader' &&
     !isBelowFloor(state, message.log) &&

@@ -40,6 +40,10 @@ export const NO_TERMS: readonly TermStart[] = [];
 export function recoverLogView(recovered: RecoveredLog): LogView {
   const { logStart, logStartTerm, logEnd } = recovered;
   assert(logStart <= logEnd, () => `log start ${logStart} above log end ${logEnd}`);
+  assert(
+    logStart === logEnd || logStartTerm > 0 || recovered.terms.length > 0,
+    () => `the recovered log has offsets ${logStart} to ${logEnd}, but no terms: pass where each term starts`,
+  );
   const terms: TermStart[] = [];
   for (const entry of recovered.terms) {
     assert(

@@ -10,9 +10,9 @@
  */
 import { assert } from './assert.ts';
 import { byteCount, type NodeId } from './ids.ts';
-import { resetView } from './log-view.ts';
+import { resetView, termBefore } from './log-view.ts';
 import type { SnapshotChunk, SnapshotMeta } from './message.ts';
-import { emit, sendInTerm } from './output.ts';
+import { emit, sendInTerm, sendWhenDurable } from './output.ts';
 import type { CoreState, FollowerRole, IncomingSnapshot } from './state.ts';
 
 function reply(state: CoreState, to: NodeId, progressId: number, position: number): void {
@@ -24,6 +24,11 @@ export function onSnapshotChunk(state: CoreState, role: FollowerRole, from: Node
   const { meta, progressId } = chunk;
   if (state.storing !== null) return; // the answer to what is being stored tells where to go on
   if (meta.last.end <= state.highWatermark) return reply(state, from, progressId, meta.bytes);
+  if (meta.last.end <= state.log.end && termBefore(state.log, meta.last.end) === meta.last.term) {
+    // The entries after the snapshot may have been acknowledged, so the log stays (Raft paper, figure 13, rule 6).
+    state.highWatermark = meta.last.end;
+    return sendWhenDurable(state, from, { kind: 'snapshot-reply', term: state.term, progressId, position: meta.bytes });
+  }
   const known = role.snapshot !== null && role.snapshot.from === from && role.snapshot.progressId === progressId;
   // A chunk that takes longer than an election timeout finds a new role. The driver still knows what it has stored.
   const incoming: IncomingSnapshot =
