@@ -12,6 +12,7 @@ import { assert } from './assert.ts';
 import { type NodeId, type Offset, offset } from './ids.ts';
 import { inSyncEnd } from './in-sync.ts';
 import { termBefore } from './log-view.ts';
+import { isBeforeMatch } from './matched-term.ts';
 import { majorityValue } from './quorum.ts';
 import { type CoreState, isSelf, type LeaderRole, votersOf } from './state.ts';
 import { isVoter } from './voters.ts';
@@ -42,6 +43,7 @@ export function advanceHighWatermark(state: CoreState, leader: LeaderRole): bool
   if (state.commitsPaused) return false;
   const end = state.config.policy === 'quorum' ? quorumEnd(state, leader) : inSyncEnd(state, leader);
   if (end === null || end <= state.highWatermark) return false;
+  if (isBeforeMatch(state, leader, end)) return false;
   assert(end <= state.log.end, () => `commit to ${end}, log ends at ${state.log.end}`);
   state.highWatermark = end;
   return true;

@@ -41,7 +41,8 @@ function quorumDue(state: CoreState, leader: LeaderRole): Millis | null {
 export function computeDue(state: CoreState): Millis | null {
   const { role } = state;
   if (role.kind !== 'leader') return role.electionAt;
-  let due = state.config.policy === 'isr' ? isrDue(state, role) : quorumDue(state, role);
+  let due =
+    state.config.policy === 'isr' ? sooner(isrDue(state, role), role.joining?.until ?? null) : quorumDue(state, role);
   for (const progress of role.progress.values()) due = sooner(due, progressDue(state, role, progress));
   return due;
 }

@@ -5,7 +5,7 @@
  * that makes it so (`thenSend`), and what the leader may count hangs on the `persisted` input. Everything else
  * leaves at once; a leader's batches in particular go to its followers before its own disk has them.
  */
-import type { BatchPosition, LogBase, TermStart, Voter } from './batch-position.ts';
+import type { BatchPosition, LogBase, LogPosition, TermStart, Voter } from './batch-position.ts';
 import type { ByteCount, NodeId, Offset, Term } from './ids.ts';
 import type { AppendHeader, Message, SnapshotMeta } from './message.ts';
 import type { Member } from './input.ts';
@@ -18,6 +18,11 @@ export interface HardState {
   readonly term: Term;
   /** Null: no vote in this term. Always null in isr groups. */
   readonly votedFor: Voter | null;
+  /**
+   * isr, with `Assignment.recordsMatchedTerm`: the last term in which the log matched its leader's, and the end that it needs to hold
+   * all that earlier terms committed.
+   */
+  readonly matched?: LogPosition;
 }
 
 export interface Outgoing {

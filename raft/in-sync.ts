@@ -43,12 +43,13 @@ export function maximalIsrOf(state: CoreState, leader: LeaderRole): readonly Nod
   return [...members].sort((left, right) => left - right);
 }
 
-/** Least durable end over the maximal ISR; null while it may not move. */
+/** Least durable end over the maximal ISR and a joining follower; null while it may not move. */
 export function inSyncEnd(state: CoreState, leader: LeaderRole): Offset | null {
   const { assignment } = state;
   if (assignment === null || assignment.isr.length < effectiveMinInsync(assignment)) return null;
   // Over the two sets whose union is the maximal ISR; a member of both counts twice, which changes no minimum.
-  const least = leastEnd(state, leader, assignment.isr, state.durableEnd);
+  let least = leastEnd(state, leader, assignment.isr, state.durableEnd);
+  if (leader.joining !== null && least !== null) least = leastEnd(state, leader, [leader.joining.node], least);
   return leader.proposal === null || least === null ? least : leastEnd(state, leader, leader.proposal.members, least);
 }
 

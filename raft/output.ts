@@ -21,6 +21,7 @@ import {
   resetView,
   truncateView,
 } from './log-view.ts';
+import { noteTruncation, sameMatch } from './matched-term.ts';
 import type { Message } from './message.ts';
 import type { Announced, Draft } from './output-buffer.ts';
 import { type CoreState, leaderOf, votersOf } from './state.ts';
@@ -102,6 +103,7 @@ export function writeBatches(
 export function writeTruncation(state: CoreState, end: Offset): void {
   const draft = draftOf(state);
   assert(draft.append.length === 0, 'truncation after an append in one step');
+  noteTruncation(state, end);
   truncateView(state.log, end);
   draft.truncateTo = end;
   if (end < state.durableEnd) state.durableEnd = end;
@@ -114,6 +116,7 @@ export function writeQuarantine(state: CoreState): void {
 
 /** Drops the whole log; it begins and ends at `position`. The voters in force are kept unless it names others. */
 export function writeReset(state: CoreState, position: LogBase): void {
+  noteTruncation(state, position.end);
   resetView(state.log, position, position.voters ?? null);
   // All that is on disk is dropped; the new beginning counts as durable only when it is.
   state.durableEnd = offset(0);
@@ -139,10 +142,11 @@ export function draftSequence(state: CoreState): number {
   return state.sequence + 1;
 }
 
-/** True when term or vote changed since the newest persist that carried them. */
+/** True when term, vote or matched term changed since the newest persist that carried them. */
 export function hardStateDirty(state: CoreState): boolean {
   const { term, votedFor, issued } = state;
   if (term !== issued.term) return true;
+  if (!sameMatch(state.matched, issued.matched ?? null)) return true;
   if (votedFor === null || issued.votedFor === null) return votedFor !== issued.votedFor;
   return !sameVoter(votedFor, issued.votedFor);
 }
@@ -155,6 +159,7 @@ function issuePersist(state: CoreState): Persist | null {
   const dirty = hardStateDirty(state);
   if (dirty) {
     state.issued = { term: state.term, votedFor: state.votedFor };
+    if (state.matched !== null) state.issued = { ...state.issued, matched: state.matched };
     state.issuedSequence = state.sequence;
   }
   const cut = draft.reset === null ? draft.truncateTo : offset(0);

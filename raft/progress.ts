@@ -63,6 +63,9 @@ export interface Progress {
   /** The leader's durable end when it answered last, and when that was: reaching it later proves that it was caught up then. */
   markEnd: Offset;
   markAt: Millis;
+  /** How long it took to reach the last mark, and whether that time has stopped falling (`pace.ts`). */
+  roundTime: Millis | null;
+  isSteady: boolean;
   snapshot: SentChunk | null;
 }
 
@@ -110,6 +113,8 @@ export function createProgress(
     logEnd: null,
     markEnd: next,
     markAt: now,
+    roundTime: null,
+    isSteady: false,
     snapshot: null,
   };
 }

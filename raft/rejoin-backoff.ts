@@ -14,17 +14,26 @@ const STAY = 6;
 
 /** Call it before `next`, of the same term, replaces the assignment. */
 export function countDepartures(state: CoreState, leader: LeaderRole, next: Assignment): void {
-  const { assignment, config, now } = state;
-  if (assignment === null || config.rejoinBackoff === undefined) return;
-  for (const { node, incarnation } of assignment.replicas) {
-    if (incarnation === null || !assignment.isr.includes(node) || next.isr.includes(node)) continue;
-    const last = leader.departures?.get(node);
-    const continues =
-      last?.incarnation === incarnation && now - last.until < STAY * config.rejoinBackoff + config.lagMax;
-    const before = continues ? last.count : 0;
-    const until = millis(now + (WAITS[before] ?? WAIT_MAX) * config.rejoinBackoff);
-    (leader.departures ??= new Map()).set(node, { incarnation, count: before + 1, until });
-  }
+  const { assignment } = state;
+  if (assignment === null) return;
+  for (const member of assignment.replicas)
+    if (assignment.isr.includes(member.node) && !next.isr.includes(member.node)) countDeparture(state, leader, member);
+}
+
+/** Commits have waited for `member` in vain. */
+export function countDeparture({ config, now }: CoreState, leader: LeaderRole, { node, incarnation }: Member): void {
+  if (incarnation === null || config.rejoinBackoff === undefined) return;
+  const last = leader.departures?.get(node);
+  const continues = last?.incarnation === incarnation && now - last.until < STAY * config.rejoinBackoff + config.lagMax;
+  const before = continues ? last.count : 0;
+  const until = millis(now + (WAITS[before] ?? WAIT_MAX) * config.rejoinBackoff);
+  (leader.departures ??= new Map()).set(node, { incarnation, count: before + 1, until });
+}
+
+/** Whether its wait is still running, even if the ISR needs it. */
+export function isBackedOff({ now }: CoreState, leader: LeaderRole, member: Member): boolean {
+  const last = leader.departures?.get(member.node);
+  return last?.incarnation === member.incarnation && now < last.until;
 }
 
 /** Until when `member` stays out; null if it need not. An ISR needs its minimum, and a successor for the leader. */

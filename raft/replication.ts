@@ -15,6 +15,7 @@ import { addInflight, freeInflights, isFull } from './inflights.ts';
 import { floorOfTerm, NO_TERMS, startOfTerm, termAt, termBefore, termsFrom } from './log-view.ts';
 import type { AppendHeader, AppendReply } from './message.ts';
 import { emit, send } from './output.ts';
+import { endRound } from './pace.ts';
 import { becomeProbe, becomeReplicate, pauseReplication, type Progress } from './progress.ts';
 import { chunkDue, noteEcho, onSnapshotTick, requestChunk, startSnapshot } from './snapshot-sender.ts';
 import { type CoreState, type LeaderRole, nextProgressId, type Peer } from './state.ts';
@@ -194,6 +195,7 @@ function noteMatch(state: CoreState, progress: Progress, end: Offset): void {
   else if (end >= progress.markEnd && progress.markAt > progress.lastCaughtUp) progress.lastCaughtUp = progress.markAt;
   // The mark stays until it is reached: with several appends in flight, one that moved with each reply never would be.
   if (end < Math.min(progress.markEnd, state.durableEnd)) return;
+  endRound(state, progress);
   progress.markEnd = state.durableEnd;
   progress.markAt = state.now;
 }

@@ -17,7 +17,7 @@ import type { HardState } from './effect.ts';
 import type { DirectoryId, Incarnation, Millis, NodeId, Offset, Term } from './ids.ts';
 import type { Assignment } from './input.ts';
 import { isUpToDate, lastPosition, loggedVoters, type LogView } from './log-view.ts';
-import type { PreVote, SnapshotMeta } from './message.ts';
+import type { Append, PreVote, Reset, SnapshotMeta } from './message.ts';
 import type { Output } from './output-buffer.ts';
 import type { Progress } from './progress.ts';
 
@@ -50,6 +50,8 @@ export interface FollowerRole {
   progressId: number;
   promisedEnd: Offset;
   snapshot: IncomingSnapshot | null;
+  /** isr: the reply that waits until the disk allows the matched term to be stored. */
+  heldReply?: { readonly to: NodeId; readonly request: Append | Reset; readonly verified: Offset } | undefined;
 }
 
 /** Asking whether an election could be won, without disturbing anybody (thesis 9.6). */
@@ -114,6 +116,8 @@ export interface LeaderRole {
   reads: WaitingRead[];
   transfer: Transfer | null;
   proposal: OpenProposal | null;
+  /** isr: the follower outside the ISR that commits wait for (`joining.ts`). */
+  joining: { readonly node: NodeId; readonly until: Millis } | null;
   /** isr: how often each replica has left the ISR lately, and until when it stays out. Absent until one has. */
   departures?: Map<NodeId, { readonly incarnation: Incarnation; readonly count: number; readonly until: Millis }>;
 }
@@ -160,6 +164,8 @@ export interface CoreState {
   /** In memory, ahead of `issued` until the next persist. In isr groups also what metadata says. */
   term: Term;
   votedFor: Voter | null;
+  /** See `matched-term.ts`. */
+  matched: LogPosition | null;
   issued: HardState;
   issuedSequence: number;
   /** Newest persist issued, and newest durable. */

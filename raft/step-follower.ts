@@ -20,6 +20,7 @@ import { assert } from './assert.ts';
 import type { BatchPosition } from './batch-position.ts';
 import type { NodeId, Offset, Term } from './ids.ts';
 import { floorOfTerm, lastPosition, newestTerm, termAt, termBefore } from './log-view.ts';
+import { mayRecordMatch, needsMatch, recordMatch } from './matched-term.ts';
 import type { Append, AppendOutcome, AppendReply, Reset } from './message.ts';
 import {
   send,
@@ -223,6 +224,11 @@ function replyMatched(
   request: Append | Reset,
   verified: Offset,
 ): void {
+  if (role.heldReply !== undefined) role.heldReply = undefined;
+  if (needsMatch(state, request.termStart, verified)) {
+    if (!mayRecordMatch(state, request.termStart)) return void (role.heldReply = { to: from, request, verified });
+    recordMatch(state, request.termStart);
+  }
   if (role.progressId !== request.progressId) {
     role.progressId = request.progressId;
     role.promisedEnd = 0 as Offset;
@@ -238,6 +244,12 @@ function replyMatched(
     sendInTerm(state, from, replyOf(state, request, { kind: 'matched', verifiedEnd: state.durableEnd }));
   role.promisedEnd = verified;
   promiseMatched(state, from, request, verified);
+}
+
+/** A persist is durable. */
+export function retryHeldReply(state: CoreState, role: FollowerRole): void {
+  const { heldReply } = role;
+  if (heldReply !== undefined) replyMatched(state, role, heldReply.to, heldReply.request, heldReply.verified);
 }
 
 /** Leaves when everything up to now is durable, and says so. */
@@ -309,15 +321,18 @@ export function onAppend(
   const promised = role.progressId === append.progressId ? role.promisedEnd : 0;
   replyMatched(state, role, from, append, verified);
   // What was promised before is answered at once; the new log start is told when it is durable.
-  if (moved && verified <= promised) promiseMatched(state, from, append, verified);
+  if (moved && verified <= promised && role.heldReply === undefined) promiseMatched(state, from, append, verified);
 }
 
 /** The leader's log begins above the end of this one: begin anew there, counting for nothing until caught up. */
 export function onReset(state: CoreState, role: FollowerRole, from: NodeId, reset: Reset): void {
   const { end, term } = reset.start;
   const outlived = isOutlived(state);
+  // The matched term must not vouch for records of an earlier term that the leader lacks.
+  const mustDrop =
+    needsMatch(state, reset.termStart, end) && end < state.log.end && termAt(state.log, end) < reset.term;
   // A reset that was delivered twice, or late: the log is there already.
-  const isThere = end < state.log.start ? !outlived : holds(state, end, term);
+  const isThere = end < state.log.start ? !outlived : holds(state, end, term) && !mustDrop;
   if (isThere) return replyMatched(state, role, from, reset, end);
   if (end < state.highWatermark && isUnannounced(state)) return;
   if (end < state.highWatermark && !outlived) {

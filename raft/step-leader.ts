@@ -13,6 +13,7 @@ import { checkQuorum } from './election.ts';
 import { type NodeId, offset, type Offset } from './ids.ts';
 import type { Proposal } from './input.ts';
 import { maybeProposeIsr } from './in-sync.ts';
+import { updateJoining } from './joining.ts';
 import { isRemoved } from './membership.ts';
 import type { SnapshotReply } from './message.ts';
 import { refuse, writeBatches, writeLogStart } from './output.ts';
@@ -53,6 +54,7 @@ export function settleLeader(state: CoreState, leader: LeaderRole): void {
   if (state.config.policy === 'isr') {
     advanceHighWatermark(state, leader);
     maybeProposeIsr(state, leader);
+    if (updateJoining(state, leader)) advanceHighWatermark(state, leader);
     return;
   }
   advanceHighWatermark(state, leader);

@@ -39,7 +39,7 @@ import { createRestartGuard, noteComplete, notePeerExit } from './restart-guard.
 import { onSnapshotSent } from './snapshot-sender.ts';
 import { onSnapshotChunk, onSnapshotStored } from './snapshot-receiver.ts';
 import { type CoreState, type FollowerRole, leaderOf, mayCampaign, votersOf } from './state.ts';
-import { onAppend, onReset } from './step-follower.ts';
+import { onAppend, onReset, retryHeldReply } from './step-follower.ts';
 import {
   onAdvanceLogStart,
   onLeaderTick,
@@ -84,6 +84,7 @@ export function createCore(config: GroupConfig, recovered: RecoveredLog, now: Mi
     electionFloor: null,
     term: behind ? lastTerm : recovered.hardState.term,
     votedFor: behind ? null : recovered.hardState.votedFor,
+    matched: recovered.hardState.matched ?? null,
     issued: recovered.hardState,
     issuedSequence: 0,
     sequence: 0,
@@ -307,6 +308,7 @@ function onPersisted(state: CoreState, sequence: number): void {
   if (role.kind === 'candidate' && role.voteSequence <= sequence && !role.votes.has(state.config.self.node))
     onOwnVote(state, role);
   if (role.kind === 'leader' && role.openSequence !== null && role.openSequence <= sequence) onOpened(state, role);
+  if (role.kind === 'follower') retryHeldReply(state, role);
 }
 
 function onConnected(state: CoreState, node: NodeId, directory: DirectoryId, incarnation: Incarnation): void {

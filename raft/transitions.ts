@@ -135,6 +135,7 @@ export function becomeLeader(
     reads: [],
     transfer: null,
     proposal: null,
+    joining: null,
   };
   state.role = role;
   return role;

@@ -173,6 +173,12 @@ export namespace flotilla {
             /** FoundReplica rebuilding. */
             rebuilding: boolean;
 
+            /** FoundReplica matchedTerm. */
+            matchedTerm: number;
+
+            /** FoundReplica isShortened. */
+            isShortened: boolean;
+
             /**
              * Encodes the specified FoundReplica message. Does not implicitly {@link flotilla.controller.FoundReplica.verify|verify} messages.
              * @param message FoundReplica message or plain object to encode
@@ -217,6 +223,12 @@ export namespace flotilla {
 
                 /** FoundReplica rebuilding */
                 rebuilding?: (boolean|null);
+
+                /** FoundReplica matchedTerm */
+                matchedTerm?: (number|null);
+
+                /** FoundReplica isShortened */
+                isShortened?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -211,6 +211,8 @@ export const flotilla = $root.flotilla = (() => {
             FoundReplica.prototype.lossy = false;
             FoundReplica.prototype.failed = false;
             FoundReplica.prototype.rebuilding = false;
+            FoundReplica.prototype.matchedTerm = 0;
+            FoundReplica.prototype.isShortened = false;
             FoundReplica.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -232,6 +234,10 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.failed);
                 if (message.rebuilding != null && $Object.hasOwnProperty.call(message, "rebuilding") && message.rebuilding !== false)
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.rebuilding);
+                if (message.matchedTerm != null && $Object.hasOwnProperty.call(message, "matchedTerm") && (typeof message.matchedTerm === "object" ? message.matchedTerm.low || message.matchedTerm.high : message.matchedTerm !== 0))
+                    writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.matchedTerm);
+                if (message.isShortened != null && $Object.hasOwnProperty.call(message, "isShortened") && message.isShortened !== false)
+                    writer.uint32(/* id 9, wireType 0 =*/72).bool(message.isShortened);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -325,6 +331,24 @@ export const flotilla = $root.flotilla = (() => {
                                 message.rebuilding = value;
                             else
                                 delete message.rebuilding;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.matchedTerm = value;
+                            else
+                                delete message.matchedTerm;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isShortened = value;
+                            else
+                                delete message.isShortened;
                             continue;
                         }
                     }

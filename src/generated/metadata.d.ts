@@ -161,6 +161,12 @@ export namespace flotilla {
             /** LossyReplica wasEligible. */
             wasEligible: boolean;
 
+            /** LossyReplica matchedTerm. */
+            matchedTerm: number;
+
+            /** LossyReplica isShortened. */
+            isShortened: boolean;
+
             /**
              * Encodes the specified LossyReplica message. Does not implicitly {@link flotilla.metadata.LossyReplica.verify|verify} messages.
              * @param message LossyReplica message or plain object to encode
@@ -199,6 +205,12 @@ export namespace flotilla {
 
                 /** LossyReplica wasEligible */
                 wasEligible?: (boolean|null);
+
+                /** LossyReplica matchedTerm */
+                matchedTerm?: (number|null);
+
+                /** LossyReplica isShortened */
+                isShortened?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

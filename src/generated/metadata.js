@@ -203,6 +203,8 @@ export const flotilla = $root.flotilla = (() => {
             LossyReplica.prototype.end = 0;
             LossyReplica.prototype.failed = false;
             LossyReplica.prototype.wasEligible = false;
+            LossyReplica.prototype.matchedTerm = 0;
+            LossyReplica.prototype.isShortened = false;
             LossyReplica.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -220,6 +222,10 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.failed);
                 if (message.wasEligible != null && $Object.hasOwnProperty.call(message, "wasEligible") && message.wasEligible !== false)
                     writer.uint32(/* id 5, wireType 0 =*/40).bool(message.wasEligible);
+                if (message.matchedTerm != null && $Object.hasOwnProperty.call(message, "matchedTerm") && (typeof message.matchedTerm === "object" ? message.matchedTerm.low || message.matchedTerm.high : message.matchedTerm !== 0))
+                    writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.matchedTerm);
+                if (message.isShortened != null && $Object.hasOwnProperty.call(message, "isShortened") && message.isShortened !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.isShortened);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -295,6 +301,24 @@ export const flotilla = $root.flotilla = (() => {
                                 message.wasEligible = value;
                             else
                                 delete message.wasEligible;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.matchedTerm = value;
+                            else
+                                delete message.matchedTerm;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isShortened = value;
+                            else
+                                delete message.isShortened;
                             continue;
                         }
                     }

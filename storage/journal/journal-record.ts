@@ -14,6 +14,7 @@
  *   another directory says nothing here.
  * - `offset` and `term` say what the payload does not: the log end before an append, the target of a cut.
  * - A reference is an append whose batch is in a synced segment. Its payload is the JSON array [base, end, bytes, batch CRC].
+ * - The payload of a hard state is its vote. From format 7 it may be the JSON array [vote, matched term, matched end].
  * - Every head has zeros and no payload but a batch does (JSON, or nothing). So bytes of a client that look like heads of long
  *   records are not summed once for each: a payload with the next head in it is none.
  */
@@ -127,7 +128,13 @@ function payloadOf(entry: JournalEntry): Uint8Array {
     );
     return entry.bytes;
   }
-  if (operation.kind === 'hard-state') return Buffer.from(JSON.stringify(operation.hardState.votedFor), 'utf8');
+  if (operation.kind === 'hard-state') {
+    const { votedFor, matched } = operation.hardState;
+    return Buffer.from(
+      JSON.stringify(matched === undefined ? votedFor : [votedFor, matched.term, matched.end]),
+      'utf8',
+    );
+  }
   if (operation.kind === 'voters') return Buffer.from(JSON.stringify(operation.entry.voters), 'utf8');
   return NOTHING;
 }
@@ -243,8 +250,13 @@ function operationOf(
 ): JournalOperation | null {
   switch (kind) {
     case 'hard-state': {
-      const votedFor = readJson(payload);
-      return votedFor === null || isVoter(votedFor) ? { kind, hardState: { term: term(inTerm), votedFor } } : null;
+      const fields = readJson(payload);
+      const [votedFor, matchedTerm, end]: readonly unknown[] = Array.isArray(fields) ? fields : [fields];
+      if (votedFor !== null && !isVoter(votedFor)) return null;
+      const hardState = { term: term(inTerm), votedFor };
+      if (!Array.isArray(fields)) return { kind, hardState };
+      if (!isWhole(matchedTerm) || !isWhole(end)) return null;
+      return { kind, hardState: { ...hardState, matched: { term: term(matchedTerm), end: offset(end) } } };
     }
     case 'truncate':
       return { kind, to: offset(at) };

@@ -55,10 +55,18 @@ export interface Broker {
 /** Who decides about the partition's leader. `quorum`: its replicas, by votes; the controller only records what the leader reports. */
 export type Replication = 'isr' | 'quorum';
 
+/** What ranks an isr log (`raft/matched-term.ts`). From feature level 7, once the replica has led or followed. */
+export interface MatchedTerm {
+  /** The last term in which it matched its leader. At least the newest term of its log. */
+  readonly matchedTerm?: Term;
+  /** The log has since lost records from before that term. */
+  readonly isShortened?: true;
+}
+
 /** What is left of the log of a replica that was in ISR or ELR and may have lost records since (docs/internals/controller.md). */
-export interface LossyReplica {
+export interface LossyReplica extends MatchedTerm {
   readonly node: NodeId;
-  /** Term of the last batch of its log, 0 when empty. */
+  /** The newest term of its log, which may be one that it opened as a leader and never wrote in. 0 when empty. */
   readonly lastTerm: Term;
   readonly end: Offset;
   /** It is blocked, failed or rebuilding: it never leads, whatever an operator allows. Only a blocked one can be in the ELR. */

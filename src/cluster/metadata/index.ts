@@ -1,6 +1,7 @@
 /** The face of the metadata room: the image, the records that change it, configs. */
 export { emptyImage } from './image.ts';
-export type { Broker, LossyReplica, MetadataImage, Partition, Replication, Topic } from './image.ts';
+export { matchedTermOf } from './wire-parts.ts';
+export type { Broker, LossyReplica, MatchedTerm, MetadataImage, Partition, Replication, Topic } from './image.ts';
 export type { ConfigScope, Leadership, MetadataRecord, PartitionChanged } from './record.ts';
 export { decodeRecord, encodeRecord } from './record-codec.ts';
 export { isAllowedAtLevel } from './record-level.ts';

@@ -27,6 +27,8 @@ const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 /** Whether the controller may append `record` while the cluster is at `level`. */
 export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean {
   const { kind } = record;
+  if (kind === 'partition-changed' && record.lossy?.some((each) => each.matchedTerm !== undefined) === true)
+    return level >= FeatureLevel.V7;
   if (isAutopilotRecord(record)) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.reassignment?.goal !== undefined) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.lossy?.some((each) => each.wasEligible) === true)

@@ -8,7 +8,7 @@ import { directoryId, incarnation, nodeId, offset, present, term } from '../../.
 import type { NodeId } from '../../../raft/index.ts';
 import { flotilla } from '../../generated/metadata.js';
 import type { Endpoint } from '../../platform/ports/index.ts';
-import type { LossyReplica, Replication, Reassignment } from './image.ts';
+import type { LossyReplica, MatchedTerm, Replication, Reassignment } from './image.ts';
 import type { Leadership, MetadataRecord } from './record.ts';
 import { readListeners } from './broker-listeners.ts';
 
@@ -70,7 +70,18 @@ export function readLossy(messages: readonly LossyMessage[] | null | undefined):
     end: offset(each.end ?? 0),
     failed: each.failed ?? false,
     ...(each.wasEligible === true && { wasEligible: true }),
+    ...matchedTermOf(each),
   }));
+}
+
+/** For spreading into reports and messages, where these fields are absent unless they are set. */
+export function matchedTermOf(from: {
+  readonly matchedTerm?: number | null;
+  readonly isShortened?: boolean | null;
+}): MatchedTerm {
+  const matchedTerm = term(from.matchedTerm ?? 0);
+  if (matchedTerm === 0) return {};
+  return from.isShortened === true ? { matchedTerm, isShortened: true } : { matchedTerm };
 }
 
 export function writeRegistered(broker: Omit<BrokerRegistered, 'kind'>): RegisteredMessage {

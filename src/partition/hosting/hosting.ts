@@ -35,6 +35,7 @@ import { RESET_TERM_JUMP } from '../../cluster/controller/index.ts';
 import { commitIsrSize, isOfflineReplica, replicationFactorOf, topicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../../cluster/metadata/index.ts';
 import { isRegistered } from '../../cluster/serving/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { BackgroundLoads } from '../producers/background-loads.ts';
@@ -729,6 +730,7 @@ function assignmentOf(record: PartitionRecord, image: MetadataImage, minInsyncRe
     minInsyncReplicas,
     uncleanTerm: record.uncleanTerm,
     uncomparedTerm: record.uncomparedTerm,
+    recordsMatchedTerm: image.featureLevel >= FeatureLevel.V7,
   };
 }
 

@@ -1,5 +1,6 @@
 /** Hands over the quorum groups that this node leads: when it stops, lacks space or is sidelined, and when the controller asks. */
-import type { NodeId } from '../../../raft/index.ts';
+import { timeBehind } from '../../../raft/index.ts';
+import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { TRANSFER_LEADERS } from '../../cluster/controller/index.ts';
 import type { BrokerLife, LeaderTransfer, TransferRequest } from '../../cluster/controller/index.ts';
@@ -142,11 +143,13 @@ function candidatesOf({ replica, record }: Led): readonly NodeId[] {
 }
 
 /** Whether the voter is close enough to take over before the transfer expires. */
-function isReady(replica: Replica, node: NodeId, now: number): boolean {
-  const { peers, termStart } = replica.status();
-  const peer = peers.find((each) => each.peer === node);
-  if (peer === undefined || !peer.connected || !peer.isVoter || termStart === null) return false;
-  return peer.matchOffset > termStart && now - peer.lastCaughtUp < replica.core.config.electionTimeoutMin;
+function isReady(replica: Replica, node: NodeId, now: Millis): boolean {
+  const { role, config } = replica.core;
+  const peer = replica.status().peers.find((each) => each.peer === node);
+  if (peer === undefined || !peer.connected || !peer.isVoter || role.kind !== 'leader') return false;
+  const progress = role.progress.get(node);
+  const behind = Math.min(now - peer.lastCaughtUp, progress === undefined ? Infinity : timeBehind(progress, now));
+  return peer.matchOffset > role.termStart && behind < config.electionTimeoutMin;
 }
 
 function isDone(image: MetadataImage, { topicId, index, to }: LeaderTransfer): boolean {

@@ -1,8 +1,8 @@
 /**
- * Reports which voters of the quorum partitions that this node leads are in sync, from feature level 5. As in an ISR, a replica
- * joins when it has every committed record, and leaves after `replica.lag.time.max.ms` behind the leader.
+ * Reports which voters of the quorum partitions that this node leads are in sync, from feature level 5. A replica joins when it
+ * has every committed record or keeps pace with the leader, and leaves after `replica.lag.time.max.ms` behind the leader.
  */
-import { hearsMajority, millis } from '../../../raft/index.ts';
+import { hearsMajority, keepsPace, millis } from '../../../raft/index.ts';
 import type { CoreState, Millis, NodeId, PeerStatus } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
@@ -44,7 +44,7 @@ export function whyOutOfSync(
     if (progress === undefined || peers.get(node)?.connected !== true) return 'disconnected';
     if (progress.incarnation !== broker.incarnation) return 'other-incarnation';
     if (!progress.verified) return 'unverified';
-    if (progress.match < highWatermark) return 'below-high-watermark';
+    if (progress.match < highWatermark && !keepsPace(core, progress, now)) return 'below-high-watermark';
     if (progress.match <= role.termStart) return 'below-term-start';
   }
   return now - (progress?.lastCaughtUp ?? role.since) >= config.lagMax ? 'lagging' : null;

@@ -160,5 +160,5 @@ function reportOf({ record: { topicId, index, version }, state, partition: { rep
   if (state.stage === 'failed') return place;
   const { log, core } = replica;
   if (state.stage === 'blocked') return { ...place, log: offlineReport(log.lossy) };
-  return { ...place, log: positionReport(log, core.log.terms.at(-1)?.term ?? core.log.startTerm) };
+  return { ...place, log: positionReport(log, core.log.terms.at(-1)?.term ?? core.log.startTerm, core.matched) };
 }

@@ -72,6 +72,6 @@ function foundReplica(group: GroupId, log: ReplicaLog): FoundReplica {
   const partition = Number(index);
   const failure = lastingFailure(log);
   if (failure !== null) return { topicId, partition, ...offlineReport(log.lossy || failure.transient === undefined) };
-  const { terms, logStartTerm } = log.recovered;
-  return { topicId, partition, ...positionReport(log, terms.at(-1)?.term ?? logStartTerm) };
+  const { terms, logStartTerm, hardState } = log.recovered;
+  return { topicId, partition, ...positionReport(log, terms.at(-1)?.term ?? logStartTerm, hardState.matched) };
 }

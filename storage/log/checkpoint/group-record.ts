@@ -118,6 +118,8 @@ interface GroupJson {
   readonly flush: FlushPolicy;
   readonly term: number;
   readonly votedFor: HardState['votedFor'];
+  /** From format 7. */
+  readonly matched?: LogPosition | undefined;
   readonly logStart: number;
   readonly logStartTerm: number;
   readonly logEnd: number;
@@ -158,6 +160,7 @@ export function encodeGroupRecord(record: GroupRecord, formatVersion: number): B
     flush: record.flush,
     term: facts.hardState.term,
     votedFor: facts.hardState.votedFor,
+    matched: facts.hardState.matched,
     logStart: facts.logStart,
     logStartTerm: facts.logStartTerm,
     logEnd: facts.logEnd,
@@ -206,7 +209,7 @@ export function decodeGroupRecord(bytes: Uint8Array): GroupRecord | string {
     directory: json.directory,
     flush: json.flush,
     facts: {
-      hardState: { term: term(json.term), votedFor: json.votedFor },
+      hardState: { term: term(json.term), votedFor: json.votedFor, ...(json.matched && { matched: json.matched }) },
       logStart: offset(json.logStart),
       logStartTerm: term(json.logStartTerm),
       logEnd: offset(json.logEnd),
@@ -283,6 +286,7 @@ const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = 
   flush: (value) => value === 'always' || value === 'interval' || value === 'os',
   term: isWhole,
   votedFor: isVote,
+  matched: (value) => value === undefined || isPosition(value),
   logStart: isWhole,
   logStartTerm: isWhole,
   logEnd: isWhole,

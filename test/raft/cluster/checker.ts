@@ -162,6 +162,21 @@ export class Checker {
       }
     }
   }
+
+  /** What elections rely on: a matched term proves all earlier commits, and `members` have the term of every commit. */
+  sweepMatchedTerms(members: readonly NodeId[]): void {
+    for (const node of this.nodes.values()) {
+      const { term, end } = node.disk.hardState.matched ?? { term: 0, end: 0 };
+      if (logEnd(node.disk) < end)
+        fail(`the log of node ${node.id} ends before ${end}, which it matched in term ${term}`);
+      for (const [base, batch] of this.committed) {
+        if (batch.committedIn < term && !holdsBatch(node, node.disk, base, batch))
+          fail(`node ${node.id} matched term ${term} without the batch committed at ${base}/${batch.term}`);
+        if (batch.committedIn > term && members.includes(node.id))
+          fail(`ISR or ELR member ${node.id} matched term ${term}, but term ${batch.committedIn} has committed`);
+      }
+    }
+  }
 }
 
 function fail(reason: string): never {

@@ -102,7 +102,15 @@ function union<Value extends { readonly kind: string }>(shapes: Readonly<Record<
 }
 
 const life = { node: natural, incarnation: name };
-const logReport = object({ lastTerm: natural, end: natural, lossy: flag, failed: flag, rebuilding: optional(flag) });
+const logReport = object({
+  lastTerm: natural,
+  end: natural,
+  lossy: flag,
+  failed: flag,
+  rebuilding: optional(flag),
+  matchedTerm: optional(natural),
+  isShortened: optional(flag),
+});
 const reportedVoters = object({
   voters: list(object({ node: natural, directory: name })),
   position: object({ end: natural, term: natural }),

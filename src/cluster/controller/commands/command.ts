@@ -14,7 +14,7 @@ import type { DirectoryId, Incarnation, Member, NodeId, Offset, Term } from '../
 import type { Endpoint } from '../../../platform/ports/index.ts';
 import type { LevelRange } from '../../../platform/feature-level/index.ts';
 import type { Gap, Acl, ImportOwner, ReportedVoters } from '../../metadata/index.ts';
-import type { Demotion } from '../../metadata/index.ts';
+import type { Demotion, MatchedTerm } from '../../metadata/index.ts';
 import type { DemotionChange, Link } from '../membership/impairments.ts';
 import type { ItemResult } from './refusal.ts';
 import type { ListenerEndpoint } from '../../metadata/index.ts';
@@ -41,8 +41,8 @@ export interface FoundReplica extends LogReport {
   readonly partition: number;
 }
 
-export interface LogReport {
-  /** Term of the last batch, 0 when empty. */
+export interface LogReport extends MatchedTerm {
+  /** The newest term of the log, with or without a batch. 0 when empty. */
   readonly lastTerm: Term;
   readonly end: Offset;
   /** Acknowledged records may have been lost since it was last open (docs/internals/controller.md). */

@@ -25,7 +25,7 @@ import type {
 } from './command.ts';
 import { KAFKA_ERROR_OF } from './refusal.ts';
 import type { Refusal, RefusalReason } from './refusal.ts';
-import { readListeners, uncheckedFlag } from '../../metadata/index.ts';
+import { matchedTermOf, readListeners, uncheckedFlag } from '../../metadata/index.ts';
 
 const wire = flotilla.controller;
 
@@ -122,6 +122,7 @@ function readRegister(message: flotilla.controller.Register.$Properties): Regist
       lossy: each.lossy ?? false,
       failed: each.failed ?? false,
       ...(each.rebuilding === true && { rebuilding: true as const }),
+      ...matchedTermOf(each),
     })),
   };
 }

@@ -4,7 +4,7 @@
  * ```
  *  the present leader, if it may stay ─▶ first live replica in the ISR ─▶ first live one in the ELR that kept running
  *     ─▶ the ELR has restarted: the most complete log (`log-comparison.ts`)
- *     ─▶ every member of the last ISR ∪ ELR came back lossy: the one with the greatest (last term, end), unless it may be stale
+ *     ─▶ every member of the last ISR ∪ ELR came back lossy: the longest log that covers one of theirs (`last-eligible.ts`)
  *     ─▶ unclean allowed: the lossy one with the greatest (last term, end), else the first live one ─▶ none
  *           never one whose log has failed; one whose disk is empty only when no other copy is live, however old
  * ```
@@ -17,8 +17,8 @@ import type { NodeId } from '../../../../raft/index.ts';
 import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import { rankSuccessors } from '../../serving/index.ts';
 import type { SuccessorFacts } from '../../serving/index.ts';
-import { mayBeStale } from './last-eligible.ts';
-import { compareLogs, hasRestarted, mostComplete } from './log-comparison.ts';
+import { bestLossy, mayBeStale } from './last-eligible.ts';
+import { compareLogs, hasRestarted } from './log-comparison.ts';
 
 export interface ElectionRules {
   /** Prefer this replica, if it is live and in the ISR, to all others. */
@@ -40,7 +40,7 @@ export interface Elected {
 
 type Candidates = Pick<
   Partition,
-  'replicas' | 'isr' | 'elr' | 'lossy' | 'leader' | 'leaderIncarnation' | 'uncleanTerm'
+  'replicas' | 'isr' | 'elr' | 'lossy' | 'leader' | 'leaderIncarnation' | 'leaderTerm' | 'uncleanTerm'
 > & { readonly minInsync: number };
 type ElectionFacts = SuccessorFacts & { readonly image: Pick<MetadataImage, 'featureLevel'> };
 type Brokers = MetadataImage['brokers'];
@@ -85,7 +85,7 @@ function electWithLoss(
   const lossy = partition.lossy.filter((each) => !each.failed);
   const failed = partition.lossy.filter((each) => each.failed).map((each) => each.node);
   const present = lossy.filter((each) => live.includes(each.node));
-  const best = mostComplete(present);
+  const best = bestLossy(partition, present);
   // Somebody in ISR or ELR is away and may be intact: only "unclean" may go on without it.
   const nobodyIntact = isr.length === 0 && elr.length === 0;
   const waited = rules.lossy === 'now' || (rules.lossy === 'when-all-live' && present.length === lossy.length);

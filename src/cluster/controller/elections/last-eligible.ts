@@ -6,7 +6,7 @@
  */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { LossyReplica, MetadataImage, Partition } from '../../metadata/index.ts';
-import { isAhead } from './log-comparison.ts';
+import { covers, isAhead, mostComplete } from './log-comparison.ts';
 
 type Level = Pick<MetadataImage, 'featureLevel'>;
 
@@ -20,7 +20,17 @@ export function withEligibility(image: Level, { isr, elr, lossy }: Partition, re
 
 /** The reports once records can commit without these replicas. */
 export function withoutEligibility(reports: readonly LossyReplica[]): readonly LossyReplica[] {
-  return reports.map(({ node, lastTerm, end, failed }) => ({ node, lastTerm, end, failed }));
+  return reports.map(({ wasEligible: _wasEligible, ...report }) => report);
+}
+
+/** The most complete of the `present` logs that cover an eligible one, or else of all. */
+export function bestLossy({ lossy }: Pick<Partition, 'lossy'>, present: readonly LossyReplica[]): LossyReplica | null {
+  const covering = present.filter((report) => lossy.some((other) => other.end > 0 && coversEligible(report, other)));
+  return mostComplete(covering.length > 0 ? covering : present, isAhead);
+}
+
+function coversEligible(report: LossyReplica, other: LossyReplica): boolean {
+  return other.wasEligible === true && !other.failed && covers(report, other);
 }
 
 /** Whether electing `best` could discard synced records that another replica still has. */
@@ -35,10 +45,10 @@ export function mayBeStale(
     return (
       lossy.some(({ failed }) => failed) && lossy.filter(({ failed, end }) => failed || end === 0).length >= minInsync
     );
-  const covered = lossy.filter((report) => !report.failed && !isAhead(report, best));
+  const isLongest = lossy.every((report) => !report.failed && !isAhead(report, best));
   // An empty log may have lost its files, so it is no reason to pass over a failed or longer one.
-  const coversEligible = covered.some(
-    ({ wasEligible, end }) => wasEligible && (end > 0 || covered.length === lossy.length),
+  const isBounded = lossy.some((other) =>
+    other.end > 0 ? coversEligible(best, other) : other.wasEligible && isLongest,
   );
-  return !coversEligible && replicas.length > 1;
+  return !isBounded && replicas.length > 1;
 }

@@ -1,9 +1,13 @@
 /**
  * Chooses a leader when every available eligible replica has restarted.
  *
- * A restarted node cannot tell whether its disk was rolled back, so its registration records (last term, log end) in
- * `Partition.lossy`. Every ELR member once held all committed records. With at most one bad node, the more complete of
- * any two still does. With fewer than two, the other replicas are the only evidence, and all of them are compared.
+ * Safety under crashes comes first. Every ELR member holds all committed records, so any of them may lead. Another replica may lead
+ * only if its log provably covers that of an ELR member. A higher last term is no such proof: a leader of a quiet partition commits
+ * older records without writing in its own term, so a replica that led briefly before it has the higher term and lacks them.
+ *
+ * The second aim is to survive one rolled-back disk, which a restarted node cannot detect. Its registration records its log in
+ * `Partition.lossy`. The higher ranked of two ELR members is complete if either is. With fewer than two, the other replicas are the
+ * only evidence. If one of them ranks higher but cannot prove that it covers, the ELR member leads and the election is unconfirmed.
  */
 import type { NodeId } from '../../../../raft/index.ts';
 import { isOfflineReplica } from '../../metadata/index.ts';
@@ -18,7 +22,8 @@ export interface Comparison {
   readonly confirmed: boolean;
 }
 
-type Compared = Pick<Partition, 'replicas' | 'elr' | 'lossy' | 'uncleanTerm'>;
+type Compared = Pick<Partition, 'replicas' | 'elr' | 'lossy' | 'leader' | 'leaderTerm' | 'uncleanTerm'>;
+type Order = (one: LossyReplica, other: LossyReplica) => boolean;
 
 export function hasRestarted({ lossy }: Pick<Partition, 'lossy'>, node: NodeId): boolean {
   return lossy.some((report) => report.node === node);
@@ -36,30 +41,65 @@ export function compareLogs(partition: Compared, live: readonly NodeId[]): Compa
   const reports: LossyReplica[] = [];
   for (const node of replicas)
     for (const report of lossy) if (report.node === node && !report.failed) reports.push(report);
+  const isLive = ({ node }: LossyReplica): boolean => live.includes(node);
   const eligible = reports.filter(({ node }) => elr.includes(node));
-  if (!eligible.some(({ node }) => live.includes(node))) return null;
-  // A log that predates an unclean election may belong to the abandoned history.
-  const others = reports.filter(({ node, lastTerm }) => !elr.includes(node) && lastTerm >= (uncleanTerm ?? 0));
+  const safe = mostComplete(eligible.filter(isLive), outranks);
+  if (safe === null) return null;
   const enough = eligible.length >= 2;
-  const candidates = enough ? eligible : [...eligible, ...others];
-  const best = mostComplete(candidates.filter(({ node }) => live.includes(node)));
-  if (best === null) return null;
-  const unbeaten = !candidates.some((other) => isAhead(other, best));
+  // A log that predates an unclean election may belong to the abandoned history.
+  const others = enough ? [] : reports.filter((each) => each !== safe && followedTerm(each) >= (uncleanTerm ?? 0));
+  const proven = others.filter((other) => covers(other, safe) && stillCovers(partition, other, safe));
+  const best = mostComplete([safe, ...proven.filter(isLive)], outranks) ?? safe;
+  const beats = (other: LossyReplica): boolean => outranks(other, best);
   const unreported = replicas.filter((node) => !hasRestarted(partition, node) || isBlocked(partition, node));
   return {
     leader: best.node,
-    complete: unbeaten && (enough || unreported.every((node) => live.includes(node))),
-    confirmed: unbeaten && (enough || unreported.length === 0),
+    complete: ![...eligible, ...proven].some(beats) && (enough || unreported.every((node) => live.includes(node))),
+    confirmed: ![...eligible, ...others].some(beats) && (enough || unreported.length === 0),
   };
 }
 
-/** The longest log of the newest term (Raft thesis 3.6.1). The first wins a tie. */
-export function mostComplete(replicas: readonly LossyReplica[]): LossyReplica | null {
+/** Whether `one` provably has every committed record that `eligible` has. See `raft/matched-term.ts`. */
+export function covers(one: LossyReplica, eligible: LossyReplica): boolean {
+  const { matchedTerm, lastTerm, end } = eligible;
+  // Two logs with the same last term are prefixes of that leader's log.
+  if (matchedTerm === undefined) return end === 0 || (one.lastTerm === lastTerm && one.end >= end);
+  return completeTerm(one) > matchedTerm || (followedTerm(one) >= matchedTerm && one.end >= end);
+}
+
+/**
+ * A report is as old as its node's restart. Since then, one later leader may have truncated records from that log, and another may
+ * have committed them. A matched term rules that out. So does a report that is newer than the eligible one, which no commit follows.
+ */
+function stillCovers({ lossy, leader, leaderTerm }: Compared, one: LossyReplica, eligible: LossyReplica): boolean {
+  if (eligible.matchedTerm !== undefined || eligible.end === 0) return true;
+  const laterLeaders = leaderTerm - one.lastTerm - (leader === null ? 1 : 0);
+  return laterLeaders < 2 || lossy.indexOf(one) > lossy.indexOf(eligible);
+}
+
+/** The log is a prefix of the log of a leader of this term, or of a later one. */
+function followedTerm({ matchedTerm, lastTerm }: LossyReplica): number {
+  return matchedTerm ?? lastTerm;
+}
+
+/** The log has all that was committed before this term. */
+function completeTerm(report: LossyReplica): number {
+  return report.isShortened === true ? report.lastTerm : followedTerm(report);
+}
+
+function outranks(one: LossyReplica, other: LossyReplica): boolean {
+  const lead = completeTerm(one) - completeTerm(other);
+  return lead > 0 || (lead === 0 && one.end > other.end);
+}
+
+/** The first wins a tie. */
+export function mostComplete(replicas: readonly LossyReplica[], isBetter: Order): LossyReplica | null {
   let best: LossyReplica | null = null;
-  for (const each of replicas) if (best === null || isAhead(each, best)) best = each;
+  for (const each of replicas) if (best === null || isBetter(each, best)) best = each;
   return best;
 }
 
+/** By last term and end. That tells which log has more records, but not which has the committed ones. */
 export function isAhead(one: LossyReplica, other: LossyReplica): boolean {
   return one.lastTerm > other.lastTerm || (one.lastTerm === other.lastTerm && one.end > other.end);
 }

@@ -29,6 +29,7 @@ import type {
   PartitionChanged,
 } from '../../metadata/index.ts';
 import type { FlushPolicy } from '../../../../storage/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { SuccessorFacts } from '../../serving/index.ts';
 import type { DecisionContext } from '../commands/decision.ts';
 import { electLeader } from './election.ts';
@@ -84,6 +85,7 @@ export function partitionChange(
     replicas: partition.replicas,
     leader: partition.leader,
     leaderIncarnation: partition.leaderIncarnation,
+    leaderTerm: partition.leaderTerm,
     uncleanTerm: partition.uncleanTerm,
     isr: wanted,
     elr: wanted.length >= min ? kept : eligible,
@@ -164,12 +166,18 @@ function leadershipAfter(
 }
 
 function lossyAfter(image: MetadataImage, partition: Partition, target: PartitionTarget): readonly LossyReplica[] {
-  const { lossy: reports = [], isReplaced = false } = target;
+  const { lossy = [], isReplaced = false } = target;
+  // A node is ahead of the metadata's level if that metadata was lost.
+  const reports = image.featureLevel >= FeatureLevel.V7 ? lossy : lossy.map(withoutMatchedTerm);
   const fresh = isReplaced ? reports : reports.map((report) => withEligibility(image, partition, report));
   const kept = partition.lossy.filter(
     ({ node }) => node !== target.regained && !fresh.some((other) => other.node === node),
   );
   return [...kept, ...fresh];
+}
+
+function withoutMatchedTerm({ matchedTerm: _term, isShortened: _isShortened, ...report }: LossyReplica): LossyReplica {
+  return report;
 }
 
 function inOrder(partition: Partition, nodes: readonly NodeId[]): readonly NodeId[] {
@@ -186,6 +194,8 @@ function sameLossy(a: readonly LossyReplica[], b: readonly LossyReplica[]): bool
     one.lastTerm === other.lastTerm &&
     one.end === other.end &&
     one.failed === other.failed &&
+    one.matchedTerm === other.matchedTerm &&
+    one.isShortened === other.isShortened &&
     one.wasEligible === other.wasEligible;
   return a.length === b.length && a.every((each, index) => same(each, b[index]));
 }

@@ -18,6 +18,7 @@ import {
   isCordoned,
   isLive,
   isOfflineReplica,
+  matchedTermOf,
   partitionVoters,
   uncheckedFlag,
 } from '../../metadata/index.ts';
@@ -83,7 +84,9 @@ export function eligibilityOf(
   const hadFailed = isOfflineReplica(partition, node) && !isBlocked(partition, node);
   // A half-rebuilt replica stays offline until it joins the ISR.
   const failed = log !== undefined && (log.failed || (hadFailed && log.rebuilding === true));
-  const lossy = [{ node, lastTerm: log?.lastTerm ?? term(0), end: log?.end ?? offset(0), failed }];
+  const lossy = [
+    { node, lastTerm: log?.lastTerm ?? term(0), end: log?.end ?? offset(0), failed, ...matchedTermOf(log ?? {}) },
+  ];
   const isOnly = partition.replicas.length === 1 && !failed;
   const isAlone = isOnly && !hasRestarted(partition, node);
   // It reports no loss and stays eligible, but its log is compared with the others before it leads. A missing log counts as empty.
