@@ -61,7 +61,7 @@ it('a distant member of an embedded log gets its vote and the leadership', async
   const [first] = await nodes.openAll();
   const near = nodes.ids.map((id) => nodes.machine(id));
   separate(nodes.world, nodes.machine(4), near, 300);
-  const appends = [];
+  const appends: Promise<number>[] = [];
   let isWriting = true;
   const write = () => {
     appends.push(first.append(bytes('entry')));
