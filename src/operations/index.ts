@@ -7,7 +7,7 @@ export { deadLetterNotes, deadLetterQueuesAmong, originFilter } from './dead-let
 export type { Finding } from './finding.ts';
 export { InvalidInput } from './invalid-input.ts';
 export { readPlacement } from './placement.ts';
-export type { PlacedPartition, Placement } from './placement.ts';
+export type { PlacedPartition, Placement, UnlistedPartition } from './placement.ts';
 export { offsetsAt, positionOrNull, rangesOf, WHOLE_LOG } from './positions.ts';
 export type { Bounds, Isolation, OffsetRange, Position } from './positions.ts';
 export { checkQueues } from './queue-checks.ts';

@@ -17,9 +17,17 @@ export interface PlacedPartition extends TopicPartition {
   readonly copiedBytes: number;
 }
 
+/** A log directory or a reassignment names it, but the listing of topics does not. ACLs filter only that listing. */
+export interface UnlistedPartition extends TopicPartition {
+  /** As far as they are known. */
+  readonly hosts: readonly number[];
+  readonly ongoing: OngoingReassignment | null;
+}
+
 export interface Placement {
   /** By `partitionName`. */
   readonly partitions: ReadonlyMap<string, PlacedPartition>;
+  readonly unlisted: readonly UnlistedPartition[];
   readonly disks: ReadonlyMap<number, Disk | null>;
 }
 
@@ -28,7 +36,8 @@ interface Disk {
   readonly freeBytes: number;
   /** Negative if unknown. */
   readonly totalBytes: number;
-  readonly sizes: ReadonlyMap<string, number>;
+  /** By `partitionName`. */
+  readonly replicas: ReadonlyMap<string, TopicPartition & { readonly bytes: number }>;
 }
 
 export async function readPlacement(access: OperationContext['access']): Promise<Placement> {
@@ -41,7 +50,7 @@ export async function readPlacement(access: OperationContext['access']): Promise
   for (const [topic, known] of topics) {
     for (const { index: partition, replicas: hosts, isr, leader } of known.partitions) {
       const name = partitionName({ topic, partition });
-      const sizeOn = (node: number): number => disks.get(node)?.sizes.get(name) ?? 0;
+      const sizeOn = (node: number): number => disks.get(node)?.replicas.get(name)?.bytes ?? 0;
       const ongoing = listed.get(name) ?? null;
       const bytes = Math.max(0, ...hosts.map(sizeOn));
       const copiedBytes = (ongoing?.adding ?? []).reduce((sum, node) => sum + Math.min(bytes, sizeOn(node)), 0);
@@ -58,7 +67,23 @@ export async function readPlacement(access: OperationContext['access']): Promise
       });
     }
   }
-  return { partitions, disks };
+  return { partitions, unlisted: unlistedIn(partitions, listed, disks), disks };
+}
+
+function unlistedIn(
+  partitions: Placement['partitions'],
+  moves: ReadonlyMap<string, OngoingReassignment>,
+  disks: Placement['disks'],
+): readonly UnlistedPartition[] {
+  const unlisted = new Map<string, UnlistedPartition>();
+  const add = (name: string, { topic, partition }: TopicPartition, nodes: readonly number[]): void => {
+    if (partitions.has(name)) return;
+    const hosts = [...new Set([...(unlisted.get(name)?.hosts ?? []), ...nodes])];
+    unlisted.set(name, { topic, partition, hosts, ongoing: moves.get(name) ?? null });
+  };
+  for (const [name, move] of moves) add(name, move, [...move.target, ...move.removing]);
+  for (const [node, disk] of disks) for (const [name, replica] of disk?.replicas ?? []) add(name, replica, [node]);
+  return [...unlisted.values()];
 }
 
 /** Null if the node does not respond: it counts as down. */
@@ -66,12 +91,11 @@ async function readDisk({ kafka, leaderTimeoutMs }: OperationContext['access'], 
   try {
     const [directory] = (await kafka.on(node, API_TABLE.describeLogDirs.schema, { topics: null }, 2 * leaderTimeoutMs))
       .results;
-    const sizes = directory?.topics.flatMap(({ name, partitions }) =>
-      partitions.map(
-        (each) => [partitionName({ topic: name, partition: each.partitionIndex }), each.partitionSize] as const,
-      ),
+    const found = (directory?.topics ?? []).flatMap(({ name, partitions }) =>
+      partitions.map((each) => ({ topic: name, partition: each.partitionIndex, bytes: each.partitionSize })),
     );
-    return { freeBytes: directory?.usableBytes ?? -1, totalBytes: directory?.totalBytes ?? -1, sizes: new Map(sizes) };
+    const replicas = new Map(found.map((each) => [partitionName(each), each]));
+    return { freeBytes: directory?.usableBytes ?? -1, totalBytes: directory?.totalBytes ?? -1, replicas };
   } catch (error) {
     if (error instanceof ClientError && error.retriable) return null;
     throw error;

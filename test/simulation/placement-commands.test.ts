@@ -1,22 +1,26 @@
 /** The placement and replacement commands against a simulated cluster. */
 import { expect, it } from 'vitest';
+import { checkHiddenTopics } from '../../src/cli/commands/doctor.ts';
 import { replaceNode, toleranceFacts } from '../../src/cli/commands/membership.ts';
 import {
   changeReplicationFactor,
   decommissionNode,
   drainNode,
+  listMoves,
   movePartition,
   rebalance,
 } from '../../src/cli/commands/placement.ts';
 import { runMoves } from '../../src/cli/placement/moves.ts';
-import { AdminClient, GroupAdmin } from '../../src/client/index.ts';
+import { AdminClient, GroupAdmin, passwordLogin, ReassignmentAdmin } from '../../src/client/index.ts';
+import { NodeCrypto } from '../../src/platform/runtime/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
+import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { heldBy, layoutOf, leaveOut, on, settle, statusOf } from './autopilot-rig.ts';
 import { tell } from './story.ts';
 
 /** A command resolves to its JSON output or its error message. */
-function commandRunner(cluster) {
-  const kafka = cluster.client('cli');
+function commandRunner(cluster, options = {}, name = 'cli') {
+  const kafka = cluster.client(name, options);
   const view = () => new NodeView((cluster.node(cluster.controller() ?? 1) ?? cluster.nodes()[0]).node, () => true);
   const access = {
     kafka,
@@ -24,6 +28,7 @@ function commandRunner(cluster) {
     status: async () => view().status(),
     api: async () => view().topics(),
     leaderTimeoutMs: 1000,
+    topicNames: async () => [...(await kafka.refresh(null)).topics.keys()],
     requireTopic: (name) => kafka.topic(name),
   };
   return async (command, ...args) => {
@@ -262,3 +267,37 @@ it('a plan that was made before a partition grew takes no replica from it', () =
     expect(await commandRunner(stage.cluster)(follow)).toMatchObject({ state: 'completed' });
     expect(stage.cluster.record('t', 0).replicas).toEqual(replicas);
   }));
+
+it('reports no success from a list of topics that ACLs have filtered', async () => {
+  const cluster = await SaslCluster.start([], 4);
+  const as = (username) => ({ sasl: passwordLogin(new NodeCrypto(), 'PLAIN', username, passwordOf(username)) });
+  const admin = new AdminClient(cluster.client('operator', as('admin')));
+  for (const [name, assignments] of Object.entries({ seen: [[1, 2]], hidden: [[3]] }))
+    await cluster.wait(admin.createTopic({ name, assignments, configs: {} }));
+  await cluster.setAcls([acl('all', 'cluster'), acl('all', 'topic', 'seen')]);
+  await cluster.run(500);
+  const checkHidden = async (context) => context.write(JSON.stringify(await checkHiddenTopics(context, 2)));
+  const [run, runAsAdmin] = [commandRunner(cluster, as('alice')), commandRunner(cluster, as('admin'), 'root')];
+
+  expect(await run(decommissionNode, 3, {})).toContain('cannot drain node 3: ACLs hide 1 partition');
+  expect(await run(drainNode, 3, { dryRun: true })).toContain('such as those of hidden');
+  expect(await run(rebalance, {})).toContain('cannot rebalance: ACLs hide');
+  expect(await run(drainNode, 2, {})).toMatchObject({ state: 'completed' });
+  const findings = async (runner) => (await runner(checkHidden)).map(({ message }) => message);
+  expect(await findings(run)).toEqual([expect.stringContaining('were not checked, such as hidden')]);
+  expect(await findings(runAsAdmin)).toEqual([]);
+
+  const moves = new ReassignmentAdmin(cluster.client('mover', as('admin')));
+  await cluster.wait(moves.list());
+  cluster.machine(4).pause();
+  expect(await cluster.wait(moves.alter([{ topic: 'hidden', partition: 0, target: [4] }]))).toEqual([]);
+  expect(await run(listMoves, { wait: true })).toContain('cannot list every move');
+  expect(await run(drainNode, 3, { cancel: true })).toContain('cannot cancel the drain');
+  cluster.machine(4).resume();
+  await cluster.until(() => cluster.record('hidden', 0).replicas.join() === '4', 30_000, 'the move');
+
+  cluster.kill(4);
+  await cluster.run(5000);
+  for (const command of [drainNode, decommissionNode])
+    expect(await run(command, 4, {})).toContain('cannot drain node 4: ACLs hide 1 replica');
+});

@@ -16,6 +16,8 @@ import { attempt } from '../attempt.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
+import { forbiddenTopic } from '../placement/hidden.ts';
+import { readPlacement } from '../placement/layout.ts';
 import { diagnose } from './doctor-causes.ts';
 import type { Observation } from './doctor-causes.ts';
 import { doctorText } from './doctor-text.ts';
@@ -92,6 +94,19 @@ async function clockOffset(context: CliContext, { node, admin }: BrokerStatus): 
   return clock instanceof CliError ? [] : [{ node, low: clock.time - context.now(), high: clock.time - sent }];
 }
 
+/** The checks of queues and restores see only the topics that the user may describe. */
+export async function checkHiddenTopics(context: CliContext, topics: number): Promise<readonly Finding[]> {
+  const find = async (): Promise<string | null> =>
+    (await context.access.topicNames()).length >= topics
+      ? null
+      : forbiddenTopic(context, (await readPlacement(context.access)).unlisted);
+  const topic = await attempt(context, find());
+  // The other checks report a cluster that does not respond.
+  if (typeof topic !== 'string') return [];
+  const message = `topics and queues that ACLs hide from this user were not checked, such as ${topic}`;
+  return [finding('queues', 'warning', message, 'use a user with describe on every topic')];
+}
+
 /** A timeout does not say by itself who was asked. */
 function withAddresses({ access }: CliContext, failure: CliError): CliError {
   if (failure.exitCode !== EXIT.temporary) return failure;
@@ -117,9 +132,10 @@ async function checkCluster(
     const fix = 'check your access to the advertised Kafka and admin addresses';
     return { findings: [finding('health', 'error', `node checks skipped: ${status.message}`, fix)], observation: null };
   }
-  const [offsets, nodes] = await Promise.all([
+  const [offsets, nodes, hidden] = await Promise.all([
     Promise.all(status.brokers.map((broker) => clockOffset(context, broker))),
     Promise.all(status.brokers.map((broker) => checkNode(context, broker))),
+    checkHiddenTopics(context, status.topics),
   ]);
   const unreachable = status.brokers.filter((_, at) => nodes[at]?.isUnreachable).map(({ node }) => node);
   return {
@@ -128,6 +144,7 @@ async function checkCluster(
       checkFeatureLevel(status),
       ...checkClocks(offsets.flat()),
       ...nodes.flatMap(({ findings }) => findings),
+      ...hidden,
     ],
     observation: { status, unreachable, local: context.localProcesses?.(status.clusterId) ?? null },
   };

@@ -6,6 +6,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, bytesText, counted, table } from '../output.ts';
+import { refuseHidden, refuseUncounted } from '../placement/hidden.ts';
 import { nameOf, readLayout, readPlacement } from '../placement/layout.ts';
 import type { Layout, PartitionName, PlacedPartition, Placement } from '../placement/layout.ts';
 import {
@@ -76,7 +77,10 @@ async function confirmPlacement({ access }: CliContext, target: Target, intent?:
 }
 
 export async function listMoves(context: CliContext, options: Options): Promise<void> {
-  const ongoing = ongoingIn(await readPlacement(context.access));
+  const placement = await readPlacement(context.access);
+  const unlisted = placement.unlisted.filter((each) => each.ongoing !== null);
+  await refuseHidden(context, 'cannot list every move', unlisted);
+  const ongoing = ongoingIn(placement);
   if (options.cancel === true) return cancelAndShow(context, ongoing, options);
   const rate = ongoing.length > 0 || options.throttle === 0 ? options.throttle : undefined;
   if (rate !== undefined) await setThrottle(context, rate);
@@ -144,6 +148,7 @@ export async function changeReplicationFactor(
 
 export async function rebalance(context: CliContext, options: MoveOptions): Promise<void> {
   const layout = await readLayout(context.access);
+  await refuseHidden(context, 'cannot rebalance', layout.unlisted);
   const down = layout.nodes.find(({ availability }) => availability === 'down')?.node;
   if (down !== undefined)
     throw new CliError(
@@ -165,9 +170,11 @@ export async function rebalance(context: CliContext, options: MoveOptions): Prom
 export async function drainNode(context: CliContext, node: number, options: Options): Promise<void> {
   const nodes = await nodesMeant(context, node, options);
   if (options.cancel !== true) return showResult(context, await drain(context, nodes, options));
-  const leaving = ongoingIn(await readPlacement(context.access)).filter(
-    ({ ongoing }) => ongoing?.removing.some((each) => nodes.includes(each)) === true,
-  );
+  const placement = await readPlacement(context.access);
+  const isLeaving = ({ ongoing }: Pick<PlacedPartition, 'ongoing'>): boolean =>
+    ongoing?.removing.some((each) => nodes.includes(each)) === true;
+  await refuseHidden(context, 'cannot cancel the drain', placement.unlisted.filter(isLeaving));
+  const leaving = ongoingIn(placement).filter(isLeaving);
   if (options.dryRun !== true) await setCordon(context, nodes, null);
   return cancelAndShow(context, leaving, options, 'planned');
 }
@@ -283,8 +290,14 @@ async function planDrain(
   nodes: readonly number[],
   { mayShrink = false }: DrainOptions,
 ): Promise<{ readonly moves: readonly Move[]; readonly blocked: readonly Blocked[] }> {
-  const { steps, obstacles } = planFor(layout, { goals: ['drains'], draining: nodes });
   const isDrained = (node: number): boolean => nodes.includes(node);
+  const failure = `cannot drain node ${nodes.join(', ')}`;
+  const unlisted = layout.unlisted.filter(({ hosts }) => hosts.some(isDrained));
+  await refuseHidden(context, failure, unlisted);
+  // The status needs the admin port. A decommission uses that anyway, but the drain of a running node does not.
+  if (mayShrink || nodes.some((node) => !layout.disks.get(node)))
+    await refuseUncounted(context, failure, nodes, layout);
+  const { steps, obstacles } = planFor(layout, { goals: ['drains'], draining: nodes });
   const leaving = ongoingIn(layout).filter(({ hosts, target }) => hosts.some(isDrained) && !target.some(isDrained));
   const { shrinks, blocked } = await findShrinks(context, layout, nodes, obstacles);
   const dropped = mayShrink ? byName(shrinks) : [];

@@ -4,6 +4,7 @@ import { attempt } from '../attempt.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { bytesText, printable } from '../output.ts';
+import { refuseHidden } from './hidden.ts';
 import { nameOf, readPlacement } from './layout.ts';
 import type { PartitionName, PlacedPartition, Placement } from './layout.ts';
 
@@ -64,6 +65,9 @@ export async function followMoves(context: CliContext, moves: readonly Move[]): 
         report(placement);
         continue;
       }
+      const followed = new Set(open.map(nameOf));
+      const unlisted = placement.unlisted.filter((each) => followed.has(nameOf(each)));
+      await refuseHidden(context, 'cannot follow the moves', unlisted);
       const current = (move: Move): PlacedPartition | undefined => placement.partitions.get(nameOf(move));
       open = open.filter((move) => !hasArrived(move, current(move)));
       const [first] = open;

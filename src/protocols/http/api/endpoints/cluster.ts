@@ -227,13 +227,13 @@ const reassignments = endpoint({
   requires: onCluster('describe'),
   returns: Reassignments,
   async handle(call) {
-    const { partitions } = await readPlacement({ kafka: call.kafka(), leaderTimeoutMs: 500 });
+    const { partitions, unlisted } = await readPlacement({ kafka: call.kafka(), leaderTimeoutMs: 500 });
     const moves = [...partitions.values()].flatMap(({ ongoing, bytes, copiedBytes }) =>
       ongoing === null ? [] : [{ ...ongoing, bytes: bytes * ongoing.adding.length, copiedBytes }],
     );
     const sum = (field: 'bytes' | 'copiedBytes'): number => moves.reduce((total, move) => total + move[field], 0);
     return {
-      total: moves.length,
+      total: moves.length + unlisted.filter(({ ongoing }) => ongoing !== null).length,
       bytes: sum('bytes'),
       copiedBytes: sum('copiedBytes'),
       moves: moves.slice(0, MOVES_MAX).map((move) => ({ ...move, ...namesOf(call, move.topic) })),
