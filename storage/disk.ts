@@ -115,6 +115,8 @@ export interface Disk {
   freeBytes(path: string): Promise<number>;
   /** Size of the file system of `path`, in bytes. */
   totalBytes(path: string): Promise<number>;
+  /** Tells the file systems of one machine apart. Absent: it has only one. */
+  deviceOf?(path: string): Promise<number>;
 }
 
 /** Durably creates a directory that was deleted. Rejects as `missing` if its parent is gone too, as after an unmount. */

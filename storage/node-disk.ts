@@ -22,7 +22,7 @@ import {
   writeSync,
   writevSync,
 } from 'node:fs';
-import { access, mkdir, readdir, readFile, rename, rm, statfs, unlink } from 'node:fs/promises';
+import { access, mkdir, readdir, readFile, rename, rm, stat, statfs, unlink } from 'node:fs/promises';
 import { DiskError } from './disk.ts';
 import type { DirectoryEntry, Disk, DiskErrorKind, DiskFile, OpenMode, Pending } from './disk.ts';
 import { DIRECT_BLOCK_BYTES, DIRECT_BYTES_MIN, DirectIo } from './node-disk-direct.ts';
@@ -325,5 +325,9 @@ export class NodeDisk implements Disk {
   async totalBytes(path: string): Promise<number> {
     const stats = await refined(path, statfs(path));
     return stats.blocks * stats.bsize;
+  }
+
+  async deviceOf(path: string): Promise<number> {
+    return (await refined(path, stat(path))).dev;
   }
 }

@@ -107,13 +107,18 @@ function* partitionGaps(stage: GrowthStage, named: NamedPartition): Generator<Ga
   const spare = stage.receivers().filter((node) => !replicas.includes(node));
   const text = `${name} is on ${replicas.join()}`;
   const isWhole = replicas.every((node) => stage.present.has(node));
-  if (!isWhole) yield { goal: 'copies', text, isFixable: spare.length > 0 && topic.name !== stage.lostTopic };
-  else if (replicas.some((node) => stage.drained.has(node)))
-    yield { goal: 'drains', text, isFixable: spare.length > 0 };
+  const hasReceiver = spare.some((node) => stage.fillOf(node) < 0.84);
+  if (!isWhole) yield { goal: 'copies', text, isFixable: hasReceiver && topic.name !== stage.lostTopic };
+  else if (replicas.some((node) => stage.drained.has(node))) yield { goal: 'drains', text, isFixable: hasReceiver };
   if (!isWhole || stage.pinnedTopics.has(topic.name)) return;
   const possible = Math.min(3, replicas.length + spare.length);
   const grows = (topic.internal || !stage.shape.upgraded) && (partition.replication === 'isr' || possible === 3);
-  if (grows && replicas.length < possible) yield { goal: 'copies', text, isFixable: !stage.isPinned(named) };
+  if (grows && replicas.length < possible)
+    yield {
+      goal: 'copies',
+      text,
+      isFixable: !stage.isPinned(named) && spare.every((node) => stage.fillOf(node) < 0.84),
+    };
   if (stage.isPinned(named)) return;
   const roomy = spare.filter((node) => stage.fillOf(node) < 0.7);
   if (canSpread(stage, replicas, spare)) yield { goal: 'racks', text, isFixable: canSpread(stage, replicas, roomy) };

@@ -161,13 +161,22 @@ export class GrowthStage extends Stage {
     const held = this.receivers().map((node) => {
       const own = partitions.filter((each) => (each.reassignment?.target ?? each.replicas).some((id) => id === node));
       const { capacityBytes } = this.cluster.machine(node).disk;
-      return { node, capacityBytes, count: own.length, bytes: own.reduce((sum, each) => sum + this.bytesOf(each), 0) };
+      const leads = own.filter((each) => (each.reassignment?.target ?? each.replicas)[0] === node).length;
+      return {
+        node,
+        capacityBytes,
+        leads,
+        count: own.length,
+        bytes: own.reduce((sum, each) => sum + this.bytesOf(each), 0),
+      };
     });
-    const sum = (key: 'bytes' | 'count' | 'capacityBytes'): number => held.reduce((all, each) => all + each[key], 0);
+    const sum = (key: 'bytes' | 'count' | 'leads' | 'capacityBytes'): number =>
+      held.reduce((all, each) => all + each[key], 0);
     return held.map((each) => ({
       ...each,
       byteShare: (sum('bytes') * each.capacityBytes) / sum('capacityBytes'),
       countShare: sum('count') / held.length,
+      leadShare: sum('leads') / held.length,
     }));
   }
 }
@@ -178,6 +187,8 @@ export interface Load {
   readonly byteShare: number;
   readonly count: number;
   readonly countShare: number;
+  readonly leads: number;
+  readonly leadShare: number;
 }
 
 /** Whether the bytes are off by more than `slack` times what Autopilot tolerates. */
@@ -185,8 +196,10 @@ export function hasUnevenBytes({ bytes, byteShare }: Load, slack: number): boole
   return Math.abs(bytes - byteShare) > slack * Math.max(0.2 * byteShare, NEGLIGIBLE_BYTES);
 }
 
-export function hasUnevenCount({ count, countShare }: Load): boolean {
-  return Math.abs(count - countShare) > Math.max(0.2 * countShare, 1);
+/** Of replicas, or of preferred leaders. */
+export function hasUnevenCount({ count, countShare, leads, leadShare }: Load): boolean {
+  const isOff = (held: number, share: number): boolean => Math.abs(held - share) > Math.max(0.2 * share, 1);
+  return isOff(count, countShare) || isOff(leads, leadShare);
 }
 
 export interface NamedPartition {

@@ -6,6 +6,7 @@ import {
   majorityOf,
   minInsyncReplicas,
   partitionTolerance,
+  requiredReplicas,
 } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
 import { checked } from '../activity.ts';
@@ -24,6 +25,7 @@ import type { GrowthMarker } from './markers.ts';
 
 const COPIES_MAX = 4;
 const RECEIVER_FILL_MAX = 0.75;
+const REPAIR_FILL_MAX = 0.85;
 /** A step may have been planned from facts that are this old. */
 const STALE_MS = 4 * INTERVAL_MS;
 /** What one sender may exceed its rate by: the throttle's burst, and one batch. */
@@ -161,11 +163,14 @@ export class MoveChecks {
       if (grows || original.some((node, at) => target[at] !== node && !mayLeave(node)))
         violated('N7', `the pinned partition ${what}`);
     }
-    if (goal !== 'copies' && goal !== 'drains') for (const node of receivers) this.#checkRoom(node, what);
+    const staying = old.replicas.filter((node) => !this.#missed.has(node) && isSound(before.brokers.get(node)));
+    const repairMax = staying.length < requiredReplicas(before, topic, old) ? 1 : REPAIR_FILL_MAX;
+    const fillMax = goal === 'copies' || goal === 'drains' ? repairMax : RECEIVER_FILL_MAX;
+    for (const node of receivers) this.#checkRoom(node, fillMax, what);
     if (goal !== 'balance') return;
     if (byBytes && !byCount) stage.reached.add('balanced-by-bytes');
     this.balancedBytes += receivers.length * stage.bytesOf(old);
-    this.#checkRest(name, what);
+    this.#checkRest(name, receivers.length > 0, what);
   }
 
   /** Balancing that has begun goes on below its threshold. */
@@ -173,19 +178,19 @@ export class MoveChecks {
     return [...this.#balanced.values()].some(({ at }) => at > this.#stage.now() - REST_MS / 4);
   }
 
-  #checkRoom(node: number, what: string): void {
+  #checkRoom(node: number, fillMax: number, what: string): void {
     const stage = this.#stage;
     if (stage.now() - (stage.filledAt.get(node) ?? -Infinity) < STALE_MS) return;
     checked('N8');
     const fill = stage.fillOf(node);
-    if (fill > RECEIVER_FILL_MAX) violated('N8', `${what}, and node ${node} is ${Math.round(100 * fill)}% full`);
+    if (fill > fillMax) violated('N8', `${what}, and node ${node} is ${Math.round(100 * fill)}% full`);
   }
 
   /** The rest ends with the controller's term. */
-  #checkRest(name: string, what: string): void {
+  #checkRest(name: string, copies: boolean, what: string): void {
     const [last, now] = [this.#balanced.get(name), { at: this.#stage.now(), term: this.#image.term }];
     this.#balanced.set(name, now);
-    if (last?.term !== now.term) return;
+    if (last?.term !== now.term || !copies) return;
     checked('N8');
     if (now.at - last.at < REST_MS - STALE_MS)
       violated('N8', `${what}, ${Math.round(now.at - last.at)} ms after it was last balanced`);

@@ -2,6 +2,7 @@
 import { DiskError } from '../../storage/index.ts';
 import { DESCRIBE_AUTOPILOT, REPORT_DISK } from '../cluster/controller/index.ts';
 import type { Controller, DiskReport } from '../cluster/controller/index.ts';
+import { queueReserveBytes } from '../partition/index.ts';
 import type { Hosting } from '../partition/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -20,18 +21,32 @@ export function serveAutopilot({ options, rpc, controller, hosting }: Served): v
     replicas: hosting
       .all()
       .filter(({ failed }) => failed === null)
-      .map(({ id, replica }) => [id.topicId, id.index, replica.log.sizeBytes] as const),
+      .map((partition) => {
+        const { id, replica, settings } = partition;
+        return [
+          id.topicId,
+          id.index,
+          replica.log.sizeBytes,
+          settings.queue === undefined ? 0 : queueReserveBytes(partition),
+        ] as const;
+      }),
   }));
 }
 
 async function diskSpace({ config, ports: { disk } }: ClusterNodeOptions): Promise<DiskReport['disk']> {
   try {
-    const [total, free] = await Promise.all([
+    const [total, free, device] = await Promise.all([
       disk.totalBytes(config.dataDirectory),
       disk.freeBytes(config.dataDirectory),
+      disk.deviceOf?.(config.dataDirectory),
     ]);
     if (!(total > 0 && Number.isFinite(total))) return null;
-    return { capacityBytes: total, usedBytes: total - free, reservedBytes: config.limits.freeBytesMin };
+    return {
+      capacityBytes: total,
+      usedBytes: total - free,
+      reservedBytes: config.limits.freeBytesMin,
+      ...(device !== undefined && { device }),
+    };
   } catch (error) {
     if (error instanceof DiskError) return null;
     throw error;

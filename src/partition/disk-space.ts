@@ -11,7 +11,7 @@ const SUBSCRIPTIONS_RESERVE_MAX = 32 << 20;
 const LOW_BYTES_MAX = 128 << 20;
 
 /** Free space beyond `disk.free.min.bytes` that a queue keeps for acknowledgements and for reclaiming its log. */
-function queueReserveBytes({ settings }: Partition): number {
+export function queueReserveBytes({ settings }: Partition): number {
   return Math.min(2 * settings.log.segmentBytesMax, settings.queue === 'queue' ? Infinity : SUBSCRIPTIONS_RESERVE_MAX);
 }
 

@@ -2,7 +2,15 @@
 import { expect, it } from 'vitest';
 import { AdminClient, ReassignmentAdmin } from '../../src/client/index.ts';
 import { decide } from '../../src/cluster/controller/index.ts';
-import { applyRecords, autopilotMode, decodeImage, encodeImage, isPinned } from '../../src/cluster/metadata/index.ts';
+import {
+  applyRecords,
+  autopilotMode,
+  decodeImage,
+  encodeImage,
+  isPinned,
+  QUEUE_MODE,
+} from '../../src/cluster/metadata/index.ts';
+import { checkNode } from '../../src/protocols/http/inspection/node-checks.ts';
 import {
   change,
   CLUSTER,
@@ -256,3 +264,32 @@ it('moves replicas off a disk that is nearly full, and only to disks with room',
     await stage.end();
   });
 });
+
+it.each([
+  ['go past 85%', 2 ** 34, 0.86, {}],
+  ['leave a queue no room for two segments', 2 ** 29, 0.7, { [QUEUE_MODE]: 'queue' }],
+])(
+  'warns of a repair that would %s, and waits with it until there is space',
+  async (_, capacityBytes, share, configs) => {
+    await tell(on('repair', { nodes: 4, voters: 3 }), async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { assignments: [[1, 2, 3]], configs: { ...configs, 'segment.bytes': String(2 ** 26) } });
+      Object.assign(cluster.machine(4).disk, { capacityBytes, foreignBytes: Math.floor(share * capacityBytes) });
+      await cluster.run(2000);
+      const unrepairable = await cluster.wait(controllerOf(cluster).controller.autopilot.unrepairableLosses());
+      const measured = { disk: { failure: '' }, eventLoopLagMs: 0, descriptorLimit: 1e6, unrepairable };
+      expect(checkNode(controllerOf(cluster), measured).map(({ message }) => message)).toContain(
+        'the other disks are too full to replace the replicas after a loss of node 1 (1 partition), node 2 (1 partition), node 3 (1 partition)',
+      );
+      cluster.kill(3);
+      await cluster.run(15_000);
+      expect(await goalOf(cluster, 'copies')).toMatchObject({
+        state: 'blocked',
+        obstacle: expect.stringContaining('85%'),
+      });
+      expect(heldBy(cluster, 4)).toBe(0);
+      cluster.machine(4).disk.foreignBytes = 0;
+      await settle(cluster, 'the repair', () => heldBy(cluster, 3) === 0);
+    });
+  },
+);

@@ -2,6 +2,7 @@
 import { present } from '../../../raft/index.ts';
 import { ReassignmentAdmin } from '../../client/index.ts';
 import type { ConfigEntry } from '../../client/index.ts';
+import { FILL_MAX } from '../../cluster/controller/placement/index.ts';
 import { invalidTarget, REASSIGNMENT_RATE } from '../../cluster/metadata/index.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -82,7 +83,23 @@ export async function judgeMoves(
     if (reason === null) moves.push(moveOf(partition, target));
     else refused.push({ topic, partition: partition.partition, target, reason });
   }
+  warnOfFullDisks(context, layout, free);
   return { moves, refused };
+}
+
+/** Autopilot would not make these copies, but an operator may. */
+function warnOfFullDisks(context: CliContext, layout: Layout, free: ReadonlyMap<number, number>): void {
+  const disks = new Map([...layout.disks].map(([node, disk]) => [machineIn(layout, node), disk]));
+  for (const [machine, disk] of disks) {
+    const left = free.get(machine);
+    if (disk === null || left === undefined || left >= disk.freeBytes || disk.totalBytes <= 0) continue;
+    const fill = 1 - left / disk.totalBytes;
+    if (fill <= FILL_MAX) continue;
+    const state = `will be ${Math.ceil(100 * fill)}% full, with ${bytesText(left)} free`;
+    context.note(
+      `warning: the disk of node ${machine} ${state}. Its queues and topics refuse writes when it runs out of space.`,
+    );
+  }
 }
 
 function whyUnsafe(

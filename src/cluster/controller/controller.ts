@@ -157,7 +157,7 @@ export class Controller {
   }
 
   /** Null unless this node is the controller. */
-  get autopilot(): Pick<Autopilot, 'report' | 'describe'> | null {
+  get autopilot(): Pick<Autopilot, 'describe' | 'report' | 'unrepairableLosses'> | null {
     return this.#active?.autopilot ?? null;
   }
 

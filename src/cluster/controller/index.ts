@@ -71,5 +71,6 @@ export { REPORT_DISK } from './autopilot/disk-reports.ts';
 export type { DiskReport } from './autopilot/disk-reports.ts';
 export { AUTOPILOT_GOALS, DESCRIBE_AUTOPILOT, GOAL_STATES } from './autopilot/report.ts';
 export type { AutopilotReport } from './autopilot/report.ts';
+export type { UnrepairableLoss } from './autopilot/unrepairable-losses.ts';
 export { shortfalls } from './autopilot/shortfalls.ts';
 export type { Shortfall } from './autopilot/shortfalls.ts';

@@ -80,7 +80,7 @@ function rackTolerance(snapshot, replicas) {
   return racks.length - Math.max(0, ...racks.map((rack) => racks.filter((other) => other === rack).length));
 }
 
-function checkSteps(snapshot, { steps }, { stepsMax = Infinity, copiesPerMachineMax = Infinity }) {
+function checkSteps(snapshot, { steps }, { stepsMax = Infinity, copiesPerMachineMax = Infinity, automatic = false }) {
   const incoming = new Map();
   expect(steps.length).toBeLessThanOrEqual(stepsMax);
   expect(new Set(steps.map(nameOf)).size).toBe(steps.length);
@@ -113,6 +113,9 @@ function checkSteps(snapshot, { steps }, { stepsMax = Infinity, copiesPerMachine
     const { usedBytes = 0, reservedBytes = 0, capacityBytes = Infinity } = nodeIn(snapshot, id).disk ?? {};
     expect(copies.length).toBeLessThanOrEqual(copiesPerMachineMax);
     expect(copies.reduce((sum, bytes) => sum + bytes, usedBytes + reservedBytes)).toBeLessThanOrEqual(capacityBytes);
+    // Every partition here that has a leader can take writes.
+    if (automatic)
+      expect(copies.reduce((sum, bytes) => sum + bytes, usedBytes) / capacityBytes).toBeLessThanOrEqual(0.85);
   }
 }
 
@@ -120,7 +123,7 @@ it('keeps copies, racks, space and limits in every step, and ends with each goal
   fc.assert(
     fc.property(cluster, limits, fc.boolean(), (before, limit, automatic) => {
       const after = settled(before, { goals: ALL_GOALS, automatic, ...limit }, (snapshot, plan) =>
-        checkSteps(snapshot, plan, limit),
+        checkSteps(snapshot, plan, { ...limit, automatic }),
       );
       expect(after.plan.hasMore).toBe(false);
       const reported = after.plan.obstacles.filter(({ goal }) => goal === 'copies' || goal === 'drains');
@@ -135,7 +138,8 @@ it('keeps copies, racks, space and limits in every step, and ends with each goal
             isOpen(each) &&
             !each.lowOnSpace &&
             !replicas.some((id) => workersOf(after, each.machine).includes(id)) &&
-            (disk === undefined || disk.usedBytes + disk.reservedBytes + bytes <= disk.capacityBytes),
+            (disk === undefined || disk.usedBytes + disk.reservedBytes + bytes <= disk.capacityBytes) &&
+            (disk === undefined || !automatic || (disk.usedBytes + bytes) / disk.capacityBytes <= 0.85),
         );
         expect(leader === null ? [] : receivers, `beside ${taken.map((each) => each.node).join()}`).toEqual([]);
       }

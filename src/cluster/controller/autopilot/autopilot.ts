@@ -29,6 +29,8 @@ import { reportOf } from './report.ts';
 import type { AutopilotReport, Round } from './report.ts';
 import { candidatesOf, nodesIn, snapshotOf, whyNotBalancing, whyPaused } from './situation.ts';
 import type { NodeFacts, NodeState, Situation } from './situation.ts';
+import { unrepairableLosses } from './unrepairable-losses.ts';
+import type { UnrepairableLoss } from './unrepairable-losses.ts';
 import { nextVoterChange } from './voter-choice.ts';
 
 export interface AutopilotSettings {
@@ -116,6 +118,16 @@ export class Autopilot {
     if (isFresh && latest.image.end === image.end) return latest.report;
     const round = await this.#plan(autopilotMode(image), {});
     return this.#remember(round, await this.#reportOf(round));
+  }
+
+  /** Empty while the mode is `off`, and while a node is not stable: the goals then report what is wrong already. */
+  async unrepairableLosses(): Promise<readonly UnrepairableLoss[]> {
+    const image = this.#policy.image();
+    if (image.featureLevel < FeatureLevel.V6 || autopilotMode(image) === 'off') return [];
+    const situation = this.#situation(await DiskReports.gather(this.#ports.rpc, image));
+    if (nodesIn(situation, 'settling', 'absent').length > 0) return [];
+    const budget = WorkBudget.of(this.#ports.clock);
+    return budget.run(unrepairableLosses(await budget.run(snapshotOf(situation))));
   }
 
   async #run(): Promise<void> {

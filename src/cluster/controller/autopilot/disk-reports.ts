@@ -9,7 +9,8 @@ import type { PlanDisk } from '../placement/index.ts';
 export interface DiskReport {
   /** Null if the file system does not say. */
   readonly disk: PlanDisk | null;
-  readonly replicas: readonly (readonly [topicId: string, index: number, bytes: number])[];
+  /** `reserveBytes` as in `PlanPartition`. Release 0.6.0 leaves it out. */
+  readonly replicas: readonly (readonly [topicId: string, index: number, bytes: number, reserveBytes?: number])[];
 }
 
 /** Feature level 6. */
@@ -18,6 +19,7 @@ export const REPORT_DISK = defineMethod<null, DiskReport>('autopilot.report-disk
 export class DiskReports {
   readonly #disks = new Map<NodeId, PlanDisk>();
   readonly #sizes = new Map<NodeId, ReadonlyMap<string, number>>();
+  readonly #reserves = new Map<string, number>();
 
   /** A node that does not respond has no disk and no sizes in the result. */
   static async gather(rpc: RpcClient, image: MetadataImage): Promise<DiskReports> {
@@ -36,10 +38,16 @@ export class DiskReports {
   add(node: NodeId, { disk, replicas }: DiskReport): void {
     if (disk !== null) this.#disks.set(node, disk);
     this.#sizes.set(node, new Map(replicas.map(([topicId, index, bytes]) => [`${topicId}/${index}`, bytes])));
+    for (const [topicId, , , reserveBytes = 0] of replicas)
+      if (reserveBytes > this.reserveOf(topicId)) this.#reserves.set(topicId, reserveBytes);
   }
 
   diskOf(node: NodeId): PlanDisk | undefined {
     return this.#disks.get(node);
+  }
+
+  reserveOf(topicId: string): number {
+    return this.#reserves.get(topicId) ?? 0;
   }
 
   sizeOn(node: NodeId, { topicId, index }: Partition): number {

@@ -4,35 +4,53 @@
  * A machine's cost is the square of how far it lies outside 10% of its share. Every move here lowers the sum of the costs, and
  * no move that evens counts raises it, so balancing ends and the two never undo each other.
  */
+import { isMovable, workerOn } from './draft.ts';
 import type { Draft, Planned, Work } from './draft.ts';
-import { bestMachine, lowest } from './loads.ts';
+import { FILL_MAX } from './file-system.ts';
+import type { FileSystem } from './file-system.ts';
+import { bestMachine, bestWorker, lowest } from './loads.ts';
 import type { Deviation, Machine } from './loads.ts';
 import type { Obstacle } from './plan.ts';
 
 export const BALANCE_START = 0.2;
 const BALANCE_STOP = 0.1;
-const RELIEF_START = 0.85;
 const RELIEF_STOP = 0.8;
 
 export function* relieveDisks(draft: Draft): Work {
-  for (const from of draft.machines) {
-    const fill = (): number => from.fill(-from.outgoingBytes);
-    if (fill() <= RELIEF_START) continue;
-    const { deferrals } = draft;
-    const largestFirst = [...draft.heldBy(from)].sort((a, b) => b.info.bytes - a.info.bytes);
-    yield largestFirst.length;
-    for (const partition of largestFirst) {
-      const { topic, bytes } = partition.info;
-      if (fill() <= RELIEF_STOP || bytes === 0) break;
+  for (const machine of draft.machines)
+    for (const fileSystem of machine.fileSystems) yield* relieve(draft, machine, fileSystem);
+}
+
+/** A replica stays on its machine if another file system there has room. */
+function* relieve(draft: Draft, from: Machine, full: FileSystem): Work {
+  const fill = (): number => full.fill(-full.outgoingBytes);
+  if (fill() <= FILL_MAX) return;
+  const { deferrals } = draft;
+  const largestFirst = [...draft.heldBy(from)]
+    .filter((partition) => workerOn(partition, from)?.fileSystem === full)
+    .sort((a, b) => b.info.bytes - a.info.bytes);
+  yield largestFirst.length;
+  for (const partition of largestFirst) {
+    const { topic, bytes } = partition.info;
+    if (fill() <= RELIEF_STOP || bytes === 0) break;
+    const siblings = from.workers.filter((worker) => draft.hasSpareRoom(partition, [worker], true));
+    if (siblings.length > 0 && isMovable(partition)) {
+      const sibling = bestWorker(siblings, topic, false);
+      draft.assign(
+        partition,
+        partition.target.map((worker) => (worker.machine === from ? sibling : worker)),
+        'disks',
+      );
+    } else {
       const candidates = draft.machines.filter((to) => draft.mayMove(partition, from, to, true));
       const kept = partition.target.map(({ machine }) => machine).filter((machine) => machine !== from);
       const to = bestMachine(candidates, kept, topic, bytes, draft.options.copiesPerMachineMax);
       if (to !== undefined) draft.move(partition, from, to, 'disks');
-      yield draft.machines.length;
     }
-    if (fill() > RELIEF_START && draft.deferrals === deferrals)
-      draft.obstacles.push({ goal: 'disks', reason: 'no-move', machine: from.id });
+    yield draft.machines.length;
   }
+  if (fill() > FILL_MAX && draft.deferrals === deferrals)
+    draft.obstacles.push({ goal: 'disks', reason: 'no-move', machine: from.id });
 }
 
 export class ByteBalance {

@@ -1,6 +1,6 @@
 /** Evens out the numbers of replicas and preferred leaders: within each topic first, and then over all topics. */
 import type { ByteBalance } from './byte-balance.ts';
-import { mayBalance } from './draft.ts';
+import { isMovable, mayBalance } from './draft.ts';
 import type { Draft, Planned, Work } from './draft.ts';
 import { lowest } from './loads.ts';
 import type { Load, Machine, Measure, Worker } from './loads.ts';
@@ -26,7 +26,7 @@ export function evenReplicas(draft: Draft, bytes: ByteBalance): Work<boolean> {
   });
 }
 
-/** Only reorders replicas, which copies nothing. */
+/** Only reorders replicas. That copies nothing, so a partition that has just moved need not rest first. */
 export function evenLeaders(draft: Draft): Work<boolean> {
   return evenOut<Machine>(draft, {
     holders: draft.machines,
@@ -34,7 +34,7 @@ export function evenLeaders(draft: Draft): Work<boolean> {
     allows: (partition, from, to) =>
       partition.target[0]?.machine === from &&
       partition.target.some(({ machine, isOpen }) => machine === to && isOpen) &&
-      mayBalance(partition),
+      isMovable(partition),
     move: (partition, _from, to) => {
       const target = partition.target.toSorted((a, b) => Number(b.machine === to) - Number(a.machine === to));
       return draft.assign(partition, target, 'balance');
@@ -50,10 +50,11 @@ export function* evenWorkers(draft: Draft, machine: Machine): Work {
     const evening: Evening<Worker> = {
       holders,
       measure,
-      allows: (partition, from) =>
+      allows: (partition, from, to) =>
         (partition.target[0] === from) === (measure === 'leads') &&
         mayBalance(partition) &&
-        (!partition.holders.includes(from) || draft.hasSpareRoom(partition, machine)),
+        ((!partition.holders.includes(from) && from.fileSystem === to.fileSystem) ||
+          draft.hasSpareRoom(partition, [to])),
       move: (partition, from, to) => {
         const target = partition.target.map((worker) => (worker === from ? to : worker));
         return draft.assign(partition, target, 'balance');

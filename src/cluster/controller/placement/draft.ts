@@ -1,6 +1,7 @@
 /** A plan in the making: the cluster as it will be after the steps so far, and the rules and limits that every step obeys. */
 import { present } from '../../../../raft/index.ts';
-import { bestWorker, Machine, machinesOf, RECEIVER_FILL_MAX } from './loads.ts';
+import { Fit } from './file-system.ts';
+import { bestWorker, Machine, machinesOf } from './loads.ts';
 import type { Load, Worker } from './loads.ts';
 import type { Goal, Obstacle, PartitionObstacle, PlanNode, PlanOptions, PlanPartition, Step } from './plan.ts';
 
@@ -44,9 +45,9 @@ export class Draft {
     const workers = machinesOf(nodes).flatMap((machine) => machine.workers);
     this.#workers = new Map(workers.map((worker) => [worker.info.node, worker]));
     this.machines = [...new Set(workers.filter(({ isOpen }) => isOpen).map(({ machine }) => machine))];
-    const capacities = this.machines.flatMap(({ disk }) => disk?.capacityBytes ?? []);
+    const capacities = this.machines.flatMap(({ capacityBytes }) => capacityBytes ?? []);
     const usual = capacities.reduce((sum, each) => sum + each, 0) / capacities.length || 1;
-    for (const machine of this.machines) machine.weight = machine.disk?.capacityBytes ?? usual;
+    for (const machine of this.machines) machine.weight = machine.capacityBytes ?? usual;
   }
 
   add(info: PlanPartition): void {
@@ -58,10 +59,13 @@ export class Draft {
     this.topics.set(info.topic, siblings);
     siblings.push(partition);
     this.#tally(partition, 1);
-    for (const { machine } of leaving) machine.outgoingBytes += info.bytes;
-    for (const { machine } of this.#workersOf(adding)) {
+    for (const { fileSystem } of leaving) {
+      fileSystem.outgoingBytes += info.bytes;
+      fileSystem.queueReserveBytes = Math.max(fileSystem.queueReserveBytes, info.reserveBytes ?? 0);
+    }
+    for (const { machine, fileSystem } of this.#workersOf(adding)) {
       // It is not known which of the new replicas holds the copied bytes.
-      machine.incomingBytes += Math.max(0, Math.min(info.bytes, info.bytes * adding.length - copiedBytes));
+      fileSystem.incomingBytes += Math.max(0, Math.min(info.bytes, info.bytes * adding.length - copiedBytes));
       if (!isParked) machine.incomingCopies += 1;
     }
   }
@@ -89,23 +93,32 @@ export class Draft {
     return info.bytes > this.options.negligibleBytes ? info.bytes : 0;
   }
 
-  /** The worker of `machine` that takes a replica. One that has a copy is preferred. */
-  workerFor({ info, holders }: Planned, machine: Machine, leads: boolean): Worker {
+  /** The worker of `machine` that takes a replica. One that has a copy is preferred, and then the best fit. */
+  workerFor(partition: Planned, machine: Machine, leads: boolean): Worker {
+    const { info, holders } = partition;
     const open = machine.workers.filter(({ isOpen }) => isOpen);
-    return open.find((worker) => holders.includes(worker)) ?? bestWorker(open, info.topic, leads);
+    const best = fitOn(partition, open);
+    const fitting = open.filter(({ fileSystem }) => fileSystem.fit(info) === best);
+    return open.find((worker) => holders.includes(worker)) ?? bestWorker(fitting, info.topic, leads);
   }
 
-  /** Whether `machine` has the space for a copy that only improves the placement. */
-  hasSpareRoom({ info }: Planned, machine: Machine, isStrict = this.options.automatic): boolean {
-    if (!machine.hasRoom(info.bytes)) return false;
-    return !isStrict || (machine.disk !== undefined && machine.fill(info.bytes) <= RECEIVER_FILL_MAX);
+  /** Whether one of `workers` has the space for a copy that only improves the placement. */
+  hasSpareRoom({ info }: Planned, workers: readonly Worker[], isStrict = this.options.automatic): boolean {
+    return workers.some(
+      ({ isOpen, fileSystem }) =>
+        isOpen &&
+        (isStrict
+          ? fileSystem.disk !== undefined && fileSystem.fit(info) === Fit.Spare
+          : fileSystem.fit(info) > Fit.None),
+    );
   }
 
   /** Whether a replica may go from one machine to another without crowding a rack or a disk. */
   mayMove(partition: Planned, from: Machine, to: Machine, relieves?: true): boolean {
     const { target } = partition;
     if (workerOn(partition, to) !== undefined || workerOn(partition, from) === undefined) return false;
-    if (!(relieves ? isMovable : mayBalance)(partition) || !this.hasSpareRoom(partition, to, relieves)) return false;
+    if (!(relieves ? isMovable : mayBalance)(partition) || !this.hasSpareRoom(partition, to.workers, relieves))
+      return false;
     const rest = target.map(({ machine }) => machine).filter((machine) => machine !== from);
     return to.inSameRack(rest) <= from.inSameRack(rest);
   }
@@ -165,24 +178,31 @@ export class Draft {
   #tally(partition: Planned, sign: 1 | -1): void {
     const { info, replicas, target } = partition;
     for (const worker of target) {
-      worker.machine.bytes += sign * info.bytes;
-      for (const load of [worker, worker.machine]) {
+      const { machine, fileSystem } = worker;
+      machine.bytes += sign * info.bytes;
+      fileSystem.queueReserveBytes = Math.max(fileSystem.queueReserveBytes, info.reserveBytes ?? 0);
+      for (const load of [worker, machine]) {
         load.add('replicas', info.topic, sign);
         if (worker === target[0]) load.add('leads', info.topic, sign);
         if (sign > 0) this.heldBy(load).add(partition);
         else this.heldBy(load).delete(partition);
       }
     }
-    for (const { machine } of copiesOf(partition)) {
-      machine.incomingBytes += sign * info.bytes;
+    for (const { machine, fileSystem } of copiesOf(partition)) {
+      fileSystem.incomingBytes += sign * info.bytes;
       machine.incomingCopies += sign;
     }
-    for (const worker of replicas) if (!target.includes(worker)) worker.machine.outgoingBytes += sign * info.bytes;
+    for (const worker of replicas) if (!target.includes(worker)) worker.fileSystem.outgoingBytes += sign * info.bytes;
   }
 }
 
 function copiesOf(partition: Planned, target = partition.target): readonly Worker[] {
   return target.filter((worker) => !partition.holders.includes(worker));
+}
+
+/** The best fit of a new copy on one of these workers. */
+export function fitOn({ info }: Planned, workers: readonly Worker[]): number {
+  return workers.reduce((best, { isOpen, fileSystem }) => (isOpen ? Math.max(best, fileSystem.fit(info)) : best), 0);
 }
 
 export function isSame(a: readonly Worker[], b: readonly Worker[]): boolean {

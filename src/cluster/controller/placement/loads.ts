@@ -1,6 +1,7 @@
 /** What each machine and worker holds, and the one order in which they are chosen for a replica, whether it is new or moves. */
 import { present } from '../../../../raft/index.ts';
-import type { PlanDisk, PlanNode } from './plan.ts';
+import { FileSystem, RECEIVER_FILL_MAX } from './file-system.ts';
+import type { PlanNode } from './plan.ts';
 
 export type Measure = 'replicas' | 'leads';
 
@@ -11,9 +12,6 @@ export interface Deviation {
   readonly surplus: number;
   readonly isUneven: boolean;
 }
-
-/** Above this share of its disk, a machine receives only what no other can take. */
-export const RECEIVER_FILL_MAX = 0.75;
 
 export class Load {
   readonly #all = { replicas: 0, leads: 0 };
@@ -35,11 +33,13 @@ export class Load {
 export class Worker extends Load {
   readonly info: PlanNode;
   readonly machine: Machine;
+  readonly fileSystem: FileSystem;
 
-  constructor(info: PlanNode, machine: Machine) {
+  constructor(info: PlanNode, machine: Machine, fileSystem: FileSystem) {
     super();
     this.info = info;
     this.machine = machine;
+    this.fileSystem = fileSystem;
   }
 
   get isLive(): boolean {
@@ -57,14 +57,11 @@ export class Machine extends Load {
   /** A machine without a rack is a rack of its own. */
   readonly rack: string | number;
   readonly workers: Worker[] = [];
-  disk: PlanDisk | undefined;
-  isLowOnSpace = false;
+  readonly fileSystems: FileSystem[] = [];
   /** Its part of the cluster's bytes is proportional to this. */
   weight = 1;
   /** Of its replicas, once all moves have completed. */
   bytes = 0;
-  incomingBytes = 0;
-  outgoingBytes = 0;
   incomingCopies = 0;
   /** Breaks ties. */
   lot = 0;
@@ -76,28 +73,31 @@ export class Machine extends Load {
   }
 
   addWorker(info: PlanNode): Worker {
-    const worker = new Worker(info, this);
+    const device = info.disk?.device;
+    const isShared = ({ disk }: FileSystem): boolean => device === undefined || (disk?.device ?? device) === device;
+    const fileSystem = this.fileSystems.find(isShared) ?? new FileSystem();
+    if (!this.fileSystems.includes(fileSystem)) this.fileSystems.push(fileSystem);
+    fileSystem.disk ??= info.disk;
+    fileSystem.isLowOnSpace ||= info.lowOnSpace === true;
+    const worker = new Worker(info, this, fileSystem);
     this.workers.push(worker);
-    this.disk ??= info.disk;
-    this.isLowOnSpace ||= info.lowOnSpace === true;
     return worker;
+  }
+
+  /** Of all its file systems. Undefined if unknown. */
+  get capacityBytes(): number | undefined {
+    return this.fileSystems.reduce((sum, { disk }) => sum + (disk?.capacityBytes ?? 0), 0) || undefined;
   }
 
   /** 0 if it can take writes, 1 if it is low on space, and 2 if it is not live. */
   get handicap(): number {
-    return this.workers.some(({ isLive }) => isLive) ? Number(this.isLowOnSpace) : 2;
+    const isLow = this.fileSystems.every(({ isLowOnSpace }) => isLowOnSpace);
+    return this.workers.some(({ isLive }) => isLive) ? Number(isLow) : 2;
   }
 
-  /** Replicas that are leaving free nothing yet: they are deleted last, and their move may be cancelled. */
-  hasRoom(bytes: number): boolean {
-    if (this.isLowOnSpace) return false;
-    const { disk } = this;
-    return disk === undefined || disk.usedBytes + disk.reservedBytes + this.incomingBytes + bytes <= disk.capacityBytes;
-  }
-
-  /** The share of its disk in use after its incoming copies and `bytes` more. 0 if unknown. */
+  /** The share in use of its emptiest file system, after its incoming copies and `bytes` more. 0 if unknown. */
   fill(bytes: number): number {
-    return this.disk === undefined ? 0 : (this.disk.usedBytes + this.incomingBytes + bytes) / this.disk.capacityBytes;
+    return Math.min(...this.fileSystems.map((each) => each.fill(bytes)));
   }
 
   inSameRack(others: readonly Machine[]): number {

@@ -9,7 +9,7 @@ export interface PlanNode {
   /** Neither receives moves. A `draining` node is also emptied. */
   readonly restriction?: 'cordoned' | 'draining' | undefined;
   readonly lowOnSpace?: boolean;
-  /** The workers of a machine share one. Absent if unknown. */
+  /** Absent if unknown. */
   readonly disk?: PlanDisk | undefined;
 }
 
@@ -18,6 +18,8 @@ export interface PlanDisk {
   readonly usedBytes: number;
   /** Free space that no copy may take: `disk.free.min.bytes`. */
   readonly reservedBytes: number;
+  /** The workers of a machine share a file system unless these differ. */
+  readonly device?: number | undefined;
 }
 
 export interface PlanPartition {
@@ -29,6 +31,8 @@ export interface PlanPartition {
   readonly leader: number | null;
   /** The size of one replica. */
   readonly bytes: number;
+  /** Free space beyond `disk.free.min.bytes` that each of its replicas needs to take writes. Only queues need any. */
+  readonly reserveBytes?: number;
   /** How many replicas it should have. By default, as many as it has. */
   readonly wanted?: number;
   /** How many nodes of a target must be live: `min.insync.replicas` or a majority. By default 1. */
@@ -41,7 +45,7 @@ export interface PlanPartition {
   readonly pinned?: boolean;
   /** Replicas that its pin keeps although their nodes count as dead. */
   readonly kept?: readonly number[] | undefined;
-  /** It was balanced recently, so balance does not move it. */
+  /** It was balanced recently, so balance does not copy it. */
   readonly isResting?: boolean;
   readonly move?: RunningMove | undefined;
 }
@@ -69,7 +73,10 @@ export type Goal = 'copies' | 'drains' | 'shrink' | 'racks' | 'disks' | 'balance
 
 export interface PlanOptions {
   readonly goals: readonly Goal[];
-  /** Nobody asked for this plan: racks and balance use only disks that are known to stay below 75%, and no copy evens out only a topic. */
+  /**
+   * Nobody asked for this plan. Copies keep a disk within 85%, racks and balance use only disks that are known to stay within 75%, and
+   * no copy evens out only a topic.
+   */
   readonly automatic?: boolean;
   readonly stepsMax?: number;
   /** How many copies a machine may receive at a time, including those of running moves. */
@@ -117,6 +124,6 @@ export interface Plan {
   readonly awaited: readonly number[];
   /** Machines that a limit left on their way from 20% to 10% off their share. */
   readonly balancing: readonly number[];
-  /** Before the steps, a machine or worker is more than 20% off its share of the bytes or replicas. */
+  /** Before the steps, a machine or worker is more than 20% off its share of the bytes, replicas or preferred leaders. */
   readonly isUneven: boolean;
 }

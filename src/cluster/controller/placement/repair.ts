@@ -1,7 +1,8 @@
 /** The goals that each partition has by itself: its number of copies, none on dead or draining nodes, and its spread over racks. */
 import { present } from '../../../../raft/index.ts';
-import { isMovable, isSame } from './draft.ts';
+import { fitOn, isMovable, isSame } from './draft.ts';
 import type { Draft, Planned, Work } from './draft.ts';
+import { Fit } from './file-system.ts';
 import { bestMachine, lowest } from './loads.ts';
 import type { Machine, Worker } from './loads.ts';
 import type { Goal } from './plan.ts';
@@ -95,14 +96,23 @@ function receiverFor(
 ): Worker | undefined {
   const { info, holders } = partition;
   const others = target.filter((worker) => worker !== replaced);
+  const fitMin = leastFit(draft, partition, target);
   const candidates = machinesBeside(draft, others).filter(
-    (machine) => machine.hasRoom(info.bytes) || holders.some((worker) => worker.machine === machine && worker.isOpen),
+    (machine) =>
+      fitOn(partition, machine.workers) >= fitMin ||
+      holders.some((worker) => worker.machine === machine && worker.isOpen),
   );
   const kept = others.filter((worker) => whyLeaving(draft, worker) === null).map(({ machine }) => machine);
   const machine =
     candidates.find((each) => each === replaced?.machine) ??
     bestMachine(candidates, kept, info.topic, draft.weightOf(partition), draft.options.copiesPerMachineMax);
   return machine && draft.workerFor(partition, machine, replaced === target[0]);
+}
+
+/** Autopilot fills a disk further only for a partition that cannot take writes otherwise, and never so that another one stops. */
+function leastFit({ options }: Draft, { info }: Planned, target: readonly Worker[]): number {
+  if (!options.automatic) return Fit.Tight;
+  return target.filter(({ isLive }) => isLive).length < (info.liveMin ?? 1) ? Fit.Harmless : Fit.Good;
 }
 
 function machinesBeside({ machines }: Draft, workers: readonly Worker[]): readonly Machine[] {
@@ -143,7 +153,7 @@ function leaveCrowdedRack(draft: Draft, partition: Planned): boolean {
   const rest = machines.filter((machine) => machine !== from);
   const better = machinesBeside(draft, target).filter((machine) => machine.inSameRack(rest) < from.inSameRack(rest));
   if (better.length === 0) return false;
-  const candidates = better.filter((machine) => draft.hasSpareRoom(partition, machine));
+  const candidates = better.filter((machine) => draft.hasSpareRoom(partition, machine.workers));
   const to = bestMachine(candidates, rest, info.topic, bytes, draft.options.copiesPerMachineMax);
   if (to !== undefined && isMovable(partition)) return draft.move(partition, from, to, 'racks');
   if (info.pinned === true) draft.report(partition, 'racks', 'pinned');

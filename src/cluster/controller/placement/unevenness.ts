@@ -6,21 +6,26 @@
  */
 import { BALANCE_START, ByteBalance } from './byte-balance.ts';
 import type { Draft } from './draft.ts';
-import type { Deviation, Load } from './loads.ts';
+import type { Deviation, Load, Measure } from './loads.ts';
 
 const GAIN_SHARE_MIN = 0.05;
 
-/** Of each machine's bytes and replicas, and of each worker's replicas. Their order does not change with the draft's steps. */
+/**
+ * Of each machine's bytes, replicas and preferred leaders, and of each worker's replicas. Their order does not change
+ * with the draft's steps.
+ */
 export function deviationsOf(draft: Draft): readonly Deviation[] {
   const { machines } = draft;
-  const byCapacity = countDeviations(machines, ({ weight }) => weight).map(sideOf);
-  // Even bytes on unequal disks mean uneven counts, so anything between an equal share and the disk's share is fine.
-  const replicas = countDeviations(machines).map((each, at) => ({
-    ...each,
-    isUneven: each.isUneven && sideOf(each) === byCapacity[at],
-  }));
+  const counts = (['replicas', 'leads'] as const).flatMap((measure) => {
+    const byCapacity = countDeviations(machines, measure, ({ weight }) => weight).map(sideOf);
+    // Even bytes on unequal disks mean uneven counts, so anything between an equal share and the disk's share is fine.
+    return countDeviations(machines, measure).map((each, at) => ({
+      ...each,
+      isUneven: each.isUneven && sideOf(each) === byCapacity[at],
+    }));
+  });
   const ofWorkers = machines.flatMap(({ workers }) => countDeviations(workers.filter(({ isOpen }) => isOpen)));
-  return [...new ByteBalance(draft).deviations(), ...replicas, ...ofWorkers];
+  return [...new ByteBalance(draft).deviations(), ...counts, ...ofWorkers];
 }
 
 /** Whether something that was uneven has come closer to its share, by at least 5% of that. */
@@ -33,13 +38,14 @@ export function isNoticeableGain(before: readonly Deviation[], after: readonly D
 
 function countDeviations<Holder extends Load>(
   holders: readonly Holder[],
+  measure: Measure = 'replicas',
   weightOf: (holder: Holder) => number = () => 1,
 ): readonly Deviation[] {
-  const total = holders.reduce((sum, each) => sum + each.count('replicas'), 0);
+  const total = holders.reduce((sum, each) => sum + each.count(measure), 0);
   const perWeight = total / holders.reduce((sum, each) => sum + weightOf(each), 0);
   return holders.map((holder) => {
     const share = perWeight * weightOf(holder);
-    const surplus = holder.count('replicas') - share;
+    const surplus = holder.count(measure) - share;
     return { share, surplus, isUneven: Math.abs(surplus) > Math.max(BALANCE_START * share, 1) };
   });
 }

@@ -108,6 +108,7 @@ export class Inspection {
       disk,
       eventLoopLagMs: this.#eventLoop.lagMs,
       descriptorLimit: this.#descriptorLimit(),
+      unrepairable: (await this.#node.controller.autopilot?.unrepairableLosses()) ?? [],
     });
   }
 

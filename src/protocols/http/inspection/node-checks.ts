@@ -1,4 +1,5 @@
 /** The checks of `flotilla doctor` that a node runs on itself. docs/operate/troubleshooting.md lists the thresholds. */
+import type { UnrepairableLoss } from '../../../cluster/controller/index.ts';
 import { countMachines, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
 import { openListeners, plaintextLogins } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
@@ -15,6 +16,8 @@ export interface Measurements {
   readonly disk: DiskSample;
   readonly eventLoopLagMs: number;
   readonly descriptorLimit: number;
+  /** Only the controller has any. */
+  readonly unrepairable?: readonly UnrepairableLoss[];
 }
 
 type Result = Omit<Finding, 'check' | 'node'>;
@@ -244,6 +247,19 @@ function queueSpace(node: ObservedNode): readonly Result[] {
   ];
 }
 
+function repairSpace(losses: readonly UnrepairableLoss[]): readonly Result[] {
+  if (losses.length === 0) return [];
+  const names = losses.map(
+    ({ lost, partitions }) => `${lost} (${partitions} ${partitions === 1 ? 'partition' : 'partitions'})`,
+  );
+  return [
+    warning(
+      `the other disks are too full to replace the replicas after a loss of ${listed(names)}`,
+      'add a node, grow the volumes, or lower retention',
+    ),
+  ];
+}
+
 function quarantine({ options: { store } }: ObservedNode): readonly Result[] {
   const entries = store.status().quarantine.map(({ path, reason, bytes }) => `${path} (${reason}, ${bytes} bytes)`);
   if (entries.length === 0) return [];
@@ -336,14 +352,14 @@ function schedules({ operations }: ObservedNode): readonly Result[] {
 
 export function checkNode(
   node: ObservedNode,
-  { disk, eventLoopLagMs, descriptorLimit }: Measurements,
+  { disk, eventLoopLagMs, descriptorLimit, unrepairable = [] }: Measurements,
 ): readonly Finding[] {
   const orPassed = (results: readonly Result[], message: string): readonly Result[] =>
     results.length > 0 ? results : [passed(message)];
   return Object.entries({
     fsync: [fsync(disk)],
     'event-loop': [eventLoop(node, eventLoopLagMs)],
-    'disk-space': [diskSpace(node, disk), ...queueSpace(node)],
+    'disk-space': [diskSpace(node, disk), ...queueSpace(node), ...repairSpace(unrepairable)],
     'file-limit': [fileLimit(node, descriptorLimit)],
     peers: orPassed(peers(node), 'connected to all other nodes'),
     settings: orPassed(
