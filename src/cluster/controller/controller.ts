@@ -322,7 +322,7 @@ export class Controller {
       sessions,
       policy,
       backoff,
-      balancing: new LeaderBalancing(policy, { interval, backoff, transfer }, now),
+      balancing: new LeaderBalancing(policy, { interval, backoff, transfer, rpc }, now),
       autopilot: new Autopilot(
         policy,
         { clock, rpc, presence: this.#presence, impairments: this.#impairments },

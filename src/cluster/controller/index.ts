@@ -64,6 +64,7 @@ export type { FinishImport, TopicImport } from './topics/decide-import.ts';
 export type { BackupChange } from './backup/backup-command.ts';
 export { refuseNewMirror } from './topics/decide-mirror.ts';
 export type { MirrorChange } from './topics/mirror-command.ts';
+export { buildingIndexes, IS_BUILDING_INDEX, isQueuePartition } from './elections/building-indexes.ts';
 export { DAMAGED_SCHEDULES, damagedSchedules } from './reassignment/damaged-schedules.ts';
 export { AUTOPILOT_LEVEL_MESSAGE } from './autopilot/decide-autopilot.ts';
 export type { AutopilotChange } from './autopilot/decide-autopilot.ts';

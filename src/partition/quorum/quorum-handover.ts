@@ -2,7 +2,7 @@
 import { timeBehind } from '../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { TRANSFER_LEADERS } from '../../cluster/controller/index.ts';
+import { buildingIndexes, isQueuePartition, TRANSFER_LEADERS } from '../../cluster/controller/index.ts';
 import type { BrokerLife, LeaderTransfer, TransferRequest } from '../../cluster/controller/index.ts';
 import { isOfflineReplica } from '../../cluster/metadata/index.ts';
 import type { ImageWaiters, MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
@@ -20,7 +20,7 @@ const BACKOFF_MS = { first: 15_000, most: 600_000 };
 export interface QuorumHandoverPorts {
   readonly self: BrokerLife;
   readonly clock: Clock;
-  readonly rpc: Pick<Rpc, 'serve'>;
+  readonly rpc: Pick<Rpc, 'serve' | 'call'>;
   readonly waiters: Pick<ImageWaiters, 'until'>;
   readonly hosting: Pick<Hosting, 'quorumPartitions' | 'partition'>;
   readonly image: () => MetadataImage;
@@ -36,6 +36,7 @@ interface Led {
 export class QuorumHandover {
   readonly #ports: QuorumHandoverPorts;
   readonly #backoffs = new WeakMap<Replica, { readonly until: number; readonly pauseMs: number }>();
+  readonly #asking = new WeakSet<Replica>();
   #lowOnSpace: readonly NodeId[] = [];
   #givesWayAt = 0;
   #stopped = false;
@@ -53,7 +54,7 @@ export class QuorumHandover {
     const { self, image, clock } = this.#ports;
     if (image().brokers.get(self.node)?.leaving !== true) return;
     clock.defer(() => {
-      for (const led of this.#led()) if (led.record !== null) this.toBest(led, candidatesOf(led));
+      for (const led of this.#led()) if (led.record !== null) this.#toBest(led, candidatesOf(led));
     });
   }
 
@@ -75,8 +76,20 @@ export class QuorumHandover {
     }
   }
 
+  /** For a leader that a move removes. It tries each list in turn. A queue waits for the candidates' indexes, so call it again. */
+  toPlanned(replica: Replica, record: PartitionRecord, choices: readonly (readonly NodeId[])[]): void {
+    const handOver = (): void => void choices.some((candidates) => this.#toBest({ replica, record }, candidates));
+    if (!isQueuePartition(this.#ports.image(), record)) return handOver();
+    if (this.#asking.has(replica)) return;
+    this.#asking.add(replica);
+    void buildingIndexes(this.#ports.rpc, [...new Set(choices.flat())], () => [record]).then((nodes) => {
+      this.#asking.delete(replica);
+      if (nodes.length === 0 && !this.#stopped && replica.leads && replica.term === record.leaderTerm) handOver();
+    });
+  }
+
   /** For a leader that must go. False if no candidate is live. */
-  toBest(led: Led, candidates: readonly NodeId[]): boolean {
+  #toBest(led: Led, candidates: readonly NodeId[]): boolean {
     const [to] = rankSuccessors(this.#facts(led), candidates);
     if (to !== undefined) led.replica.input({ kind: 'transfer', to });
     return to !== undefined;

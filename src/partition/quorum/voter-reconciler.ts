@@ -35,7 +35,7 @@ export interface VoterReconcilerPorts {
   readonly clock: Clock;
   readonly sink: LogSink;
   readonly hosting: Pick<Hosting, 'quorumPartitions'>;
-  readonly handover: Pick<QuorumHandover, 'toBest'>;
+  readonly handover: Pick<QuorumHandover, 'toPlanned'>;
   readonly image: () => MetadataImage;
   readonly metadata: () => Replica | null;
 }
@@ -129,11 +129,8 @@ export class VoterReconciler {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.
       const ready = voters.filter((voter) => replica.hasVoter(voter.node) && isCaughtUp(replica.core, voter, round));
       const staying = target.filter((voter) => includesVoter(ready, voter));
-      for (const candidates of [staying, ready]) {
-        const nodes = candidates.map(({ node }) => node);
-        if (this.#ports.handover.toBest({ replica, record }, nodes)) break;
-      }
-      return;
+      const choices = [staying, ready].map((candidates) => candidates.map(({ node }) => node));
+      return this.#ports.handover.toPlanned(replica, record, choices);
     }
     const before = replica.log.logEnd;
     // The core refuses while the previous change is uncommitted; the next check retries.

@@ -1,13 +1,17 @@
 /** Moves leaderships off nodes that are low on space, and at intervals back to the preferred replicas. */
 import { millis } from '../../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../../raft/index.ts';
-import { brokerConfig } from '../../metadata/index.ts';
+import type { RpcClient } from '../../../replication/rpc/index.ts';
+import { brokerConfig, queueMode } from '../../metadata/index.ts';
+import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import type { PolicyContext } from '../policy.ts';
+import { buildingIndexes } from './building-indexes.ts';
 import type { RebalanceBackoff } from './rebalance-backoff.ts';
 
 export interface BalancingOptions {
   readonly interval: Millis;
   readonly backoff: RebalanceBackoff;
+  readonly rpc: RpcClient;
   /** Asks the leaders of quorum partitions to hand over, because the controller cannot appoint their successors. */
   readonly transfer: (excluded: readonly NodeId[]) => void;
 }
@@ -16,6 +20,8 @@ export class LeaderBalancing {
   readonly #context: PolicyContext;
   readonly #options: BalancingOptions;
   #nextAt: Millis;
+  /** The preferred leaders that must wait for a queue index, once they have all been asked. */
+  #indexing: readonly NodeId[] | null = null;
 
   constructor(context: PolicyContext, options: BalancingOptions, now: Millis) {
     this.#context = context;
@@ -25,14 +31,39 @@ export class LeaderBalancing {
 
   tick(now: Millis): void {
     const { image, sessions, submit } = this.#context;
-    const { interval, backoff, transfer } = this.#options;
+    const { interval, backoff, transfer, rpc } = this.#options;
     const nodes = sessions.lowOnSpace();
     if (nodes.length > 0) submit({ kind: 'leave-full-disks', nodes });
-    if (now < this.#nextAt) return;
-    this.#nextAt = millis(now + interval);
-    if (brokerConfig(image(), null, 'auto.leader.rebalance.enable') !== 'true') return;
-    const excluded = [...backoff.excluded(now), ...nodes];
+    if (now >= this.#nextAt) {
+      this.#nextAt = millis(now + interval);
+      if (brokerConfig(image(), null, 'auto.leader.rebalance.enable') !== 'true') return;
+      const queues = returningQueues(image());
+      if (queues.size === 0) this.#indexing = [];
+      else
+        void buildingIndexes(rpc, [...queues.keys()], (node) => queues.get(node) ?? []).then(
+          (indexing) => (this.#indexing = indexing),
+        );
+    }
+    if (this.#indexing === null) return;
+    const excluded = [...backoff.excluded(now), ...nodes, ...this.#indexing];
+    this.#indexing = null;
     submit({ kind: 'balance-leaders', excluded });
     transfer(excluded);
   }
+}
+
+/** By node, the queue partitions that it is preferred for and in sync with, but does not lead. */
+function returningQueues({ topicsById }: MetadataImage): ReadonlyMap<NodeId, readonly Partition[]> {
+  const returning = new Map<NodeId, Partition[]>();
+  for (const topic of topicsById.values()) {
+    if (queueMode(topic) === null) continue;
+    for (const partition of topic.partitions) {
+      const [preferred] = partition.replicas;
+      if (preferred === undefined || preferred === partition.leader || !partition.isr.includes(preferred)) continue;
+      const own = returning.get(preferred) ?? [];
+      returning.set(preferred, own);
+      own.push(partition);
+    }
+  }
+  return returning;
 }

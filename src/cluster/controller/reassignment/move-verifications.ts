@@ -13,6 +13,7 @@ import type { Disagreement, VerifiedReplica } from '../../../replication/repair/
 import type { RpcClient } from '../../../replication/rpc/index.ts';
 import { isOnlyBalancing, queueMode } from '../../metadata/index.ts';
 import type { MetadataImage, Partition } from '../../metadata/index.ts';
+import { buildingIndexes } from '../elections/building-indexes.ts';
 import { damagedSchedules } from './damaged-schedules.ts';
 import { differenceObstacle } from './differing-copies.ts';
 
@@ -51,7 +52,7 @@ export interface WaitingMove {
 interface Job extends Removal {
   readonly key: string;
   readonly topic: string;
-  readonly mayHaveSchedules: boolean;
+  readonly isQueue: boolean;
   readonly silent: Set<NodeId>;
   readonly verification: Verification;
   /** The leaving replicas that were unfenced at the last decision. */
@@ -173,7 +174,7 @@ export class MoveVerifications implements MoveGate {
       job = {
         key,
         topic: topic?.name ?? topicId,
-        mayHaveSchedules: index === 0 && topic !== undefined && queueMode(topic) !== null,
+        isQueue: topic !== undefined && queueMode(topic) !== null,
         partition,
         staying,
         leaving,
@@ -258,9 +259,22 @@ export class MoveVerifications implements MoveGate {
     job.wasInterrupted ||= verification.replicas.some(({ failure }) => failure !== null);
   }
 
+  /** Any replica that stays may lead next. This comes before the reads, which must be recent when the move completes. */
+  async #awaitIndexes(job: Job): Promise<void> {
+    const [{ rpc, clock }, { obstacle }] = [this.#ports, job];
+    while (this.#running.has(job)) {
+      const nodes = await buildingIndexes(rpc, job.staying, () => [job.partition]);
+      if (nodes.length === 0) break;
+      job.obstacle = `the queue index on node ${nodes.join(', ')} to catch up`;
+      await sleep(clock, RETRY_MIN_MS);
+    }
+    job.obstacle = obstacle;
+  }
+
   async #attempt(job: Job): Promise<void> {
     const { verification, topic, partition } = job;
     job.silent.clear();
+    if (job.isQueue) await this.#awaitIndexes(job);
     if (job.isPaced) await this.#readPaced(job);
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
       const before = verification.checkedBytes;
@@ -313,7 +327,7 @@ export class MoveVerifications implements MoveGate {
       }
     }
     const holesEnd = Math.max(0, ...replicas.map(({ remaining }) => remaining?.holes.at(-1)?.end ?? 0));
-    return holesEnd > 0 && job.mayHaveSchedules ? this.#scheduleObstacle(job, holesEnd) : null;
+    return holesEnd > 0 && job.isQueue && job.partition.index === 0 ? this.#scheduleObstacle(job, holesEnd) : null;
   }
 
   /** The verification has compared the logs. They are read again after damage, a failure, a wait or the return of a fenced node. */
