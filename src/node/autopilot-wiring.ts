@@ -1,8 +1,11 @@
-/** Serves Autopilot's calls: every node reports its disk and its replica sizes, and the controller describes its plan. */
+/**
+ * Serves Autopilot's calls: every node reports its disk, its replica sizes and its queue indexes, and the controller
+ * describes its plan.
+ */
 import { DiskError } from '../../storage/index.ts';
 import { DESCRIBE_AUTOPILOT, REPORT_DISK } from '../cluster/controller/index.ts';
 import type { Controller, DiskReport } from '../cluster/controller/index.ts';
-import { queueReserveBytes } from '../partition/index.ts';
+import { queueReserveBytes, serveIndexProgress } from '../partition/index.ts';
 import type { Hosting } from '../partition/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -16,6 +19,7 @@ interface Served {
 
 export function serveAutopilot({ options, rpc, controller, hosting }: Served): void {
   rpc.serve(DESCRIBE_AUTOPILOT, ({ mode }) => controller.autopilot?.describe(mode) ?? null);
+  serveIndexProgress(rpc, hosting, options.ports.clock);
   rpc.serve(REPORT_DISK, async () => ({
     disk: await diskSpace(options),
     replicas: hosting

@@ -58,7 +58,6 @@ import {
   QuorumGroups,
   REQUEST_TIMEOUT,
   replicationLimits,
-  serveIndexProgress,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
@@ -199,7 +198,6 @@ export class ClusterNode implements NodeServices {
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
     serveAutopilot(this);
-    serveIndexProgress(this.rpc, this.hosting, options.ports.clock);
     this.repairs = makeRepairs(this);
     this.startupRepair = makeStartupRepair(this, this.repairs, () => this.#connectPeers());
     this.backups = this.#makeBackups();
