@@ -20,7 +20,10 @@ export interface GroupConfig {
   readonly electionTimeoutMax: Millis;
   /** quorum: how long a restarted voter waits to compare logs with absent voters. Absent: disks are trusted. */
   readonly compareWait?: Millis;
-  /** quorum: an election that needs that wait to expire skips this many terms, which absent voters may have used. Absent: none. */
+  /**
+   * quorum: an election that needs that wait to expire skips this many terms or up to twice as many, which absent
+   * voters may have used. Absent: none.
+   */
   readonly uncomparedTermMargin?: number;
   /** quorum: when the leader dies, the other voters campaign in turn, this far apart. Absent: each draws a random pause. */
   readonly campaignSpacing?: Millis;

@@ -132,11 +132,15 @@ function askLateVoter(state: CoreState, from: NodeId, { log }: PreVote): void {
   if (isUpToDate(log, lastPosition(state.log))) send(state, from, preVoteOf(state));
 }
 
-/** Without a full comparison, the terms after the log's last may have had leaders whose records this log lacks. */
+/**
+ * Without a full comparison, the terms after the log's last may have had leaders whose records this log lacks. One of them may have
+ * jumped from the same log, so the jump is partly random: two leaders of one term would make different records look equal.
+ */
 function termFloor(state: CoreState): number {
   const { role, config, log } = state;
   if (role.kind !== 'prospective' || (role.uncompared !== true && isCompared(state, preVoteOf(state)))) return 0;
-  return lastPosition(log).term + (config.uncomparedTermMargin ?? 0);
+  const margin = config.uncomparedTermMargin ?? 0;
+  return lastPosition(log).term + (margin > 0 ? margin + config.random.below(margin) : 0);
 }
 
 /** A majority would vote for this node, or the leader told it to take over. */

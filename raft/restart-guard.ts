@@ -8,7 +8,8 @@
  *
  * Two exceptions keep the group available:
  * - A witness speaks for the absent voters. It was caught up when a process exit cost the group its leader, and still runs.
- * - After `compareWait` with a majority present, the plain Raft rule applies. The candidate then skips `uncomparedTermMargin` terms.
+ * - After `compareWait` with a majority present, the plain Raft rule applies. The candidate then skips at least
+ *   `uncomparedTermMargin` terms.
  *
  * A voter whose replica is offline on a running node is not absent: its node reports a position for it (`offlinePosition`).
  */

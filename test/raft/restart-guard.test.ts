@@ -1,6 +1,6 @@
 /** Node 1 is a voter whose disk may have been rolled back. */
 import { describe, expect, it } from 'vitest';
-import { type Effect, millis, nodeId, offlinePosition, offset, term } from '../../raft/index.ts';
+import { type Effect, millis, nodeId, offlinePosition, offset, seededRandom, term } from '../../raft/index.ts';
 import { Bench, type BenchSetup, persistOf } from './cluster/bench.ts';
 import { voter, voters } from './cluster/configs.ts';
 
@@ -125,4 +125,20 @@ it.each([
   const replies = sent(bench.receive(2, { kind: 'pre-vote', ...candidacy(2, 5) }));
   expect(replies.some(({ message }) => message.kind === 'pre-vote')).toBe(reports);
   expect(offlinePosition(bench.core, undefined, false).end).toBe(reports ? 2 : 9);
+});
+
+it('a voter that is rolled back to before an uncompared election does not use its term again', () => {
+  const termAfterWait = (life) => {
+    const config = { compareWait: 1000, uncomparedTermMargin: 1000, random: seededRandom(life) };
+    const bench = restarted({ config });
+    for (let round = 0; round < 2; round += 1) {
+      bench.tick(1300);
+      preVote(bench, 2, 2);
+    }
+    bench.receive(2, { kind: 'pre-vote-reply', term: 2, granted: true });
+    return bench.core.term;
+  };
+  const terms = ['first', 'second'].map(termAfterWait);
+  expect(Math.min(...terms)).toBeGreaterThan(1000);
+  expect(terms[0]).not.toBe(terms[1]);
 });
