@@ -19,7 +19,7 @@ const OVERVIEW = `flotilla chaos [COMMAND]  Run whole clusters under injected fa
   exec -- COMMAND  run your own program against a cluster under faults
   live  inject faults into real processes
   damage  damage the files of real nodes
-  explore  model-check the replication core
+  explore  model-check replication and elections
   check  run what CI runs`;
 
 const FAULT_KINDS = `Faults (\`flotilla chaos run --help\` has their names for --faults):

@@ -1,17 +1,19 @@
 /**
  * The command: explores, tells how far it is, and how it ended.
  *
- *   for policy × grain × beginning ─▶ a search, a share of the time each, in turns ─▶ verdict
+ *   for policy × level × grain × beginning ─▶ a search, a share of the time each, in turns ─▶ verdict
  *
- * Two grains: fine has every order of deliveries, coarse whole exchanges, which goes much deeper. Beginnings: beginning.ts.
+ * Grains: move.ts. Beginnings: beginning.ts.
  */
 import type { Policy } from '../../raft/index.ts';
 import { describeMessage } from '../../raft/index.ts';
+import { FeatureLevel, THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
 import { begin, type Beginning } from './beginning.ts';
 import { Broken } from './ghost.ts';
 import { describeMove, type Grain, type Move, movesOf } from './move.ts';
 import { type Found, Search } from './search.ts';
-import { type Budget, SmallWorld, type World } from './small-world.ts';
+import { SmallWorld } from './small-world.ts';
+import type { Budget, World } from './world-parts.ts';
 
 export interface ExploreOptions {
   /** Longest schedule in moves; none: as long as there is time. */
@@ -19,6 +21,8 @@ export interface ExploreOptions {
   /** Of all searches together. */
   readonly seconds: number;
   readonly policies: readonly Policy[];
+  /** Feature levels of isr groups. Quorum groups do not depend on the level. */
+  readonly levels: readonly number[];
   readonly grains: readonly Grain[];
   readonly beginnings: readonly Beginning[];
   /** How many messages under way on one connection may be the next; 1: streams. */
@@ -37,6 +41,8 @@ export const BUDGET: Budget = {
   stalls: 1,
   appointments: 2,
   lags: 1,
+  outages: 1,
+  rollbacks: 1,
 };
 
 /** What `flotilla chaos explore` does without arguments. */
@@ -44,47 +50,63 @@ export const DEFAULTS = {
   depth: Infinity,
   seconds: 60,
   policies: ['quorum', 'isr'],
-  grains: ['fine', 'coarse'],
+  levels: [...new Set([FeatureLevel.V6, THIS_SOFTWARE.maxLevel])],
+  grains: ['fine', 'coarse', 'exchange'],
   beginnings: ['start', 'led', 'diverged'],
   reach: 1,
   budget: BUDGET,
 } as const;
+
+/** Only whole exchanges from an empty cluster get through several elections, so that search gets more time. */
+const DEEPEST_SHARE = 8;
 
 interface Task {
   readonly name: string;
   readonly world: SmallWorld;
   readonly first: World;
   readonly search: Search;
+  /** Its part of the time, relative to the others. */
+  readonly share: number;
   spent: number;
   open: boolean;
 }
 
 function tasksOf(options: ExploreOptions): readonly Task[] {
-  const { policies, grains, beginnings, reach, budget } = options;
-  return policies.flatMap((policy) =>
-    grains.flatMap((grain) =>
-      beginnings.map((beginning) => {
-        const world = new SmallWorld(policy, budget, reach === 1);
-        const first = begin(world, policy, beginning);
-        const search = new Search(world, first, movesOf(policy, grain, reach));
-        return { name: `${policy}, ${grain}, from ${beginning}`, world, first, search, spent: 0, open: true };
-      }),
+  return options.policies.flatMap((policy) =>
+    (policy === 'isr' ? options.levels : [THIS_SOFTWARE.maxLevel]).flatMap((level) =>
+      options.grains.flatMap((grain) => tasksOfGrain(options, policy, level, grain)),
     ),
   );
 }
 
+/** They share one cache of turns and decisions. */
+function tasksOfGrain(options: ExploreOptions, policy: Policy, level: number, grain: Grain): readonly Task[] {
+  const { beginnings, reach, budget } = options;
+  const world = new SmallWorld({ policy, level, inOrder: reach === 1, prompt: grain === 'exchange' });
+  return beginnings.map((beginning) => {
+    const first = begin(world, beginning, budget);
+    const search = new Search(world, first, movesOf(policy, grain, reach));
+    const name = `${policy}, ${grain}, from ${beginning}${policy === 'isr' ? `, level ${level}` : ''}`;
+    const share = grain === 'exchange' && beginning === 'start' ? DEEPEST_SHARE : 1;
+    return { name, world, first, search, share, spent: 0, open: true };
+  });
+}
+
 function progressOf({ name, search, spent }: Task): string {
-  const { states, depth, exhausted } = search.state;
+  const { states, depth, exhausted, losses } = search.state;
   const rate = Math.round(states / Math.max(spent / 1000, 0.001));
   const reach = exhausted ? 'search complete' : `all schedules of weight ${depth}`;
-  return `${name}: ${states} states, ${reach}, ${(spent / 1000).toFixed(1)} s, ${rate} states/s`;
+  const tolerated = [...losses].map(([loss, count]) => `${count} ${loss}`).join(', ');
+  const suffix = tolerated === '' ? '' : `; documented losses after a rollback: ${tolerated}`;
+  return `${name}: ${states} states, ${reach}, ${(spent / 1000).toFixed(1)} s, ${rate} states/s${suffix}`;
 }
 
 /** The schedule with what arrives in each move, up to the last. */
 function describeWay({ world, first }: Task, { moves }: Found): readonly string[] {
   const state = first.slice();
   return moves.map((move, at) => {
-    const message = move.kind === 'deliver' ? world.nextMessage(state, move.node, move.to, move.at) : null;
+    const number = move.kind === 'deliver' ? world.parts.queue(state, move.node, move.to)[move.at] : undefined;
+    const message = number === undefined ? null : world.parts.message(number);
     const text = `${describeMove(move)}${message === null ? '' : `: ${describeMessage(message.message)}`}`;
     makeLeniently(world, state, move);
     return `${String(at + 1).padStart(3)}. ${text}`;
@@ -102,10 +124,11 @@ function makeLeniently(world: SmallWorld, state: World, move: Move): void {
 
 const PROGRESS_EVERY = 5000;
 
-/** The open task that had the least time so far. */
+/** The open task that has used the least of its share. */
 function nextOf(tasks: readonly Task[]): Task | null {
   let next: Task | null = null;
-  for (const task of tasks) if (task.open && (next === null || task.spent < next.spent)) next = task;
+  for (const task of tasks)
+    if (task.open && (next === null || task.spent / task.share < next.spent / next.share)) next = task;
   return next;
 }
 

@@ -9,6 +9,10 @@
  * Names: the same state with its nodes exchanged is as good as seen (symmetry), so each text is made once for each of the
  * `PERMUTATIONS`, and a world counts by the least of them.
  */
+import type { RestartGuard } from '../../raft/state.ts';
+import { hashOf } from './hash.ts';
+
+type Wait = NonNullable<RestartGuard['wait']>;
 
 /** `permutation[node - 1]` is the number that `node` goes by. */
 export type Permutation = readonly [number, number, number];
@@ -22,7 +26,10 @@ export const PERMUTATIONS: readonly Permutation[] = [
   [3, 2, 1],
 ];
 
-type Kind = 'instant' | 'node' | 'sequence' | 'in any order' | 'left out';
+/** For values whose nodes are not interchangeable. */
+export const SAME_NAMES: readonly Permutation[] = PERMUTATIONS.slice(0, 1);
+
+type Kind = 'instant' | 'duration' | 'node' | 'sequence' | 'in any order' | 'left out';
 
 /**
  * What fields are, by their names. Left out: settings, what was handed out already; the next progress id decides nothing
@@ -33,7 +40,9 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
     'instant',
     'contactAt electionAt since sentAt unansweredSince lastContact lastCaughtUp markAt until askedAt notBefore issuedAt',
   ),
-  ...names('node', 'node peer leader senderInTerm to from'),
+  ...names('instant', 'caughtUpAt persistedAt votedAt'),
+  ...names('duration', 'roundTime'),
+  ...names('node', 'node peer leader senderInTerm to from candidate'),
   ...names('sequence', 'sequence persistedSequence issuedSequence voteSequence openSequence'),
   ...names('in any order', 'voters initialVoters baseVoters announcedVoters replicas isr expelled leaders granted'),
   ...names('left out', 'config directory now due output lastProgressId electionTimeout campaigns'),
@@ -67,8 +76,7 @@ export function timeless(names: Permutation): Frame {
   return { names, now: 0, durable: 0, sequence: 0 };
 }
 
-function age(frame: Frame, instant: number): string {
-  const passed = frame.now - instant;
+function age(passed: number): string {
   if (passed >= ANCIENT) return 'ancient';
   return passed >= OLD ? 'old' : 'fresh';
 }
@@ -89,7 +97,8 @@ function listText(frame: Frame, field: string, values: readonly unknown[]): stri
 function numberText(frame: Frame, field: string, value: number): string {
   const kind = field === '' ? undefined : KINDS.get(field);
   if (kind === undefined) return String(value);
-  if (kind === 'instant') return age(frame, value);
+  if (kind === 'instant') return age(frame.now - value);
+  if (kind === 'duration') return age(value);
   if (kind === 'node') return nameOf(frame, value);
   if (kind !== 'sequence') return String(value);
   return value <= frame.durable ? 'durable' : String(value - frame.sequence);
@@ -98,9 +107,26 @@ function numberText(frame: Frame, field: string, value: number): string {
 /** The text of `value`, the field `field` of something; `''` where it is none. Maps and sets are keyed by nodes. */
 export function textOf(frame: Frame, field: string, value: unknown): string {
   if (typeof value === 'number') return numberText(frame, field, value);
-  if (typeof value !== 'object' || value === null) return String(value);
+  if (typeof value === 'boolean') return value ? '+' : '-';
+  if (value === null) return '~';
+  if (typeof value !== 'object') return String(value);
+  if (field === 'assignment') return assignmentText(value);
   if (Array.isArray(value)) return listText(frame, field, value);
-  return containerText(frame, field, value);
+  return field === 'wait' ? waitText(frame, value as Wait) : containerText(frame, field, value);
+}
+
+const assignmentTexts = new WeakMap<object, string>();
+
+/** Many states share one assignment. Only isr groups have one, and their nodes are never renamed. */
+function assignmentText(assignment: object): string {
+  let text = assignmentTexts.get(assignment);
+  if (text === undefined) assignmentTexts.set(assignment, (text = hashOf(JSON.stringify(assignment)).join()));
+  return text;
+}
+
+function waitText({ now }: Frame, { until, lastHeard }: Wait): string {
+  if (lastHeard >= until) return 'expired';
+  return now >= until ? 'due' : 'waiting';
 }
 
 function containerText(frame: Frame, field: string, value: object): string {
@@ -115,8 +141,9 @@ function containerText(frame: Frame, field: string, value: object): string {
   }
   let text = '(';
   const core = field === 'core';
-  for (const [name, part] of Object.entries(value)) {
-    if (KINDS.get(name) === 'left out' || (core && SAID.has(name))) continue;
+  for (const name in value) {
+    const part = (value as Record<string, unknown>)[name];
+    if (part === undefined || KINDS.get(name) === 'left out' || (core && SAID.has(name))) continue;
     text += `${textOf(frame, name, part)} `;
   }
   return `${text})`;

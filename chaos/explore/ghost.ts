@@ -8,7 +8,7 @@
  * | leader completeness    | when a node leads: its log holds what was committed in lower terms                     |
  * | state machine safety   | when a high watermark moves: all below is what others committed there                  |
  * | committed is durable   | when something is first committed, and in every state after: on a majority of disks; isr: |
- * |                        | on all of the maximal ISR when committed, on every ISR member's disk ever after        |
+ * |                        | on all of the maximal ISR when committed, on every ISR and ELR member's disk ever after |
  * | log matching           | in every state: logs that share (end, term) are equal below                            |
  *
  * Values, never changed: states share them.
@@ -16,14 +16,19 @@
 import { maximalIsr, type NodeId } from '../../raft/index.ts';
 import type { LocalState } from './local-state.ts';
 import type { Happening } from './node-turn.ts';
-import { LOG_START, type NodeDisk } from './node-disk.ts';
+import type { NodeDisk } from './node-disk.ts';
 
 /** Something does not hold; the explorer tells with the way that led there. */
 export class Broken extends Error {
   override readonly name = 'Broken';
 }
 
-interface Committed {
+/** A node leads, or may lead, without a committed record. Only this kind can be a documented loss. */
+export class Lost extends Broken {}
+
+type Log = Pick<NodeDisk, 'batches'>;
+
+export interface Committed {
   readonly term: number;
   readonly value: number;
   /** Term of who committed it first: leaders of higher terms must hold it. */
@@ -35,12 +40,16 @@ export interface Ghost {
   readonly granted: readonly { readonly term: number; readonly node: NodeId; readonly candidate: NodeId }[];
   /** From the start of the log, one offset each. */
   readonly committed: readonly Committed[];
+  /** A copy of one node's data directory, for a later rollback. */
+  readonly copy: Pick<LocalState, 'node' | 'disk' | 'knownLife'> | null;
+  /** The log that a node had just before its rollback. */
+  readonly rolledBack: (Log & { readonly node: NodeId }) | null;
 }
 
-export const NO_GHOST: Ghost = { leaders: [], granted: [], committed: [] };
+export const NO_GHOST: Ghost = { leaders: [], granted: [], committed: [], copy: null, rolledBack: null };
 
 /** Up to where `disk` holds what is committed, in batches. */
-function heldBy(disk: NodeDisk, committed: readonly Committed[]): number {
+export function heldBy(disk: Log, committed: readonly Committed[]): number {
   let held = 0;
   for (const batch of committed) {
     const own = disk.batches[held];
@@ -51,8 +60,13 @@ function heldBy(disk: NodeDisk, committed: readonly Committed[]): number {
 }
 
 /** True when `disk` holds all that is committed. */
-export function holdsCommitted(disk: NodeDisk, ghost: Ghost): boolean {
+export function holdsCommitted(disk: Log, ghost: Ghost): boolean {
   return heldBy(disk, ghost.committed) === ghost.committed.length;
+}
+
+/** As {@link holdsCommitted}, but a node is not blamed for what its rollback erased. */
+export function countsAsHolder({ node, disk }: LocalState, ghost: Ghost): boolean {
+  return holdsCommitted(disk, ghost) || (ghost.rolledBack?.node === node && holdsCommitted(ghost.rolledBack, ghost));
 }
 
 function afterLead(ghost: Ghost, state: LocalState, term: number): Ghost {
@@ -63,8 +77,8 @@ function afterLead(ghost: Ghost, state: LocalState, term: number): Ghost {
   const held = heldBy(state.memory, ghost.committed);
   const lost = ghost.committed[held];
   if (lost !== undefined && lost.committedIn < term)
-    throw new Broken(
-      `leader completeness: node ${node} leads term ${term} without the entry that term ${lost.committedIn} committed at ${LOG_START + held}`,
+    throw new Lost(
+      `leader completeness: node ${node} leads term ${term} without the entry that term ${lost.committedIn} committed at ${state.disk.start.end + held}`,
     );
   return other === undefined ? { ...ghost, leaders: [...ghost.leaders, { term, node, life }] } : ghost;
 }
@@ -94,7 +108,7 @@ function afterCommit(ghost: Ghost, state: LocalState, highWatermark: number, dis
     const known = committed[at];
     if (known === undefined) committed.push({ term: position.term, value, committedIn: state.core.term });
     else if (known.term !== position.term || known.value !== value)
-      throw new Broken(
+      throw new Lost(
         `state machine safety: node ${state.node} commits a different batch at committed offset ${position.base}`,
       );
   }
@@ -102,7 +116,7 @@ function afterCommit(ghost: Ghost, state: LocalState, highWatermark: number, dis
   const next = { ...ghost, committed };
   if (state.core.role.kind !== 'leader') return next;
   const { nodes, least } = holdersOf(state);
-  const holders = disks.filter(({ node, disk }) => (nodes?.includes(node) ?? true) && holdsCommitted(disk, next));
+  const holders = disks.filter((other) => (nodes?.includes(other.node) ?? true) && countsAsHolder(other, next));
   if (holders.length < least)
     throw new Broken(
       `committed is durable: node ${state.node} commits up to ${highWatermark}, which is on ${holders.length} disks of ${least}`,

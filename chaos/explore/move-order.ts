@@ -28,6 +28,16 @@ const RANKS: Readonly<Record<Move['kind'], number>> = {
   adopt: 6,
   appoint: 6,
   fence: 6,
+  exchange: 6,
+  election: 6,
+  stop: 6,
+  start: 6,
+  outage: 6,
+  'long-outage': 6,
+  copy: 6,
+  rollback: 6,
+  unfence: 6,
+  expire: 6,
 };
 
 const EVERYBODYS = 6;
@@ -57,7 +67,7 @@ export function ordersOf(moves: readonly Move[]): readonly (readonly boolean[])[
 
 /** How far a move brings a schedule towards the bound: faults are dear, so that schedules with few of them go deeper. */
 export function weightOf(move: Move): number {
-  const own = WEIGHTS[move.kind];
+  const own = move.weight ?? WEIGHTS[move.kind];
   return move.stalled ? own + 2 : own;
 }
 
@@ -77,6 +87,16 @@ const WEIGHTS: Readonly<Record<Move['kind'], number>> = {
   reboot: 3,
   'reboot-kept': 3,
   part: 3,
+  exchange: 1,
+  election: 2,
+  stop: 1,
+  start: 1,
+  outage: 5,
+  'long-outage': 5,
+  copy: 2,
+  rollback: 3,
+  unfence: 1,
+  expire: 1,
 };
 /** The heaviest move. */
 export const WEIGHT_MAX = 5;

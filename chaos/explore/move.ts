@@ -1,31 +1,39 @@
 /**
  * Everything that can happen in a small world, numbered: schedules are lists of these.
  *
- * | move        | what happens                                                              | bounded by            |
- * |-------------|---------------------------------------------------------------------------|-----------------------|
- * | deliver     | the next message from one node to another arrives                         |                       |
- * | timeout     | an election timeout passes; one node looks at its clock                   | timeouts of that node |
- * | propose     | a leader is given a record                                                | proposals             |
- * | reboot      | a node dies with all that was not durable, and starts on its disk         | crashes               |
- * | reboot-kept | it dies after its writes, before anybody heard of them, and starts        | crashes               |
- * | part        | a node's connections break with all that is under way, and are made again | cuts                  |
- * | release     | the stalled disk of a node answers                                        |                       |
- * | appoint     | isr: the controller makes a member of the ISR the leader                  | appointments          |
- * | fence       | isr: the controller takes a node out of the ISR, and the leadership from it | appointments        |
- * | apply       | isr: a node applies the controller's next word                            |                       |
- * | adopt       | isr: the controller decides the oldest proposal                           |                       |
- * | lag         | isr: the leader's patience with who lags is over                          | lags                  |
- * | beat        | isr: the leader's heartbeat is due                                        | timeouts of that node |
- * | campaign    | coarse: timeout, then all between candidate and one voter until it leads  |                       |
- * | drain       | coarse: all that is under way from one node to another arrives            |                       |
+ * | move        | what happens                                                                    | bounded by   |
+ * |-------------|---------------------------------------------------------------------------------|--------------|
+ * | deliver     | the next message from one node to another arrives                               |              |
+ * | drain       | all messages in flight from one node to another arrive                          |              |
+ * | exchange    | two nodes exchange messages until none is left                                  |              |
+ * | propose     | a leader is given a record                                                      | proposals    |
+ * | timeout     | quorum: an election timeout passes, and one node looks at its clock             | its timeouts |
+ * | campaign    | quorum: a timeout, then an exchange with one voter until the candidate leads    | its timeouts |
+ * | election    | quorum: two or all voters time out in turn until one leads                      | its timeouts |
+ * | reboot      | a node crashes, loses what was not durable, and starts                          | crashes      |
+ * | reboot-kept | the same, after its writes and before anybody heard of them                     | crashes      |
+ * | stop, start | a node crashes, which its peers and the controller notice; it starts            | crashes      |
+ * | outage      | all nodes crash, and two start                                                  | outages      |
+ * | long-outage | an outage, and the comparison wait for the late node expires                    | outages      |
+ * | copy        | a node's data directory is copied                                               | rollbacks    |
+ * | rollback    | that node stops, and the copy replaces its data directory                       | rollbacks    |
+ * | part        | a node's connections break, lose their messages, and are made again             | cuts         |
+ * | release     | the stalled disk of a node answers                                              |              |
+ * | appoint     | isr: the controller moves the leadership to a member of the ISR                 | appointments |
+ * | fence       | isr: the controller fences a running node                                       | appointments |
+ * | unfence     | isr: the controller hears from that node again                                  |              |
+ * | apply       | isr: a node applies the controller's next decision                              |              |
+ * | adopt       | isr: the controller decides the oldest ISR proposal                             |              |
+ * | expire      | isr: the controller's comparison wait expires                                   |              |
+ * | lag         | the leader's lag timeout expires                                                | lags         |
+ * | beat        | isr: the leader's heartbeat is due                                              | its timeouts |
  *
  * `stalled`: just before, the disk of the node whose turn it is stopped answering (bounded by stalls); where that changes
  * nothing, it is no move.
  *
- * A node that is down, or cut off, is one to which nothing is delivered: what it was sent meanwhile is lost when it starts or
- * is connected again. So there is no move for going and another for coming back.
+ * A node that is cut off is one to which nothing is delivered, so there is no move for a cut's beginning.
  */
-import type { NodeId } from '../../raft/index.ts';
+import type { NodeId, Policy } from '../../raft/index.ts';
 import { NODES } from './local-state.ts';
 
 export type MoveKind =
@@ -43,20 +51,35 @@ export type MoveKind =
   | 'lag'
   | 'beat'
   | 'campaign'
-  | 'drain';
+  | 'drain'
+  | 'exchange'
+  | 'election'
+  | 'stop'
+  | 'start'
+  | 'outage'
+  | 'long-outage'
+  | 'copy'
+  | 'rollback'
+  | 'unfence'
+  | 'expire';
 
 export interface Move {
   readonly kind: MoveKind;
   readonly node: NodeId;
-  /** The receiver, the voter; the node itself where nobody else is concerned. */
+  /** The receiver, the voter, the first node of an outage; the node itself where nobody else is concerned. */
   readonly to: NodeId;
   /** Which message of those under way, from the oldest. */
   readonly at: number;
   readonly stalled: boolean;
+  /** Replaces the usual weight of its kind. */
+  readonly weight?: number;
 }
 
-/** fine: one message at a time. coarse: all of a connection at a time, which goes deeper and leaves orders out. */
-export type Grain = 'fine' | 'coarse';
+/**
+ * Each goes deeper than the one before, and leaves out more orders. fine: one message at a time. coarse: all messages of a connection.
+ * exchange: whole exchanges, elections and outages, with prompt disks and metadata.
+ */
+export type Grain = 'fine' | 'coarse' | 'exchange';
 
 export function pairs(): readonly (readonly [NodeId, NodeId])[] {
   return NODES.flatMap((from) => NODES.filter((to) => to !== from).map((to) => [from, to] as const));
@@ -70,24 +93,48 @@ function stalled(moves: readonly Move[]): readonly Move[] {
   return moves.map((move) => ({ ...move, stalled: true }));
 }
 
+function pairwise(kind: MoveKind, reach = 1): readonly Move[] {
+  return pairs().flatMap(([node, to]) =>
+    Array.from({ length: reach }, (_, at) => ({ kind, node, to, at, stalled: false })),
+  );
+}
+
+/** The controller's own moves, which concern no node. */
+const DECISIONS = alone(['adopt', 'expire']).filter(({ node }) => node === NODES[0]);
+
+/** Crashes and restarts come first. What the other grains cover well weighs more here. */
+function exchangeMoves(policy: Policy): readonly Move[] {
+  const rare = (moves: readonly Move[]): readonly Move[] => moves.map((move) => ({ ...move, weight: 3 }));
+  const common = [
+    ...pairwise('exchange').filter(({ node, to }) => node < to),
+    ...alone(['propose', 'stop', 'start', 'outage', 'copy', 'rollback']),
+    ...pairwise('long-outage'),
+    ...rare([...pairwise('drain'), ...alone(['lag'])]),
+  ];
+  if (policy === 'quorum') return [...common, ...pairwise('election'), ...alone(['election'])];
+  return [...common, ...DECISIONS, ...alone(['long-outage', 'unfence']), ...rare(alone(['appoint', 'fence', 'beat']))];
+}
+
 /**
  * All moves of a grain, most telling first; `reach`: how many messages under way from one node to another may be the
  * next.
  */
-export function movesOf(policy: 'quorum' | 'isr', grain: Grain, reach: number): readonly Move[] {
-  const pairwise = (kind: MoveKind, depth: number): readonly Move[] =>
-    pairs().flatMap(([node, to]) => Array.from({ length: depth }, (_, at) => ({ kind, node, to, at, stalled: false })));
-  const messages = grain === 'fine' ? pairwise('deliver', reach) : pairwise('drain', 1);
+export function movesOf(policy: Policy, grain: Grain, reach: number): readonly Move[] {
+  if (grain === 'exchange') return exchangeMoves(policy);
+  const messages = grain === 'fine' ? pairwise('deliver', reach) : pairwise('drain');
   const faults = alone(['reboot', 'reboot-kept', 'part', 'release']);
   const propose = alone(['propose']);
   if (policy === 'quorum') {
-    const elections = grain === 'fine' ? alone(['timeout']) : [...pairwise('campaign', 1), ...alone(['timeout'])];
+    const elections = grain === 'fine' ? alone(['timeout']) : [...pairwise('campaign'), ...alone(['timeout'])];
     return [...messages, ...elections, ...propose, ...stalled([...messages, ...elections, ...propose]), ...faults];
   }
   const own = alone(['apply', 'propose']);
-  const [adopt] = alone(['adopt']);
-  const control = [...(adopt === undefined ? [] : [adopt]), ...alone(['appoint', 'fence', 'lag', 'beat'])];
+  const control = [...DECISIONS, ...alone(['appoint', 'fence', 'unfence', 'lag', 'beat'])];
   return [...messages, ...own, ...control, ...stalled([...messages, ...own]), ...faults];
+}
+
+function outageText({ node, to }: Move): string {
+  return `all nodes crash${node === to ? '' : ` (${to} first)`}, all but ${node} start`;
 }
 
 const TEXTS: Readonly<Record<MoveKind, (move: Move) => string>> = {
@@ -106,6 +153,16 @@ const TEXTS: Readonly<Record<MoveKind, (move: Move) => string>> = {
   beat: ({ node }) => `a heartbeat of ${node} is due`,
   campaign: ({ node, to }) => `${node} times out and campaigns with ${to}`,
   drain: ({ node, to }) => `all messages from ${node} to ${to} arrive`,
+  exchange: ({ node, to }) => `${node} and ${to} exchange messages until none is left`,
+  election: ({ node, to }) => `${node} and ${node === to ? 'both others' : to} time out in turn until one leads`,
+  stop: ({ node }) => `${node} crashes and stays down`,
+  start: ({ node }) => `${node} starts`,
+  outage: outageText,
+  'long-outage': (move) => `${outageText(move)}, and the comparison wait expires`,
+  copy: ({ node }) => `the data directory of ${node} is copied`,
+  rollback: ({ node }) => `${node} is down, and its data directory is rolled back`,
+  unfence: ({ node }) => `the controller unfences ${node}`,
+  expire: () => 'the comparison wait expires',
 };
 
 export function describeMove(move: Move): string {

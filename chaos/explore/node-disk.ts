@@ -4,8 +4,20 @@
  * Two of these per node: `memory`, which a persist effect changes at once, and `disk`, which it changes when it is durable. A
  * crash drops the memory. Values are never changed in place: states share them.
  */
-import type { BatchPosition, HardState, Persist, RecoveredLog, TermStart, Voter } from '../../raft/index.ts';
+import type {
+  BatchPosition,
+  HardState,
+  LogPosition,
+  Persist,
+  Policy,
+  RecoveredLog,
+  TermStart,
+  Voter,
+} from '../../raft/index.ts';
 import { assert, byteCount, offset, term } from '../../raft/index.ts';
+import type { LogReport } from '../../src/cluster/controller/index.ts';
+import { positionReport } from '../../src/partition/recovery/log-report.ts';
+import { PLAIN_LOG } from '../../storage/index.ts';
 
 /** A batch and what it stands for: 0 a no-op, above that the number of a proposal. */
 export interface ValuedBatch {
@@ -14,24 +26,28 @@ export interface ValuedBatch {
 }
 
 export interface NodeDisk {
+  readonly start: LogPosition;
   readonly hardState: HardState;
   readonly batches: readonly ValuedBatch[];
   readonly opened: readonly TermStart[];
 }
 
-/** Logs begin behind a snapshot that knows the voters: a first leader need not write them. */
-export const LOG_START = offset(1);
-const START_TERM = term(1);
+/** A quorum log begins after a snapshot that names the voters, so the first leader need not write them. */
+const STARTS: Readonly<Record<Policy, LogPosition>> = {
+  quorum: { end: offset(1), term: term(1) },
+  isr: { end: offset(0), term: term(0) },
+};
 
 /** A batch of any kind takes this much of an append. */
 export const BATCH_BYTES = byteCount(100);
 
-export function freshDisk(): NodeDisk {
-  return { hardState: { term: START_TERM, votedFor: null }, batches: [], opened: [] };
+export function freshDisk(policy: Policy): NodeDisk {
+  const start = STARTS[policy];
+  return { start, hardState: { term: start.term, votedFor: null }, batches: [], opened: [] };
 }
 
 export function logEndOf(disk: NodeDisk): number {
-  return disk.batches.at(-1)?.position.end ?? LOG_START;
+  return disk.batches.at(-1)?.position.end ?? disk.start.end;
 }
 
 /** `disk` after a persist effect; `values` holds the value of each appended batch, in order. */
@@ -52,7 +68,7 @@ export function persisted(disk: NodeDisk, persist: Persist, values: readonly num
     assert(position.base === logEndOf({ ...disk, batches }), () => `batch at ${position.base} leaves a gap`);
     batches = [...batches, { position: { ...position, bytes: BATCH_BYTES }, value: values[index] ?? 0 }];
   }
-  return { hardState: persist.hardState ?? disk.hardState, batches, opened };
+  return { start: disk.start, hardState: persist.hardState ?? disk.hardState, batches, opened };
 }
 
 /** Terms with where each begins: opened ones, and the first batch of each. */
@@ -66,7 +82,7 @@ function termsOf(disk: NodeDisk): readonly TermStart[] {
   // An opened term that was never written in, and whose place was taken, is no more.
   return starts.filter(({ term: opened, start }, at) => {
     const next = starts[at + 1];
-    return opened > START_TERM && (next === undefined || next.start > start);
+    return opened > disk.start.term && (next === undefined || next.start > start);
   });
 }
 
@@ -74,12 +90,19 @@ function termsOf(disk: NodeDisk): readonly TermStart[] {
 export function recover(disk: NodeDisk, voters: readonly Voter[]): RecoveredLog {
   return {
     hardState: disk.hardState,
-    logStart: LOG_START,
-    logStartTerm: START_TERM,
+    logStart: disk.start.end,
+    logStartTerm: disk.start.term,
     logEnd: offset(logEndOf(disk)),
     terms: termsOf(disk),
-    voters: [{ base: LOG_START, voters }],
+    voters: voters.length === 0 ? [] : [{ base: disk.start.end, voters }],
     initialVoters: null,
-    highWatermark: LOG_START,
+    highWatermark: disk.start.end,
   };
+}
+
+/** What a node that starts on `disk` tells the controller. */
+export function reportOf(disk: NodeDisk): LogReport {
+  const { terms, logStartTerm, logEnd } = recover(disk, []);
+  const log = { logEnd, lossy: false, rebuildTo: undefined, settings: PLAIN_LOG };
+  return positionReport(log, terms.at(-1)?.term ?? logStartTerm, disk.hardState.matched);
 }

@@ -8,11 +8,12 @@
  * A disk answers at once: what depends on its being slow is reached by stalling it (that bounds how often it is slow, not how
  * long). `kept`: dies after the writes and before anybody heard of them.
  */
-import type { Effect, Input, Member, Message, NodeId, Offset } from '../../raft/index.ts';
+import type { Assignment, Effect, Input, Message, NodeId, Offset } from '../../raft/index.ts';
 import { AssertionError, byteCount, millis, step } from '../../raft/index.ts';
 import type { CoreState } from '../../raft/index.ts';
+import type { IsrProposal } from './controller.ts';
 import { copyCore } from './copy-core.ts';
-import { type Assign, directoryOf, incarnationOf, type LocalState, startLife, type Unflushed } from './local-state.ts';
+import { directoryOf, incarnationOf, type LocalState, startLife, type Unflushed } from './local-state.ts';
 import { BATCH_BYTES, type NodeDisk, persisted } from './node-disk.ts';
 
 export interface Envelope {
@@ -28,7 +29,7 @@ export type Happening =
   | { readonly kind: 'leads'; readonly term: number }
   | { readonly kind: 'commits'; readonly highWatermark: number }
   | { readonly kind: 'voted'; readonly term: number; readonly candidate: NodeId; readonly durable: boolean }
-  | { readonly kind: 'proposes'; readonly term: number; readonly version: number; readonly isr: readonly Member[] }
+  | { readonly kind: 'proposes'; readonly proposal: IsrProposal }
   | { readonly kind: 'broken'; readonly reason: string };
 
 export interface Turn {
@@ -38,18 +39,22 @@ export interface Turn {
 }
 
 export type LocalInput =
-  | { readonly kind: 'receive'; readonly envelope: Envelope }
+  /** `number` identifies the message or the assignment. */
+  | { readonly kind: 'receive'; readonly envelope: Envelope; readonly number: number }
+  | { readonly kind: 'assign'; readonly assignment: Assignment; readonly number: number }
   /** An election timeout, a heartbeat or the patience with who lags has passed; the clock ticks. */
   | { readonly kind: 'tick'; readonly jump: number; readonly timeout: boolean }
   /** The same time passed at this node, which has not looked at its clock yet. */
   | { readonly kind: 'pass'; readonly jump: number }
   | { readonly kind: 'propose'; readonly value: number }
-  | { readonly kind: 'reboot'; readonly kept: boolean; readonly applied: number }
+  | { readonly kind: 'crash'; readonly kept: boolean }
+  /** The data directory of a node that is down is replaced with an older copy. */
+  | { readonly kind: 'restore'; readonly disk: NodeDisk; readonly knownLife: number }
+  | { readonly kind: 'start' }
   | { readonly kind: 'connect'; readonly peer: NodeId; readonly life: number }
-  | { readonly kind: 'disconnect'; readonly peer: NodeId }
+  | { readonly kind: 'disconnect' | 'suspect'; readonly peer: NodeId }
   | { readonly kind: 'stall' }
-  | { readonly kind: 'release' }
-  | { readonly kind: 'assign'; readonly input: Assign; readonly applied: number };
+  | { readonly kind: 'release' };
 
 class TurnInProgress {
   readonly core: CoreState;
@@ -155,8 +160,9 @@ class TurnInProgress {
         if (effect.role === 'leader') this.happenings.push({ kind: 'leads', term: effect.term });
         return;
       case 'propose-isr': {
-        const { term, version, isr } = effect;
-        return void this.happenings.push({ kind: 'proposes', term, version, isr });
+        const { term, version, isr, expelled } = effect;
+        const { node, life } = this.state;
+        return void this.happenings.push({ kind: 'proposes', proposal: { node, life, term, version, isr, expelled } });
       }
       case 'violation':
         return void this.happenings.push({ kind: 'broken', reason: `node ${this.state.node}: ${effect.reason}` });
@@ -193,11 +199,11 @@ class TurnInProgress {
   }
 }
 
-function reboot(state: LocalState, kept: boolean, applied: number): Turn {
+function crash(state: LocalState, kept: boolean): Turn {
   const { policy, node, life, timeouts } = state;
   let { disk } = state;
   if (kept) for (const { persist, values } of state.unflushed) disk = persisted(disk, persist, values);
-  const next = startLife({ policy, node, life: life + 1, disk, timeouts, applied });
+  const next = startLife({ policy, node, life: life + 1, knownLife: life, down: true, disk, timeouts });
   const { hardState } = disk;
   const { term, votedFor } = next.core;
   const knows = term > hardState.term || (term === hardState.term && votedFor?.node === hardState.votedFor?.node);
@@ -205,9 +211,16 @@ function reboot(state: LocalState, kept: boolean, applied: number): Turn {
   return { next, sent: [], happenings: knows ? [] : [{ kind: 'broken', reason }] };
 }
 
+function whileDown(state: LocalState, input: LocalInput): LocalState {
+  if (input.kind === 'start') return { ...state, down: false, knownLife: state.life };
+  return input.kind === 'restore' ? startLife({ ...state, disk: input.disk, knownLife: input.knownLife }) : state;
+}
+
 /** What happens to `state`, which stays as it is. */
 export function takeTurn(state: LocalState, input: LocalInput): Turn {
-  if (input.kind === 'reboot') return reboot(state, input.kept, input.applied);
+  if (state.down || input.kind === 'start' || input.kind === 'restore')
+    return { next: whileDown(state, input), sent: [], happenings: [] };
+  if (input.kind === 'crash') return crash(state, input.kept);
   const turn = new TurnInProgress(state);
   const { core } = turn;
   switch (input.kind) {
@@ -232,13 +245,16 @@ export function takeTurn(state: LocalState, input: LocalInput): Turn {
     case 'disconnect':
       turn.input({ kind: 'peer-disconnected', peer: input.peer });
       return turn.end({});
+    case 'suspect':
+      turn.input({ kind: 'suspect', peer: input.peer });
+      return turn.end({});
     case 'stall':
       return turn.end({ stalled: true });
     case 'release':
       turn.release();
       return turn.end({ stalled: false });
     case 'assign':
-      turn.input(input.input);
-      return turn.end({ applied: input.applied });
+      turn.input({ kind: 'assign', assignment: input.assignment });
+      return turn.end({});
   }
 }

@@ -1,20 +1,20 @@
-/** What is under way from one node to another, as a number: 0 is nothing. */
-import { PERMUTATIONS } from './fingerprint.ts';
-import type { Envelope } from './node-turn.ts';
-import { spread, type Symbols } from './symbols.ts';
+/** The messages in flight on one connection, as a number: 0 is nothing. */
+import { spread } from './hash.ts';
+import type { Symbols } from './symbols.ts';
 
-export class Queues {
-  readonly #messages: Symbols<Envelope>;
+export class Queues<Message> {
+  readonly #messages: Symbols<Message>;
   readonly #inOrder: boolean;
   readonly #queues: (readonly number[])[] = [[]];
   readonly #numbers = new Map<string, number>();
   /** Of each two hashes under each permutation. */
-  readonly #hashes: number[] = Array.from({ length: 2 * PERMUTATIONS.length }, () => 0);
+  readonly #hashes: number[];
 
   /** `inOrder`: a stream; else what is under way is what is in it. */
-  constructor(messages: Symbols<Envelope>, inOrder: boolean) {
+  constructor(messages: Symbols<Message>, inOrder: boolean) {
     this.#messages = messages;
     this.#inOrder = inOrder;
+    this.#hashes = Array.from({ length: 2 * messages.names.length }, () => 0);
   }
 
   /** Numbers of messages, oldest first. */
@@ -31,13 +31,13 @@ export class Queues {
     const number = this.#queues.length;
     this.#queues.push(kept);
     this.#numbers.set(text, number);
-    for (let names = 0; names < PERMUTATIONS.length; names += 1)
+    for (let names = 0; names < this.#messages.names.length; names += 1)
       this.#hashes.push(this.#hashOf(kept, names, 0), this.#hashOf(kept, names, 1));
     return number;
   }
 
   hash(number: number, names: number, half: 0 | 1): number {
-    return this.#hashes[(number * PERMUTATIONS.length + names) * 2 + half] ?? 0;
+    return this.#hashes[(number * this.#messages.names.length + names) * 2 + half] ?? 0;
   }
 
   #hashOf(messages: readonly number[], names: number, half: 0 | 1): number {

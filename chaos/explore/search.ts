@@ -8,11 +8,13 @@
  * which nothing else happens. A state that is reached in a lighter way before its turn came moves forward.
  */
 import { assert } from '../../raft/index.ts';
+import type { DocumentedLoss } from './documented-loss.ts';
 import { Broken } from './ghost.ts';
 import type { Move } from './move.ts';
 import { ordersOf, WEIGHT_MAX, weightOf } from './move-order.ts';
 import { SeenStates } from './seen-states.ts';
-import { type SmallWorld, type World, WORLD_LENGTH } from './small-world.ts';
+import type { SmallWorld } from './small-world.ts';
+import { type World, WORLD_LENGTH } from './world-parts.ts';
 
 export interface Found {
   readonly reason: string;
@@ -25,17 +27,20 @@ export interface SearchState {
   /** Weight of the schedules that were all gone through. */
   readonly depth: number;
   readonly found: Found | null;
+  /** How many schedules ended at each kind of documented loss. */
+  readonly losses: ReadonlyMap<DocumentedLoss, number>;
   /** No state is left that was not gone through. */
   readonly exhausted: boolean;
 }
 
 /** States between two looks at whether to pause. */
-const SLICE = 512;
+const SLICE = 128;
 
 export class Search {
   readonly #world: SmallWorld;
   readonly #moves: readonly Move[];
   readonly #seen = new SeenStates();
+  readonly #losses = new Map<DocumentedLoss, number>();
   readonly #scratch = new Int32Array(WORLD_LENGTH);
   readonly #hash = new Uint32Array(2);
   readonly #orders: readonly (readonly boolean[])[];
@@ -59,7 +64,7 @@ export class Search {
 
   get state(): SearchState {
     const exhausted = this.#layers.every((layer) => layer.count === 0);
-    return { states: this.#seen.count, depth: this.#depth, found: this.#found, exhausted };
+    return { states: this.#seen.count, depth: this.#depth, found: this.#found, losses: this.#losses, exhausted };
   }
 
   /** Goes on for a slice; true while there is something to do below the weight `depthMax` and nothing was found. */
@@ -91,7 +96,9 @@ export class Search {
       if (left?.[number] === true) continue;
       layer.copyTo(at, this.#scratch);
       try {
-        if (!this.#world.make(this.#scratch, move)) continue;
+        const made = this.#world.make(this.#scratch, move);
+        if (typeof made === 'string') this.#losses.set(made, (this.#losses.get(made) ?? 0) + 1);
+        if (made !== true) continue;
       } catch (error) {
         // What does not hold is what is searched for.
         if (!(error instanceof Broken)) throw error;
@@ -104,7 +111,7 @@ export class Search {
 
   /** The world in `#scratch` was reached. */
   #note(parent: number, move: number, weight: number): void {
-    this.#world.hash(this.#scratch, this.#hash);
+    this.#world.parts.hash(this.#scratch, this.#hash);
     const state = this.#seen.reach(this.#hash[0] ?? 0, this.#hash[1] ?? 0, parent, move, this.#depth + weight);
     if (state !== null) this.#layerOf(weight).push(this.#scratch, state);
   }

@@ -6,89 +6,110 @@
  */
 import type { LocalState } from './local-state.ts';
 import type { NodeDisk } from './node-disk.ts';
-import { type Envelope, type LocalInput, takeTurn, type Turn } from './node-turn.ts';
+import { type Envelope, type Happening, type LocalInput, takeTurn } from './node-turn.ts';
 import { Symbols } from './symbols.ts';
-import { textOf, timeless } from './fingerprint.ts';
+import { type Permutation, textOf, timeless } from './fingerprint.ts';
 
 export interface KnownTurn {
   /** Number of the state that it led to. */
   readonly next: number;
-  readonly turn: Turn;
+  /** Numbers of messages. */
+  readonly sent: readonly number[];
+  readonly happenings: readonly Happening[];
 }
 
 /** Longer than every election timeout's least; ages are told apart by these (fingerprint.ts). */
 export const ELECTION = 700;
 export const LAG = 10_000;
 export const BEAT = 200;
-const JUMPS = [ELECTION, LAG, BEAT];
+
+const KINDS: Readonly<Record<LocalInput['kind'], number>> = {
+  receive: 0,
+  assign: 1,
+  connect: 2,
+  disconnect: 3,
+  suspect: 4,
+  pass: 5,
+  tick: 6,
+  propose: 7,
+  stall: 8,
+  release: 9,
+  crash: 10,
+  start: 11,
+  restore: 12,
+};
+const KINDS_MAX = 16;
+const NONE: readonly never[] = [];
 
 export class TurnBook {
-  readonly #logTexts = new WeakMap<NodeDisk['batches'], string>();
-  readonly locals = new Symbols<LocalState>((state, names) => {
-    const { core, life, memory, disk, unflushed, stalled, timeouts, applied, node } = state;
-    const frame = { names, now: core.now, durable: core.persistedSequence, sequence: core.sequence };
-    const { hardState } = disk;
-    const parts = { core, node, life, hardState, opened: [memory.opened, disk.opened], unflushed };
-    return `${textOf(frame, '', parts)}${stalled} ${timeouts} ${applied} ${this.#logText(memory)} ${this.#logText(disk)}`;
-  });
-  readonly messages = new Symbols<Envelope>((envelope, names) => textOf(timeless(names), '', envelope));
-  readonly #turns = new Map<number, KnownTurn>();
-  readonly #inputs = new Map<string, number>();
+  readonly locals: Symbols<LocalState>;
+  readonly messages: Symbols<Envelope>;
+  /** By the number of a state, then by that of an input. */
+  readonly #turns: (Map<number, KnownTurn> | undefined)[] = [];
+  readonly #restores = new Map<string, number>();
 
-  get size(): number {
-    return this.#turns.size;
+  constructor(names: readonly Permutation[]) {
+    this.locals = new Symbols(localText, names);
+    this.messages = new Symbols((envelope, renamed) => textOf(timeless(renamed), '', envelope), names);
   }
 
-  /** `message`: the number of the one that is received; null for other inputs. */
-  turn(local: number, input: LocalInput, message: number | null): KnownTurn {
-    const key = local * 2 ** 24 + (message ?? this.#numberOf(input)) + 2 ** 20;
-    const known = this.#turns.get(key);
+  turn(local: number, input: LocalInput): KnownTurn {
+    while (this.#turns.length <= local) this.#turns.push(undefined);
+    const turns = (this.#turns[local] ??= new Map<number, KnownTurn>());
+    const key = this.#detailOf(input) * KINDS_MAX + KINDS[input.kind];
+    const known = turns.get(key);
     if (known !== undefined) return known;
-    const turn = takeTurn(this.locals.value(local), input);
-    const made = { next: this.locals.numberOf(turn.next), turn };
-    this.#turns.set(key, made);
+    const state = this.locals.value(local);
+    const { next, sent, happenings } = takeTurn(state, input);
+    const made = {
+      next: next === state ? local : this.locals.numberOf(next),
+      sent: sent.length === 0 ? NONE : sent.map((envelope) => this.messages.numberOf(envelope)),
+      happenings: happenings.length === 0 ? NONE : happenings,
+    };
+    turns.set(key, made);
     return made;
   }
 
-  /** Names no node, and is asked for again and again: states share their logs. */
-  #logText({ batches }: NodeDisk): string {
-    let text = this.#logTexts.get(batches);
-    if (text === undefined) {
-      text = batches.map(({ position, value }) => `${position.term}:${value}`).join();
-      this.#logTexts.set(batches, text);
-    }
-    return text;
-  }
-
-  /** Messages are numbered from 0, the other inputs from -1 down: most of them by what they are. */
-  #numberOf(input: LocalInput): number {
+  /** Tells inputs of one kind apart. */
+  #detailOf(input: LocalInput): number {
     switch (input.kind) {
-      case 'connect':
-        return -1 - (input.peer + input.life * 4);
-      case 'disconnect':
-        return -101 - input.peer;
-      case 'pass':
-        return -111 - JUMPS.indexOf(input.jump);
-      case 'tick':
-        return -121 - JUMPS.indexOf(input.jump);
-      case 'propose':
-        return -131 - input.value;
-      case 'stall':
-        return -151;
-      case 'release':
-        return -152;
       case 'receive':
-      case 'reboot':
       case 'assign':
-        return this.#otherNumber(JSON.stringify(input));
+        return input.number;
+      case 'connect':
+        return input.peer + input.life * 4;
+      case 'disconnect':
+      case 'suspect':
+        return input.peer;
+      case 'pass':
+        return input.jump;
+      case 'tick':
+        return input.jump * 2 + Number(input.timeout);
+      case 'propose':
+        return input.value;
+      case 'crash':
+        return Number(input.kept);
+      case 'stall':
+      case 'release':
+      case 'start':
+        return 0;
+      case 'restore': {
+        const text = JSON.stringify(input);
+        if (!this.#restores.has(text)) this.#restores.set(text, this.#restores.size);
+        return this.#restores.get(text) ?? 0;
+      }
     }
   }
+}
 
-  #otherNumber(text: string): number {
-    const known = this.#inputs.get(text);
-    if (known !== undefined) return known;
-    const number = -201 - this.#inputs.size;
-    this.#inputs.set(text, number);
-    return number;
-  }
+function localText(state: LocalState, names: Permutation): string {
+  const { core, life, knownLife, down, memory, disk, unflushed, stalled, timeouts, node } = state;
+  const frame = { names, now: core.now, durable: core.persistedSequence, sequence: core.sequence };
+  const parts = { core, node, hardState: disk.hardState, opened: [memory.opened, disk.opened], unflushed };
+  const flags = `${life} ${knownLife} ${down} ${stalled} ${timeouts}`;
+  return `${textOf(frame, '', parts)}${flags} ${logText(memory)} ${logText(disk)}`;
+}
+
+function logText({ batches }: NodeDisk): string {
+  return batches.map(({ position, value }) => `${position.term}:${value}`).join();
 }

@@ -712,7 +712,7 @@ function needsRepair({ isr, elr, lossy }: PartitionRecord, node: NodeId, { logEn
  * Fenced brokers count as not registered: they may follow, but not be in the ISR. So do leaving ones that are out of it: the
  * controller would refuse them, and while a proposal is open, nothing is committed without its members.
  */
-function assignmentOf(record: PartitionRecord, image: MetadataImage, minInsyncReplicas: number): Assignment {
+export function assignmentOf(record: PartitionRecord, image: MetadataImage, minInsyncReplicas: number): Assignment {
   const { leader, leaderIncarnation } = record;
   return {
     term: record.leaderTerm,
