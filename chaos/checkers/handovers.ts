@@ -8,7 +8,7 @@
  * One event may apply several decisions: only what is true both before and after it counts against any of them.
  */
 import type { Incarnation, NodeId } from '../../raft/index.ts';
-import type { Broker, MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
+import type { Broker, LossyReplica, MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';
@@ -116,12 +116,21 @@ function judgeLeft(change: Change, name: string, was: Partition, now: Partition)
     );
 }
 
+/** A brief leader has a high last term, and may still lack committed records that an eligible log has. */
+function mayLackCommitted({ lossy }: Partition, report: LossyReplica): boolean {
+  const followed = report.matchedTerm ?? report.lastTerm;
+  return lossy.some(
+    ({ wasEligible, end, matchedTerm = 0, isShortened }) =>
+      wasEligible === true && (report.end < end || (isShortened !== true && followed < matchedTerm)),
+  );
+}
+
 /** Its leader may lack records. */
 function judgeLoss(change: Change, name: string, was: Partition, now: Partition): void {
   const elected = was.lossy.find(({ node }) => node === now.leader);
   if (elected === undefined || elected.failed || !isSameLife(change, elected.node)) return;
   checked('P13');
-  for (const { node, lastTerm, end } of was.lossy) {
+  for (const { node, lastTerm, end } of was.lossy.filter((report) => !mayLackCommitted(was, report))) {
     const hasMore = lastTerm === elected.lastTerm ? end > elected.end : lastTerm > elected.lastTerm;
     if (hasMore && isUp(change, node) && !hasFailed(node, was, now))
       violated(

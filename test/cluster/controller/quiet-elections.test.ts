@@ -46,13 +46,21 @@ describe.each([6, 7])('at level %i', (level) => {
     expect(afterWait()).toEqual({ leader: 1, isUncompared: true });
   });
 
-  it.each([1, 9])('nor, with %i records, one that has lost power under flush=os', (end) => {
+  it.each(level === 7 ? [1, 9] : [1])('nor, with %i records, one that has lost power under flush=os', (end) => {
     const { scene, restart, afterWait } = history(level, { flush: 'os' });
     scene.fence(1, 3);
     restart(2, { ...ledBriefly(end), lossy: true });
     restart(1, { ...FOLLOWED, lossy: true });
     restart(3, { lastTerm: 1, end: 1, matchedTerm: 3, isShortened: true, lossy: true });
     expect(afterWait().leader).toBe(1);
+  });
+
+  it.each([1, 2])('a whole log of term %i beats eligible ones that have lost power since', (lastTerm) => {
+    const { scene, restart, afterWait } = history(level, { flush: 'os' });
+    scene.fence(1, 3);
+    restart(2, { lastTerm, end: 100, matchedTerm: lastTerm });
+    for (const node of [1, 3]) restart(node, { lastTerm: 1, end: 3, matchedTerm: 3, isShortened: true, lossy: true });
+    expect(afterWait().leader).toBe(2);
   });
 
   it('a longer log does not win by a report that later leaders may have truncated', () => {

@@ -23,14 +23,31 @@ export function withoutEligibility(reports: readonly LossyReplica[]): readonly L
   return reports.map(({ wasEligible: _wasEligible, ...report }) => report);
 }
 
-/** The most complete of the `present` logs that cover an eligible one, or else of all. */
+/** The most complete of the `present` logs that cover an eligible one, or else of all. An exactly ranked eligible log comes first. */
 export function bestLossy({ lossy }: Pick<Partition, 'lossy'>, present: readonly LossyReplica[]): LossyReplica | null {
-  const covering = present.filter((report) => lossy.some((other) => other.end > 0 && coversEligible(report, other)));
-  return mostComplete(covering.length > 0 ? covering : present, isAhead);
+  for (const eligible of [lossy.filter(isRanked), lossy]) {
+    const covering = present.filter((report) =>
+      eligible.some((other) => other.end > 0 && coversEligible(lossy, report, other)),
+    );
+    if (covering.length > 0) return mostComplete(covering, isAhead);
+  }
+  return mostComplete(present, isAhead);
 }
 
-function coversEligible(report: LossyReplica, other: LossyReplica): boolean {
-  return other.wasEligible === true && !other.failed && covers(report, other);
+/** It still has all that was committed before its matched term. */
+function isRanked({ matchedTerm, isShortened }: LossyReplica): boolean {
+  return matchedTerm !== undefined && isShortened !== true;
+}
+
+/**
+ * A power loss often takes an eligible log back to an earlier term, and then nothing can prove that it covers it. Insisting on a
+ * proof would give up all that the other logs have kept, so one that is not older, and as long as every eligible log, is enough.
+ */
+function coversEligible(lossy: readonly LossyReplica[], report: LossyReplica, other: LossyReplica): boolean {
+  if (other.wasEligible !== true || other.failed) return false;
+  if (covers(report, other)) return true;
+  const isLongest = lossy.every(({ wasEligible, end }) => wasEligible !== true || report.end >= end);
+  return !isRanked(other) && report.lastTerm >= other.lastTerm && isLongest;
 }
 
 /** Whether electing `best` could discard synced records that another replica still has. */
@@ -48,7 +65,7 @@ export function mayBeStale(
   const isLongest = lossy.every((report) => !report.failed && !isAhead(report, best));
   // An empty log may have lost its files, so it is no reason to pass over a failed or longer one.
   const isBounded = lossy.some((other) =>
-    other.end > 0 ? coversEligible(best, other) : other.wasEligible && isLongest,
+    other.end > 0 ? coversEligible(lossy, best, other) : other.wasEligible && isLongest,
   );
   return !isBounded && replicas.length > 1;
 }
