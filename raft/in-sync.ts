@@ -95,7 +95,8 @@ export function whyNotJoining(
   if (backoffEnd(state, leader, member) !== null) return 'flapping';
   if (!progress.verified) return 'unverified';
   if (progress.match < state.highWatermark) return 'below-high-watermark';
-  if (progress.logStart < state.log.start) return 'below-log-start';
+  const logStart = leader.joining?.node === member.node ? leader.joining.logStart : state.log.start;
+  if (progress.logStart < logStart) return 'below-log-start';
   if (progress.match < leader.termStart) return 'below-term-start';
   return isLagging(state, leader, member, progress) ? 'lagging' : null;
 }

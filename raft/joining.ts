@@ -3,7 +3,8 @@
  *
  * A replica joins the ISR only with every committed record, but commits do not wait for it until it has joined. So the leader makes
  * them wait for one follower that keeps pace. That takes about one of its rounds, as every commit will once it is in the ISR. A
- * follower that misses the deadline is backed off like one that has left the ISR.
+ * deletion waits for it too, so it needs only the log start of that moment. A follower that misses the deadline is
+ * backed off like one that has left the ISR.
  */
 import { millis } from './ids.ts';
 import { whyNotJoining } from './in-sync.ts';
@@ -22,7 +23,8 @@ export function updateJoining(state: CoreState, leader: LeaderRole): boolean {
     for (const member of assignment.replicas) {
       const progress = trailingProgress(state, leader, assignment, member);
       if (progress === null || !keepsPace(state, progress) || isBackedOff(state, leader, member)) continue;
-      leader.joining = { node: member.node, until: millis(now + 2 * timeBehind(progress, now) + config.heartbeat) };
+      const until = millis(now + 2 * timeBehind(progress, now) + config.heartbeat);
+      leader.joining = { node: member.node, until, logStart: state.log.start };
       break;
     }
     return false;
@@ -42,7 +44,7 @@ function isCounted({ proposal }: LeaderRole, { isr }: Assignment, { node }: Memb
   return isr.includes(node) || proposal?.members.has(node) === true;
 }
 
-/** The progress of a replica that only the moving high watermark, or the log start that follows it, keeps out of the ISR. */
+/** The progress of a replica that only the moving high watermark or log start keeps out of the ISR. */
 function trailingProgress(
   state: CoreState,
   leader: LeaderRole,

@@ -3,20 +3,30 @@
  *
  * An acknowledgement is one round trip old, so a distant follower is always behind the high watermark. Time tells more. A *round*
  * lasts from one acknowledgement until the follower has all that the leader had then (thesis 4.2.1). Rounds get shorter while it
- * catches up, and then settle at its round trip.
+ * catches up, and longer while it falls behind. Without a backlog, they stay at its round trip.
  */
 import { type Millis, millis } from './ids.ts';
 import type { Progress } from './progress.ts';
 import type { CoreState } from './state.ts';
 
-/** A round that is shorter than this share of the one before shows a follower that is still catching up. */
-const STEADY_SHARE = 0.9;
+/** Rounds are compared by the shortest of so many, which filters out jitter. */
+const SERIES_ROUNDS = 4;
+/** Two series that differ by no more than this share, or this time, count as equal. */
+const TOLERANCE_SHARE = 0.05;
+const TOLERANCE_MS = 10;
 
 /** Call it before the next round starts. */
 export function endRound(state: CoreState, progress: Progress): void {
   const took = millis(state.now - progress.markAt);
-  progress.isSteady = progress.roundTime !== null && took >= STEADY_SHARE * progress.roundTime;
+  const shortest = millis(Math.min(took, progress.seriesTime ?? took));
+  const last = progress.lastSeriesTime;
   progress.roundTime = took;
+  progress.seriesTime = shortest;
+  progress.seriesRounds = (progress.seriesRounds + 1) % SERIES_ROUNDS;
+  if (progress.seriesRounds > 0) return;
+  progress.isSteady = last !== null && Math.abs(shortest - last) <= Math.max(TOLERANCE_SHARE * last, TOLERANCE_MS);
+  progress.lastSeriesTime = shortest;
+  progress.seriesTime = null;
 }
 
 /** How far the follower is behind, in time. Infinite until it has finished a round in this connection. */
@@ -26,5 +36,7 @@ export function timeBehind({ roundTime, markAt }: Progress, now: Millis): number
 
 /** It is as close as it gets, and close enough to stay in sync: its lag reaches two rounds just before one ends. */
 export function keepsPace(state: CoreState, progress: Progress, now = state.now): boolean {
-  return progress.isSteady && progress.kind === 'replicate' && 2 * timeBehind(progress, now) < state.config.lagMax;
+  if (!progress.isSteady || progress.kind !== 'replicate') return false;
+  const behind = timeBehind(progress, now);
+  return behind <= 2 * (progress.lastSeriesTime ?? 0) + TOLERANCE_MS && 2 * behind < state.config.lagMax;
 }

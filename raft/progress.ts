@@ -63,8 +63,13 @@ export interface Progress {
   /** The leader's durable end when it answered last, and when that was: reaching it later proves that it was caught up then. */
   markEnd: Offset;
   markAt: Millis;
-  /** How long it took to reach the last mark, and whether that time has stopped falling (`pace.ts`). */
+  /** How long it took to reach the last mark: a round of `pace.ts`. */
   roundTime: Millis | null;
+  /** The rounds of the current series, the shortest of them, and the shortest of the series before. */
+  seriesRounds: number;
+  seriesTime: Millis | null;
+  lastSeriesTime: Millis | null;
+  /** The last two series were alike. */
   isSteady: boolean;
   snapshot: SentChunk | null;
 }
@@ -114,6 +119,9 @@ export function createProgress(
     markEnd: next,
     markAt: now,
     roundTime: null,
+    seriesRounds: 0,
+    seriesTime: null,
+    lastSeriesTime: null,
     isSteady: false,
     snapshot: null,
   };

@@ -96,9 +96,16 @@ function startOver(state: CoreState, leader: LeaderRole, progress: Progress): vo
   progress.match = 0 as Offset;
   progress.logStart = 0 as Offset;
   progress.verified = false;
-  if (!hasSnapshots(state)) return sendReset(state, leader, progress);
-  startSnapshot(state, progress);
-  requestChunk(state, progress, byteCount(0));
+  if (hasSnapshots(state)) {
+    startSnapshot(state, progress);
+    return requestChunk(state, progress, byteCount(0));
+  }
+  const wasOvertaken = progress.kind === 'replicate' && progress.next < state.log.start;
+  sendReset(state, leader, progress);
+  if (!wasOvertaken || progress.next === state.log.end) return;
+  // The log start may move again before the reset is answered, so the batches follow at once.
+  becomeReplicate(progress);
+  requestBatches(state, leader, progress);
 }
 
 function noteSent(state: CoreState, progress: Progress): void {

@@ -116,8 +116,8 @@ export interface LeaderRole {
   reads: WaitingRead[];
   transfer: Transfer | null;
   proposal: OpenProposal | null;
-  /** isr: the follower outside the ISR that commits wait for (`joining.ts`). */
-  joining: { readonly node: NodeId; readonly until: Millis } | null;
+  /** isr: the follower outside the ISR that commits and deletions wait for, and the log start when they began to (`joining.ts`). */
+  joining: { readonly node: NodeId; readonly until: Millis; readonly logStart: Offset } | null;
   /** isr: how often each replica has left the ISR lately, and until when it stays out. Absent until one has. */
   departures?: Map<NodeId, { readonly incarnation: Incarnation; readonly count: number; readonly until: Millis }>;
 }

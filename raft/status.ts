@@ -113,7 +113,8 @@ export function maximalIsr(state: CoreState): readonly NodeId[] {
 
 /**
  * Leader: everybody who may lead next begins here or above, durably, so that nothing below can come back (DeleteRecords): the
- * maximal ISR; in quorum groups every voter, for nobody is refused a vote because of where its log begins. Null for others, while
+ * maximal ISR and a joining follower; in quorum groups every voter, for nobody is refused a vote because of where its
+ * log begins. Null for others, while
  * one of them was not heard in this term, and while the ISR is smaller than records need to commit: replicas that have left it
  * since (the ELR) may lead then, and begin further below.
  */
@@ -124,7 +125,7 @@ export function lowWatermark(state: CoreState): Offset | null {
   if (!isQuorum && (assignment === null || assignment.isr.length < effectiveMinInsync(assignment))) return null;
   const successors = isQuorum ? (votersOf(state) ?? []).map(({ node }) => node) : maximalIsrOf(state, role);
   let least = state.durableStart;
-  for (const node of successors) {
+  for (const node of role.joining === null ? successors : [...successors, role.joining.node]) {
     if (node === state.config.self.node) continue;
     const progress = role.progress.get(node);
     if (progress === undefined) return null;

@@ -246,10 +246,13 @@ function replyMatched(
   promiseMatched(state, from, request, verified);
 }
 
-/** A persist is durable. */
+/** A persist is durable. The role outlives the term if the same node leads the next one, but what was verified does not. */
 export function retryHeldReply(state: CoreState, role: FollowerRole): void {
   const { heldReply } = role;
-  if (heldReply !== undefined) replyMatched(state, role, heldReply.to, heldReply.request, heldReply.verified);
+  if (heldReply === undefined) return;
+  role.heldReply = undefined;
+  if (heldReply.request.term === state.term)
+    replyMatched(state, role, heldReply.to, heldReply.request, heldReply.verified);
 }
 
 /** Leaves when everything up to now is durable, and says so. */

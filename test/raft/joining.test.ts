@@ -1,5 +1,6 @@
 /** A leader that takes a record every 10 ms, with node 2 beside it in the ISR and node 3 some way off. */
 import { describe, expect, it } from 'vitest';
+import { lowWatermark } from '../../raft/index.ts';
 import { Bench } from './cluster/bench.ts';
 import { lifeOf } from './cluster/configs.ts';
 
@@ -10,7 +11,7 @@ function write(duration, reach, { trims = false } = {}) {
   const assignment = { term: 1, version: 1, leader: replicas[0], replicas, isr: [1, 2], minInsyncReplicas: 2 };
   bench.step({ kind: 'assign', assignment: { ...assignment, uncleanTerm: null } });
   bench.persist();
-  const [stalls, starts] = [[], []];
+  const [stalls, starts, lowWatermarks] = [[], [], []];
   let isStalled = false;
   for (let end = 1; end * 10 <= duration; end += 1) {
     bench.tick(10);
@@ -22,8 +23,9 @@ function write(duration, reach, { trims = false } = {}) {
     const match = Math.max(0, Math.min(end, Math.floor(reach(end, isStalled))));
     const effects = bench.acknowledge(3, match, starts[match] ?? 0);
     if (effects.some(({ kind }) => kind === 'propose-isr'))
-      return { joinedAt: bench.now, missing: bench.core.highWatermark - match, stalls };
+      return { joinedAt: bench.now, missing: bench.core.highWatermark - match, stalls, lowWatermarks };
     if (bench.core.highWatermark < end) stalls.push(isStalled ? stalls.pop() + 10 : 10);
+    if (isStalled) lowWatermarks.push([lowWatermark(bench.core), starts[match] ?? 0]);
     isStalled = bench.core.highWatermark < end;
   }
   return { joinedAt: null, stalls };
@@ -33,8 +35,8 @@ describe('a follower outside the ISR of a busy leader', () => {
   it.each([20, 150, 800])(
     'joins from %i ms away with every committed record, after one round trip of waiting',
     (ms) => {
-      const { joinedAt, missing, stalls } = write(10_000, (end) => end - ms / 10);
-      expect(joinedAt).toBeLessThanOrEqual(5 * ms);
+      const { joinedAt, missing, stalls } = write(20_000, (end) => end - ms / 10);
+      expect(joinedAt).toBeLessThanOrEqual(13 * ms);
       expect(missing).toBe(0);
       expect(stalls).toHaveLength(1);
       expect(stalls[0]).toBeLessThanOrEqual(ms);
@@ -47,10 +49,20 @@ describe('a follower outside the ISR of a busy leader', () => {
     ).not.toBe(null);
   });
 
+  it('keeps a deletion from completing while commits wait for it', () => {
+    const { lowWatermarks } = write(10_000, (end) => end - 15, { trims: true });
+    expect(lowWatermarks.length).toBeGreaterThan(0);
+    for (const [low, own] of lowWatermarks) expect(low).toBeLessThanOrEqual(own);
+  });
+
   it('stalls no commit while it is still gaining', () => {
     const { joinedAt, stalls } = write(10_000, (end) => Math.min(2 * end - 300, end - 2));
     expect(joinedAt).not.toBe(null);
     expect(Math.max(...stalls)).toBeLessThanOrEqual(40);
+  });
+
+  it.each([0.6, 0.9, 1.02])('stalls no commit with a backlog that it copies at %d times the rate of writes', (rate) => {
+    expect(write(20_000, (end) => rate * end - 80)).toEqual({ joinedAt: null, stalls: [] });
   });
 
   it('stalls no commit from too far away to stay in the ISR', () => {

@@ -61,6 +61,13 @@ describe('a follower', () => {
     expect([matchedOf(second), acknowledged(heldOf(second))]).toEqual([{ term: 3, end: 2 }, [2]]);
   });
 
+  it('drops a held reply when the same leader begins another term', () => {
+    const bench = follower([1]);
+    bench.receive(2, append(3, 1, 1, batches(1, 1), START_2));
+    bench.receive(2, append(4, 9, 3, [], { termStart: offset(9) }));
+    expect([repliesOf(bench.persist()), bench.core.matched]).toEqual([[], null]);
+  });
+
   it('keeps the term through a truncation by a later leader, and goes on storing it', () => {
     const bench = follower([1, 2]);
     bench.receive(2, append(3, 2, 2, [], START_2));

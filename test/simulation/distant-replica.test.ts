@@ -42,6 +42,24 @@ describe.each(['isr', 'quorum'])('with %s replication, a distant node', (replica
     }),
   );
 
+  it('rejoins from behind a log start that moves within every round trip', () =>
+    tell({}, async (stage) => {
+      const { cluster } = stage;
+      await distantNode(stage, 3, 150, on([1, 2, 3]));
+      await cluster.wait(cluster.stop(3));
+      const { replica } = cluster.replica(cluster.leader('t', 0), 't', 0);
+      const committed = [];
+      const trim = () => {
+        if (committed.push(replica.core.highWatermark) > 10)
+          replica.input({ kind: 'advance-log-start', to: committed.shift() });
+        return cluster.run(100);
+      };
+      for (let round = 0; round < 20; round += 1) await trim();
+      cluster.launch(3);
+      for (let round = 0; round < 100 && !cluster.record('t', 0).isr.includes(3); round += 1) await trim();
+      expect(cluster.record('t', 0).isr).toContain(3);
+    }));
+
   it('receives a partition and a vote', () =>
     tell({ nodes: 4, voters: 3 }, async (stage) => {
       const { cluster } = stage;
