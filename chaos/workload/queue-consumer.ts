@@ -34,7 +34,7 @@ const RETRY_MS = 200;
 const SETTLE_TRIES = 3;
 const ACTIONS: readonly SettleAction[] = ['retry', 'retry', 'retry', 'return', 'reject', 'bury'];
 
-/** Every other poison message first ends in more shutdowns than are free, and only then fails. */
+/** Every other poison message first ignores more shutdowns than are free, and only then fails. */
 const stopsWorker = ({ message }: Held): boolean => message.offset % 2 === 0 && message.acquisitions.length <= 7;
 
 export class QueueConsumer extends QueueWorker {
@@ -108,7 +108,8 @@ export class QueueConsumer extends QueueWorker {
     const { random, topic } = this.#options;
     const durationMs = action === 'retry' && this.misbehaves(3) ? random.below(500) : undefined;
     const isShutdown = action === 'return' && held.message.id.endsWith(POISON);
-    const settlements = [{ receipt, action, durationMs: isShutdown ? 0 : durationMs }];
+    const settlement = isShutdown ? ({ durationMs: 0, interruptedBy: 'terminated' } as const) : { durationMs };
+    const settlements = [{ receipt, action, ...settlement }];
     held.acquisition.requested.add(action);
     for (let tries = 0; tries < SETTLE_TRIES && !this.client.closed; tries += 1) {
       const node = tries === 0 && session.id !== '' ? session.node : this.#anyNode();

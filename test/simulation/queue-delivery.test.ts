@@ -163,7 +163,8 @@ it.each([1, 3])('dead-letters only the messages that stop their consumers (%i pa
   story({ partitions, configs: ONE_ATTEMPT }, async ({ cluster, send, consume, inState, edge }) => {
     await send(upTo(30));
     const done = [];
-    for (let restarts = 0; restarts < 4; restarts += 1) {
+    // After the first crash, each poison message ends one widened delivery, and then one alone.
+    for (let restarts = 0; restarts < 6; restarts += 1) {
       const { consumer, got } = consume(edge, {});
       for (let round = 0; round < 40; round += 1) {
         await cluster.run(20);
@@ -214,6 +215,23 @@ it.each([1, 2])('runs long suspects side by side after twice their wait (%i part
   }),
 );
 
+it('widens the delivery with each suspect that succeeds, and starts with one again after a minute', () =>
+  story({ configs: ONE_ATTEMPT }, async (stage) => {
+    const { cluster, consume, edge } = stage;
+    await makeSuspects(stage, 7);
+    const { consumer, got } = consume(edge, {});
+    const finishRound = async () => {
+      await cluster.run(200);
+      return got.splice(0).map((delivery) => acknowledge(delivery, consumer)).length;
+    };
+    expect([await finishRound(), await finishRound(), await finishRound()]).toEqual([1, 2, 4]);
+    consumer.setCredit(0);
+    await cluster.run(61_000);
+    await makeSuspects(stage, 7);
+    consumer.setCredit(Infinity);
+    expect(await finishRound()).toBe(1);
+  }));
+
 it.each([1, 2])('waits once for a long job, not before each suspect (%i partitions)', (partitions) =>
   story({ partitions, configs: ONE_ATTEMPT }, async (stage) => {
     const { cluster, send, consume, edge } = stage;
@@ -243,8 +261,8 @@ it.each([1, 2])('lets other messages past many slow suspects (%i partitions)', (
       }
       return [finished.filter((number) => number < 100).length, finished.filter((number) => number >= 100).length];
     };
-    expect(await acknowledgeBatches(5)).toEqual([3, 20]);
-    expect(await acknowledgeBatches(5)).toEqual([5, 20]);
+    expect(await acknowledgeBatches(5)).toEqual([1 + 2 + 4, 20]);
+    expect(await acknowledgeBatches(5)).toEqual([7 + 8 + 10, 20]);
   }),
 );
 

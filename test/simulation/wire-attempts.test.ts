@@ -4,6 +4,7 @@ import { SimCluster } from '../../chaos/cluster/index.ts';
 import { PROTOCOLS } from '../../src/config/index.ts';
 import { tableOf } from '../../src/protocols/amqp/codec/field-table.ts';
 import { timeOf } from '../../src/protocols/rocketmq/grpc/api.ts';
+import { failuresOf } from '../../src/queue/service/index.ts';
 import { DRIVERS } from './conformance/drivers.ts';
 import { orClosed } from './conformance/rig.ts';
 
@@ -80,7 +81,7 @@ it.each([...Object.keys(GOODBYES), 'openwire crash'])(
   async (title) => {
     const [[protocol], queue, held] = [title.split(' '), title.replace(' ', '-poison-'), []];
     await fill(queue, 'abXc');
-    for (let round = 0; round < 6; round += 1) {
+    while (held.at(-1) !== '' && held.length < 9) {
       const { wire, bodies, frames } = await hold(protocol, queue);
       held.push(bodies);
       if (bodies !== '' && !bodies.includes('X')) ACK_ALL[protocol](wire, frames);
@@ -89,7 +90,8 @@ it.each([...Object.keys(GOODBYES), 'openwire crash'])(
       else wire.destroy();
       await cluster.run(100);
     }
-    expect(held).toEqual(['abXc', 'a', 'b', 'X', 'c', '']);
+    // After the acknowledgement of b, a clean close finds X beside c. OpenWire has reported c as not started.
+    expect(held).toEqual(['abXc', 'a', 'b', ...(title in GOODBYES ? 'XX' : 'X'), 'c', '']);
   },
 );
 
@@ -133,6 +135,29 @@ it('an exclusive queue keeps a healthy message beside a poison one, and removes 
     if (got.length > 0) seen.push(got.join(''));
   }
   expect(seen).toEqual(['Xa', 'Xa', 'a', 'X']);
+});
+
+it('a clean close after an acknowledgement shows as a failure of only the first message of all partitions', async () => {
+  const queues = cluster.node(1).node.queues.as({ principal: 'User:admin', host: '127.0.0.1' }, 'test');
+  await cluster.wait(queues.declare('spread', { partitions: 3, configs: { 'queue.delivery.limit': '2' } }));
+  const { wire, frames } = await hold('stomp', 'spread');
+  for (const [at, body] of [...'abcdef'].entries()) {
+    await cluster.wait(queues.publish('spread', { value: Buffer.from(body), partition: (5 - at) % 3, headers: [] }));
+    await cluster.run(100);
+  }
+  ACK_ALL.stomp(wire, frames.slice(0, 1));
+  wire.send('DISCONNECT');
+  await cluster.run(300);
+  const failed = [];
+  const onDeliveries = (deliveries) => {
+    for (const each of deliveries) {
+      if (failuresOf(each) > 0 || each.isSuspect) failed.push(String(Buffer.from(each.value)));
+      void consumer.settle(each, { kind: 'ack' });
+    }
+  };
+  const consumer = queues.consume({ sources: [{ topic: 'spread' }], prefetch: 9, onDeliveries, onEnd() {} }).value;
+  await cluster.run(1000);
+  expect(failed).toEqual(['b']);
 });
 
 it("the termination of RocketMQ's push consumer counts for no message, five times", async () => {

@@ -217,7 +217,8 @@ export class QueueWorker extends BackgroundTask {
     for (const { received, message } of this.#leases.values()) {
       if (!running.has(message) || message.transaction?.state === 'committing' || this.#mayHaveCrashed(message))
         continue;
-      this.#interrupt(received, 'shutdown', this.#threads === null ? EXIT_MS : 0);
+      if (this.#threads === null) this.#interrupt(received, 'shutdown', EXIT_MS);
+      else this.#interrupt(received, 'terminated');
     }
   }
 

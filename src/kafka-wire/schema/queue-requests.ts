@@ -16,8 +16,11 @@ export const QUEUE_LIMITS = {
 
 /** The position is the code on the wire. `retry` follows the retry schedule; `return` and `postpone` use no attempt. */
 export const SETTLE_ACTIONS = ['ack', 'retry', 'return', 'reject', 'bury', 'renew', 'postpone'] as const;
-/** Why a worker returns or postpones a job that it has started. Older clients do not say, and their returns count as shutdowns. */
-export const INTERRUPTIONS = ['none', 'shutdown', 'lock-lost'] as const;
+/**
+ * Why a worker returns or postpones a job that it has started. Older clients do not say. A handler that has ignored a shutdown has
+ * its job postponed with `shutdown` if it runs on, and returned with `terminated` if its thread was ended.
+ */
+export const INTERRUPTIONS = ['none', 'shutdown', 'lock-lost', 'terminated'] as const;
 
 /** Which reports a node wants with settlements. `errors` includes progress. Older nodes leave the field out, which reads as `none`. */
 export const REPORT_SUPPORT = { none: 0, errors: 1, results: 2 } as const;

@@ -23,7 +23,7 @@ import { DONE } from './step.ts';
 import type { Outcome } from './step.ts';
 import { deleteDurable, queueOf } from './subscription-queues.ts';
 import { DURABLE_NAME, readSubscription } from './subscription-request.ts';
-import { LINGERING_ACK, messageIdOf, UNSUBSCRIBED } from './unacknowledged.ts';
+import { LINGERING_ACK, messageIdOf, RETURN } from './unacknowledged.ts';
 import type { Subscription, Unacknowledged } from './unacknowledged.ts';
 
 const SUBSCRIPTIONS_MAX = 1000;
@@ -166,7 +166,7 @@ export class Subscriptions {
     const held = [...pending];
     pending.clear();
     // A message that cannot be released now is released when the connection closes.
-    await Promise.all([cancelled, this.#unacknowledged.settle(held, UNSUBSCRIBED)]);
+    await Promise.all([cancelled, this.#unacknowledged.settle(held, RETURN)]);
     this.#context.creation.onUnsubscribed(destination);
     return destination.kind === 'topic' && durableName === null ? this.#context.session.deleteQueue(queue) : DONE;
   }

@@ -38,8 +38,7 @@ export interface Pending {
 export const LINGERING_ACK = { kind: 'ack', mayLinger: true } as const;
 export const REQUEUE: Settlement = { kind: 'release', delayMs: 0 };
 /** Delivered again, without counting towards the delivery limit. */
-const RETURN = { kind: 'release', delayMs: 0, failed: false } as const;
-export const UNSUBSCRIBED: Settlement = { ...RETURN, closed: 'unknown', isShutdown: true };
+export const RETURN = { kind: 'release', delayMs: 0, failed: false } as const;
 
 /** Every version and client passes these characters unchanged. */
 const PLAIN_ID = /^[!-[\]-~]{1,255}$/;

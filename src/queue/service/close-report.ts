@@ -17,13 +17,22 @@ export type CloseReport<Each = SourcedReceipt> = { readonly by: 'broker' } | Cli
 export const CLOSED_BY_BROKER: CloseReport = { by: 'broker' };
 export const CLOSED_BY_CLIENT: CloseReport = { by: 'client' };
 
-/** For the deliveries of one partition. */
+/**
+ * For the deliveries of one partition.
+ *
+ * @param chargedMax how many of the first deliveries may be charged although their progress is unknown
+ */
 export function progressOf(
   held: readonly engine.Receipt[],
   { started = [], notStarted = [], isShutdown }: ClientClose<engine.Receipt>,
+  chargedMax = Infinity,
 ): engine.ClosedDelivery[] {
   const known = new Map<number, engine.Progress>();
   for (const { offset } of notStarted) known.set(offset, 'not-started');
   for (const { offset } of started) known.set(offset, 'started');
-  return held.map(({ offset, token }) => ({ offset, token, progress: known.get(offset) ?? 'unknown', isShutdown }));
+  return held.map(({ offset, token }, at) =>
+    at >= chargedMax && !known.has(offset)
+      ? { offset, token, progress: 'not-started', isSpared: true }
+      : { offset, token, progress: known.get(offset) ?? 'unknown', isShutdown },
+  );
 }

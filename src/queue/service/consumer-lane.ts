@@ -28,6 +28,8 @@ export interface LaneOwner {
   onRevoked(lane: ConsumerLane, receipts: readonly engine.Receipt[]): void;
   /** The caller of `acquire` has timed out. */
   onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void;
+  /** A commit has settled this delivery. */
+  onCommitted(lane: ConsumerLane, receipt: engine.Receipt): void;
   /** Its credit or what it knows of ready messages has changed. */
   schedule(): void;
   onEnd(lane: ConsumerLane, error: QueueError): void;
@@ -65,10 +67,14 @@ export class ConsumerLane implements SettlementOwner {
   next: Announcement | null = null;
   /** What the port knows of its close, with this lane's deliveries. Null: the consumer is lost. */
   closeReport: CloseReport<engine.Receipt> | null = null;
+  /** See `progressOf`. */
+  chargedMax = Infinity;
   readonly #router: Router;
   readonly #request: Omit<ConsumeRequest, 'reclaim'>;
   readonly #owner: LaneOwner;
   readonly #held = new Map<number, number>();
+  /** Numbers by offset, which order the deliveries of all lanes. Empty while its consumer has no other lane. */
+  readonly #arrivals = new Map<number, number>();
   /** The offsets in `held` whose locks have ended. */
   readonly #revoked = new Set<number>();
   /** Tokens by offset of the deliveries in a commit. The leader reports them as lost if it has settled them already. */
@@ -118,6 +124,12 @@ export class ConsumerLane implements SettlementOwner {
     return this.#held;
   }
 
+  /** The number of its first held delivery; Infinity if it has none. */
+  get firstArrival(): number {
+    for (const offset of this.#held.keys()) return this.#arrivals.get(offset) ?? 0;
+    return Infinity;
+  }
+
   get adoptedCount(): number {
     return this.#adopted.size;
   }
@@ -135,14 +147,16 @@ export class ConsumerLane implements SettlementOwner {
     return this.#closing === null && this.#held.get(offset) === token && !this.#revoked.has(offset);
   }
 
-  hold(offset: number, token: number): void {
+  hold(offset: number, token: number, arrival?: number): void {
     this.#held.set(offset, token);
+    if (arrival !== undefined) this.#arrivals.set(offset, arrival);
     if (this.#revoked.size > 0) this.#revoked.delete(offset);
   }
 
   drop({ offset, token }: engine.Receipt): void {
     if (this.#held.get(offset) !== token) return void this.#adopted.delete(offset);
     this.#held.delete(offset);
+    if (this.#arrivals.size > 0) this.#arrivals.delete(offset);
     if (this.#revoked.size > 0) this.#revoked.delete(offset);
   }
 
@@ -155,6 +169,7 @@ export class ConsumerLane implements SettlementOwner {
       this.settling.delete(receipts);
       if (this.#committing.get(offset) === token) this.#committing.delete(offset);
       if (isCommitted && this.has(offset, token)) this.drop({ offset, token });
+      if (isCommitted) this.#owner.onCommitted(this, { offset, token });
       this.#owner.schedule();
     };
     return { topicId: this.target.topicId, end };
@@ -270,7 +285,7 @@ export class ConsumerLane implements SettlementOwner {
     const report = this.closeReport;
     if (report === null) return {};
     if (report.by === 'broker') return { requeued: held };
-    const closed = progressOf(held, report);
+    const closed = progressOf(held, report, this.chargedMax);
     const failed = endingsOfClose(closed, false).map((ending) => report.isShutdown !== true && showsFailure(ending));
     return { requeued: held.filter((_each, at) => failed[at] !== true), closed };
   }

@@ -1,6 +1,9 @@
 /**
  * Delivers a suspect (machine/attempts.ts) to a consumer that holds nothing else, in any partition.
  *
+ * Each suspect that the consumer finishes lets it hold one more at a time, as in TCP's slow start (RFC 5681). A poison message ends
+ * its consumer, and the next one starts with a single suspect again.
+ *
  * Each wait is limited, so that a consumer with long jobs or batched acknowledgements is not stopped. It then gets the suspect
  * beside its other messages, or other messages beside the suspect. Another suspect joins them after twice its own wait. If a suspect
  * is interrupted in company, the engine keeps it and doubles its waits.
@@ -16,19 +19,20 @@ import type { RelayedDelivery } from './leader-consume.ts';
 /** The turn of other messages. It ends early if none arrives at its start. */
 const TURN_MS = 20_000;
 const TURN_START_MS = 1000;
+/** After so long without a suspect, the next one is alone again. Longer than a turn and the wait after it. */
+const RESTART_MS = 60_000;
 
 /**
- * `clearing`: a suspect is next, and the consumer finishes what it holds. `alone`: it holds the suspect and gets nothing else.
+ * `clearing`: a suspect is next, and the consumer finishes what it holds. `alone`: it holds suspects and gets no other message.
  * `skipping`: it has held the suspect for long, or it is the turn of other messages. It gets those that are no suspects.
  */
 export type IsolationPhase = 'none' | 'clearing' | 'alone' | 'skipping';
 
 interface HeldSuspect extends engine.Receipt {
   readonly lane: ConsumerLane;
-  readonly since: number;
-  readonly doublings: number;
 }
 
+const keyOf = (lane: ConsumerLane, { offset, token }: engine.Receipt): string => `${lane.holder} ${offset} ${token}`;
 const isAtSuspect = ({ next }: ConsumerLane): boolean => next?.isSuspect === true;
 const nextDoublings = (active: readonly ConsumerLane[]): number => active.find(isAtSuspect)?.next?.doublings ?? 0;
 
@@ -37,7 +41,13 @@ export class Isolation {
   sharesUpTo: number | undefined;
   readonly #clock: Clock;
   readonly #onChange: () => void;
-  #suspect: HeldSuspect | null = null;
+  /** The suspects that it holds, oldest first. One whose lock has ended stays until it is the oldest. */
+  readonly #held = new Map<string, HeldSuspect>();
+  /** The first of them; the waits count from it until all have ended. */
+  #suspect: { readonly since: number; readonly doublings: number } | null = null;
+  /** How many suspects it may hold. */
+  #width = 1;
+  #lastEndedAt = -Infinity;
   #timer: Timer | null = null;
   #hasWaited = false;
   /** It has had only suspects since a wait ran out. What it holds are long jobs, which only a doubled wait waits for again. */
@@ -53,17 +63,21 @@ export class Isolation {
 
   onDelivery(lane: ConsumerLane, { offset, token, isSuspect, doublings = 0 }: RelayedDelivery): void {
     if (isSuspect === true) {
-      this.stop();
-      this.#suspect = { lane, offset, token, since: this.#clock.now(), doublings };
+      if (this.#suspect === null) this.stop();
+      this.#suspect ??= { since: this.#clock.now(), doublings };
+      this.#held.set(keyOf(lane, { offset, token }), { lane, offset, token });
       return;
     }
     this.#hasLongJobs = false;
     if (this.#turn !== null) this.#turn.isUsed = true;
   }
 
+  onSettled(lane: ConsumerLane, receipt: engine.Receipt, isFinished: boolean): void {
+    if (this.#held.size > 0 && this.#held.delete(keyOf(lane, receipt)) && isFinished) this.#width += 1;
+  }
+
   phase(active: readonly ConsumerLane[]): IsolationPhase {
-    const suspect = this.#suspect;
-    if (suspect !== null && !suspect.lane.isLocked(suspect)) this.#onSuspectEnded(suspect.since);
+    if (this.#suspect !== null && !this.#holdsSuspect()) this.#onSuspectEnded(this.#suspect.since);
     if (this.#turn !== null) return 'skipping';
     if (this.#suspect === null && !active.some(isAtSuspect)) {
       this.stop();
@@ -78,12 +92,17 @@ export class Isolation {
     return this.#hasWaited ? 'skipping' : 'alone';
   }
 
-  /** Asks for the suspect once the consumer holds and expects nothing, or has waited long enough. */
-  request(active: readonly ConsumerLane[], isClear: boolean): void {
-    this.#hasLongJobs ||= this.#hasWaited;
-    const hasWaited = this.#hasWaited || (this.#hasLongJobs && nextDoublings(active) === 0);
-    if ((!isClear && !hasWaited) || active.some((lane) => lane.hasCredit || lane.granted > 0)) return;
-    active.find(isAtSuspect)?.take(1, true);
+  /** Asks for up to `room` suspects. The first waits until the consumer holds and expects nothing, or has waited long enough. */
+  request(active: readonly ConsumerLane[], isClear: boolean, room: number): void {
+    const doublings = nextDoublings(active);
+    if (this.#suspect === null) {
+      this.#hasLongJobs ||= this.#hasWaited;
+      if (this.#clock.now() - this.#lastEndedAt > RESTART_MS) this.#width = 1;
+      if (!isClear && !this.#hasWaited && !(this.#hasLongJobs && doublings === 0)) return;
+    } else if (this.#suspect.doublings + doublings > 0) return;
+    const count = Math.min(room, this.#width - this.#held.size);
+    if (count > 0 && !active.some((lane) => lane.hasCredit || lane.granted > 0))
+      active.find(isAtSuspect)?.take(count, true);
   }
 
   stop(): void {
@@ -94,6 +113,14 @@ export class Isolation {
     this.sharesUpTo = undefined;
     this.#turn?.timer.cancel();
     this.#turn = null;
+  }
+
+  #holdsSuspect(): boolean {
+    for (const [key, suspect] of this.#held) {
+      if (suspect.lane.isLocked(suspect)) return true;
+      this.#held.delete(key);
+    }
+    return false;
   }
 
   /** Lets the suspects with these doublings join the one that it has held since then, once twice their wait has passed. */
@@ -108,7 +135,8 @@ export class Isolation {
 
   #onSuspectEnded(since: number): void {
     this.stop();
-    this.#spentMs += this.#clock.now() - since;
+    this.#lastEndedAt = this.#clock.now();
+    this.#spentMs += this.#lastEndedAt - since;
     if (this.#spentMs < isolationMs(0)) return;
     this.#spentMs = 0;
     const end = (): void => {

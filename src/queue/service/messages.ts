@@ -98,7 +98,7 @@ export type Settlement =
       readonly failed?: boolean;
       /** The client has closed its consumer. The other fields are then only for leaders below release 0.6.0. */
       readonly closed?: Progress;
-      /** With `closed` or `wasStarted`: its consumer is stopping on purpose. `delayMs` is the time for a worker's process to exit. */
+      /** With `wasStarted`: its handler has ignored its worker's shutdown. `delayMs` is the time for the process to exit. */
       readonly isShutdown?: boolean;
       /** Set by the consumer, with `closed` or `isShutdown`: it had no other message during this delivery. */
       readonly isAlone?: boolean;

@@ -96,6 +96,10 @@ export class NodeConsumer implements Consumer, LaneOwner {
   #topicId = '';
   /** The deliveries since it last held nothing, without those that were returned unstarted. One is alone with the consumer. */
   #heldTogether = 0;
+  /** It has finished a message. */
+  #hasProgressed = false;
+  /** How many groups of deliveries have arrived. */
+  #arrivals = 0;
   #cancelled = false;
   #closed = false;
 
@@ -257,8 +261,15 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.#endDrain();
     this.#context.turn.add(Phase.Consumers, () => {
       this.#report(false, false, unsettled === 'release' && this.#heldTogether > 1);
+      if (this.#hasProgressed) this.#chargeOnlyFirst();
       for (const lane of this.#lanes) this.#closeLane(lane, unsettled === 'release');
     });
+  }
+
+  /** A client that has finished messages and then closes has probably not started those behind its first one. */
+  #chargeOnlyFirst(): void {
+    const [first] = lowest([...this.#lanes], (lane) => lane.firstArrival);
+    for (const lane of this.#lanes) lane.chargedMax = lane === first ? 1 : 0;
   }
 
   #closeLane(lane: ConsumerLane, release: boolean): void {
@@ -307,8 +318,14 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const group = lane.source.group ?? QUEUE_GROUP;
     if (settlement.kind === 'renew') return settler.settle(topicId, group, receipt, settlement);
     lane.drop(receipt);
+    this.#onSettled(lane, receipt, settlement.kind !== 'release');
     this.schedule();
     return settler.settle(topicId, group, receipt, settlement, lane);
+  }
+
+  #onSettled(lane: ConsumerLane, receipt: engine.Receipt, isFinished: boolean): void {
+    this.#hasProgressed ||= isFinished;
+    this.#isolation.onSettled(lane, receipt, isFinished);
   }
 
   /** Call it after the lanes have taken these deliveries. */
@@ -381,6 +398,10 @@ export class NodeConsumer implements Consumer, LaneOwner {
       this.#options.onRevoked?.(receipts.map(({ offset, token }) => ({ source, partition, offset, token })));
   }
 
+  onCommitted(lane: ConsumerLane, receipt: engine.Receipt): void {
+    this.#onSettled(lane, receipt, true);
+  }
+
   onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void {
     void this.#send(lane, receipt, RETURN);
   }
@@ -401,8 +422,9 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room(credit) : 0;
     if (relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
+    const arrival = this.#lanes.size > 1 ? (this.#arrivals += 1) : undefined;
     for (const each of relayed) {
-      lane.hold(each.offset, each.token);
+      lane.hold(each.offset, each.token, arrival);
       this.#isolation.onDelivery(lane, each);
       each.source = lane.source;
       if (deliveries.length >= room) this.onUnwanted(lane, each);
@@ -483,8 +505,8 @@ export class NodeConsumer implements Consumer, LaneOwner {
     // Before the status, so that the leader sees the consumer wait without a break.
     if (pushes && free > 0 && active[0]?.isOpen === true) active[0].addCredit(free);
     this.#report(waitingRoom > (pushes ? Math.min(room, grantedMax) : 0), phase === 'skipping');
-    if (phase === 'clearing' && this.#room() > granted)
-      this.#isolation.request(active, this.unacknowledged + granted === 0);
+    if (isIsolating && this.#room() > granted)
+      this.#isolation.request(active, this.unacknowledged + granted === 0, Math.min(this.#room(), grantedMax));
     const isCongested = this.#underWay > this.#credit;
     for (const lane of this.#lanes) {
       // A request that still waits for the leader's memory is withdrawn too.

@@ -161,15 +161,27 @@ const worker = (obeysSignal) => async (life) => {
   };
 };
 
-/** The messages of a `mobile` consumer outlast its connection. */
+/**
+ * The messages of a `mobile` consumer outlast its connection. The `free` ending costs no message anything. A `recycled` one costs
+ * only the first message, if the consumer has acknowledged another.
+ */
 export const CONSUMERS = {
-  amqp: { open: amqp, endings: ['crash', 'close channel', 'close connection'] },
+  amqp: {
+    open: amqp,
+    endings: ['crash', 'close channel', 'close connection'],
+    recycled: ['close channel', 'close connection'],
+  },
   'amqp get': { open: amqpGet, endings: ['crash', 'close channel'] },
-  stomp: { open: stomp, endings: ['crash', 'disconnect', 'unsubscribe'] },
+  stomp: {
+    open: stomp,
+    endings: ['crash', 'disconnect', 'unsubscribe'],
+    free: 'unsubscribe',
+    recycled: ['disconnect'],
+  },
   openwire: { open: openwire, endings: ['crash', 'close'] },
   beanstalk: { open: beanstalk, endings: ['crash', 'quit'] },
-  rocketmq: { open: rocketmq, endings: ['crash', 'terminate'] },
+  rocketmq: { open: rocketmq, endings: ['crash', 'terminate'], recycled: ['terminate'] },
   receive: { open: receive, endings: ['crash'], isMobile: true },
   worker: { open: worker(false), endings: ['crash', 'shutdown'], isMobile: true },
-  'worker with a signal': { open: worker(true), endings: ['crash', 'shutdown'], isMobile: true },
+  'worker with a signal': { open: worker(true), endings: ['crash', 'shutdown'], free: 'shutdown', isMobile: true },
 };

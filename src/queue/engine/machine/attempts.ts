@@ -1,18 +1,21 @@
 /**
  * Which deliveries count towards the delivery limit. Ports and clients report what they know, and this file decides.
  *
- * 1. No message pays for a neighbour. If a consumer ends while it holds several messages, nobody knows which one stopped it, so
- *    none of them is dead-lettered.
- * 2. No message loops for ever. One that keeps ending that way becomes a *suspect*: it is delivered alone, and then its endings
- *    count. The wait for being alone is limited (service/isolation.ts), and doubles whenever it was too short.
- * 3. A job that its worker's shutdown interrupts keeps its attempts and its place, {@link FREE_SHUTDOWNS} times.
+ * Where these rules conflict, the earlier one wins.
+ *
+ * 1. No message is removed until it has used its attempts alone. If a consumer ends while it holds several messages, nobody knows
+ *    which one stopped it.
+ * 2. Consumers that make progress keep their concurrency, and messages their place. A clean close after an acknowledgement charges
+ *    only the first message, and a job that stops at its worker's shutdown is returned without a charge.
+ * 3. A poison message ends. One that keeps ending in company becomes a *suspect*, which is delivered alone (service/isolation.ts).
+ *    A shutdown that may have interrupted it, or that its handler has ignored, is free {@link FREE_SHUTDOWNS} times.
  */
 import { backoffSteps } from '../../../message/index.ts';
 import { isMobile, isWorker } from './holders.ts';
 import { unpackBackoff } from './packed-backoff.ts';
 import { CLOSES_MAX, DOUBLINGS_MAX, hashOf } from './run.ts';
 import type { Run } from './run.ts';
-import type { Cause, Progress, SubscriptionPolicy, Uncounted } from './types.ts';
+import type { Cause, ClosedDelivery, SubscriptionPolicy, Uncounted } from './types.ts';
 
 /**
  * - `failed`, `requeued`: the holder released it, with or without a failure.
@@ -52,12 +55,17 @@ export function waitDoublings(run: Run, policy: SubscriptionPolicy): number {
   return Math.min(Math.max(beyond, 0), DOUBLINGS_MAX);
 }
 
-/**
- * The wait for being alone. A suspect that is interrupted in company all the same also stays away for about as long. That separates
- * it from the other suspects, and lets the backlog pass if its consumer only works in batches.
- */
+/** The wait for being alone. */
 export function isolationMs(doublings: number): number {
   return ISOLATION_WAIT_MS * 2 ** Math.min(doublings, DOUBLINGS_MAX);
+}
+
+/**
+ * The delay of a suspect that is interrupted in company. It lets the backlog pass if its consumer only works in batches. The first
+ * time there is none, because it may be a healthy message of a widened delivery.
+ */
+export function accompaniedDelay({ doublings }: Run): number {
+  return doublings === 0 ? 0 : isolationMs(doublings);
 }
 
 /** Whether a shutdown that interrupts this message costs it nothing. Otherwise it counts as the loss or close of its consumer. */
@@ -73,22 +81,26 @@ export function isFreeShutdown(run: Run, policy: SubscriptionPolicy): boolean {
  * by one, so it may have started more than it has reported.
  */
 export function endingsOfClose(
-  held: readonly { readonly progress: Progress; readonly isSuspect?: boolean; readonly isFree?: boolean }[],
+  held: readonly (Pick<ClosedDelivery, 'progress' | 'isSpared'> & {
+    readonly isSuspect?: boolean;
+    readonly isFree?: boolean;
+  })[],
   isAlone: boolean,
 ): Ending[] {
   const hasStarted = held.some(({ progress }) => progress === 'started');
   const first = hasStarted ? -1 : held.findIndex(({ progress }) => progress === 'unknown');
   const hasSuspect = held.some((each) => each.isSuspect);
-  return held.map(({ progress, isFree }, at) => {
+  return held.map(({ progress, isSpared, isFree }, at) => {
+    if (isSpared === true) return 'requeued';
     if (isFree === true) return 'shutdown';
     if (progress === 'started' || at === first) return isAlone && held.length === 1 ? 'lost' : 'interrupted';
     return progress === 'unknown' || hasSuspect ? 'closed' : 'requeued';
   });
 }
 
-/** It has only been closed on, and no port knows that it ever started. A worker reports only shutdowns of started jobs. */
-function isUntried({ attempts, requeues, closes, shutdowns, owner }: Run): boolean {
-  return attempts - requeues === 1 && closes + shutdowns > 0 && !isWorker(owner);
+/** It has only been requeued, and no port knows that it ever started. A worker returns the jobs that it has not started. */
+function isUntried({ attempts, requeues, owner }: Run): boolean {
+  return attempts - requeues === 1 && requeues > 0 && !isWorker(owner);
 }
 
 /** Whether an ending raises the delivery count that clients see. */
@@ -112,7 +124,7 @@ export function countDelivery(
   if (deliveryLimit === null) return 'failed';
   if (ending === 'interrupted' && hasRequeues) return ending;
   const used = run.attempts - run.requeues;
-  // A client that takes one message and leaves also closes on the next, which is alone only because earlier closes made it a suspect.
+  // A client that takes one message and leaves also closes on the next, which is alone if it is a suspect or the last one.
   if (ending === 'lost' && deliveryLimit === 1 && isUntried(run)) return 'interrupted';
   return (ending === 'failed' ? used - run.interruptions : used) >= deliveryLimit ? 'exhausted' : 'failed';
 }

@@ -430,7 +430,8 @@ export class SubscriptionMachine extends SubscriptionView {
   /**
    * Acquires ready messages in delivery order, without using credit. The first may exceed `bytesMax`.
    *
-   * @param acceptsSuspect the request of a consumer with the isolation `on-request`
+   * @param acceptsSuspect the request of a consumer with the isolation `on-request`. Suspects come without other messages, and
+   *   several together only if no wait of theirs has doubled.
    */
   take(consumer: MachineConsumer, count: number, bytesMax = Infinity, acceptsSuspect = false): Grant[] {
     this.#stuck.onRequest(consumer);
@@ -700,18 +701,21 @@ export class SubscriptionMachine extends SubscriptionView {
     while (left > 0 && groupsLeft > 0) {
       const run = this.#selection.next(consumer, left);
       if (run === null) break;
-      if (this.#selection.isSuspect(run, consumer)) {
+      const isSuspect = this.#selection.isSuspect(run, consumer);
+      if (!isSuspect && grants[0]?.isSuspect === true) break;
+      if (isSuspect) {
         const isOnRequest = consumer.options.isolation === 'on-request';
-        if (grants.length === 0 && (isOnRequest ? acceptsSuspect : consumer.heldCount === 0))
-          return [this.#acquire(consumer, { ...run, last: run.first }, token, true)];
-        if (isOnRequest && consumer.credit >= 1) this.#stalled.add(consumer);
-        break;
+        const isAccepted = isOnRequest ? acceptsSuspect : consumer.heldCount === 0;
+        const mustBeAlone = !isOnRequest || waitDoublings(run, this.policy) > 0;
+        if (isOnRequest && !isAccepted && consumer.credit >= 1) this.#stalled.add(consumer);
+        if (!isAccepted || (grants[0] !== undefined && (mustBeAlone || !grants[0].isSuspect))) break;
+        if (mustBeAlone) left = 1;
       }
       const fitting = Math.max(Math.floor(bytesLeft / Math.max(run.size, 1)), grants.length === 0 ? 1 : 0);
       if (fitting === 0) break;
       const taken = Math.min(left, fitting, run.last - run.first + 1);
       run.last = run.first + taken - 1;
-      const grant = this.#acquire(consumer, run, token, false);
+      const grant = this.#acquire(consumer, run, token, isSuspect);
       grants.push(grant);
       left -= taken;
       bytesLeft -= taken * run.size;

@@ -5,11 +5,11 @@
  */
 import { HISTORY_CAUSES } from '../../../message/index.ts';
 import {
+  accompaniedDelay,
   backoffDelay,
   countDelivery,
   endingsOfClose,
   isFreeShutdown,
-  isolationMs,
   isSuspect,
   jitterOf,
   LOST_JITTER,
@@ -158,11 +158,12 @@ export class Transitions {
 
   /** Releases what a consumer held when its client closed it. The deliveries are in the order in which it got them. */
   close(deliveries: readonly ClosedDelivery[], isAlone: boolean): Outcome[] {
-    const held = deliveries.map(({ offset, progress, isShutdown = false }) => {
+    const held = deliveries.map(({ offset, progress, isSpared, isShutdown = false }) => {
       const run = this.state.at(offset);
       if (run === null) return { progress };
       return {
         progress,
+        isSpared,
         isSuspect: isSuspect(run, this.policy),
         isFree: isShutdown && isFreeShutdown(run, this.policy),
       };
@@ -287,7 +288,7 @@ export class Transitions {
       const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
       const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
       const crashMs = settlement === DELAYED_RELEASE && ending !== 'requeued' ? lostDelay(run, policy) : 0;
-      const lostMs = count === 'accompanied' ? Math.max(crashMs, isolationMs(run.doublings)) : crashMs;
+      const lostMs = count === 'accompanied' ? Math.max(crashMs, accompaniedDelay(run)) : crashMs;
       const retryMs = isScheduled ? scheduledDelay(run, policy) : asked || lostMs;
       const delayMs = Math.max(retryMs || backoffDelay(run, policy, isRequeued), minMs);
       // A release with a priority is beanstalkd's, which orders by priority and id alone.

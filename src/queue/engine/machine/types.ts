@@ -140,6 +140,8 @@ export interface ClosedDelivery extends Receipt {
   readonly progress: Progress;
   /** The client says so in a way that a failing handler does not normally use. */
   readonly isShutdown?: boolean | undefined;
+  /** Its consumer had made progress, and it was behind the first unfinished delivery. Release 0.6.0 sees only `not-started`. */
+  readonly isSpared?: true | undefined;
 }
 
 /** What a holder does with a message. A leader below release 0.6.0 ignores `closed`, `isShutdown` and `isAlone`. */
@@ -163,7 +165,7 @@ export type Settlement =
       readonly failed?: boolean | undefined;
       /** The client has closed its consumer. This replaces the fields above. */
       readonly closed?: Progress | undefined;
-      /** With `closed`: as in {@link ClosedDelivery}. */
+      /** With `closed`: as in {@link ClosedDelivery}. Only release 0.6.0 sends it. */
       readonly isShutdown?: boolean | undefined;
       /** With `closed`: the consumer had no other message during this delivery. */
       readonly isAlone?: boolean | undefined;
@@ -175,7 +177,7 @@ export type Settlement =
       readonly kind: 'return';
       readonly wasStarted?: boolean;
       readonly delayMs?: number | undefined;
-      /** The worker is stopping, and `delayMs` is the time for its process to exit. */
+      /** The handler has ignored its worker's shutdown, and `delayMs` is the time for its process to exit. */
       readonly isShutdown?: boolean | undefined;
       /** With `isShutdown`: the worker started no other job during this delivery. */
       readonly isAlone?: boolean | undefined;

@@ -31,7 +31,7 @@ const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
 const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
 const STARTED = { kind: 'release', uncounted: true, wasStarted: true } as const;
-const SHUTDOWN: Settlement = { ...STARTED, isShutdown: true };
+const TERMINATED: Settlement = { ...STARTED, isShutdown: true };
 const WITHHOLDING_ACK: Settlement = { ...WORKER_ACK, withholdsResult: true };
 /** An older leader would ignore the delay. */
 const CANNOT_POSTPONE = queueError('unsupported', 'postpone needs feature level 4: run `flotilla cluster upgrade`');
@@ -42,7 +42,7 @@ function settlementOf({ action, durationMs, interruptedBy }: SettleRequest['sett
   const kind = SETTLE_ACTIONS[action];
   if (kind === undefined) return null;
   const interruption = INTERRUPTIONS[interruptedBy];
-  if (kind === 'return') return durationMs < 0 ? RETURN : interruption === 'lock-lost' ? STARTED : SHUTDOWN;
+  if (kind === 'return') return durationMs < 0 ? RETURN : interruption === 'terminated' ? TERMINATED : STARTED;
   if (kind === 'postpone')
     return durationMs < 0 ? null : { ...STARTED, delayMs: durationMs, isShutdown: interruption === 'shutdown' };
   if (kind === 'retry') return durationMs < 0 ? { kind: 'release' } : { kind: 'release', delayMs: durationMs };
