@@ -307,6 +307,22 @@ it.each([
   ),
 );
 
+it.each([
+  [3, 4, 1],
+  [3, 10, 1],
+  [2, 6, 3],
+])('gives every idle consumer a turn (%i partitions, %i consumers on %i nodes)', (partitions, count, nodes) =>
+  story({ partitions }, async ({ cluster, send, consume }) => {
+    const consumers = upTo(count).map((at) => consume(1 + (at % nodes), { prefetch: 50 }, acknowledge));
+    await cluster.run(100);
+    for (const number of upTo(6 * count)) {
+      await send([number]);
+      await cluster.run(30);
+    }
+    expect(Math.min(...consumers.map(({ got }) => got.length))).toBeGreaterThanOrEqual(3);
+  }),
+);
+
 it('expires nothing for a consumer that waits through a failover', () =>
   story({ configs: { 'queue.ttl.ms': '0' } }, async ({ cluster, send, consume, leader, edge }) => {
     const { got } = consume(edge, {}, acknowledge);

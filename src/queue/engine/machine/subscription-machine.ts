@@ -501,10 +501,12 @@ export class SubscriptionMachine extends SubscriptionView {
     return pushes;
   }
 
-  /** Whether `offer` visits this consumer. */
+  /** Whether `offer` visits this consumer. One that is watching already keeps its place. */
   setWatching(consumer: MachineConsumer, isWatching: boolean): void {
-    if (isWatching && this.#consumers.has(consumer)) this.#consumers.watching.add(consumer);
-    else this.#consumers.watching.delete(consumer);
+    const { watching } = this.#consumers;
+    if (!isWatching || !this.#consumers.has(consumer)) return watching.delete(consumer);
+    watching.add(consumer);
+    watching.wake(consumer);
   }
 
   /**

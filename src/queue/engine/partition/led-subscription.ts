@@ -689,6 +689,7 @@ export class LedSubscription implements Subscription {
       );
       const taken = claim !== null && grants.length > 0 ? this.#handOver(grants, claim, options) : null;
       claim?.release();
+      if (taken !== null) this.#announcements.onServed(this.#machine, consumer);
       // What it has passed over is now free for other consumers.
       if (consumer.searchFrom !== searchFrom) this.#wakeWatchers();
       if (taken !== null) return taken;
