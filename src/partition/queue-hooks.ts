@@ -5,7 +5,7 @@ import type { PartitionRefusal } from './outcome.ts';
 
 export interface QueueHooks {
   /** Runs a client's publish at once, or later and in order if the engine is not ready for it. */
-  whenWritable(publish: () => void): void;
+  whenWritable(batch: Uint8Array, origin: BatchOrigin & { readonly internal: false }, publish: () => void): void;
   /** Acknowledges a write at once, or later and in order if the engine is still indexing the log below `end` in slices. */
   whenIndexed(end: number, acknowledge: () => void): void;
   /** Called just before a batch that is no duplicate is appended. */

@@ -3,6 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { Producer, TransactionalProducer } from '../../src/client/index.ts';
 import type { ClientError } from '../../src/client/index.ts';
+import { optionHeaders } from '../../src/message/index.ts';
 import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/engine/partition/publish-check.ts';
 import type { Result } from '../../src/queue/service/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
@@ -45,6 +46,26 @@ it('messages that a waiting consumer takes do not count against the limit', () =
     expect(await codes(rig, burst)).toEqual([...repeat(42, 'ok'), ...repeat(18, 'full')]);
     expect(got).toEqual(numbers(40));
   }));
+
+it.each([1, 2])('a burst of mixed priorities waits for a consumer that has room (%i partitions)', (partitions) =>
+  tell({}, async (stage) => {
+    await stage.topic('q', { partitions, configs: { 'queue.mode': 'queue', 'queue.max.length': '100' } });
+    const rig = new Rig(stage);
+    let received = 0;
+    rig.queues.consume({
+      sources: [{ topic: 'q' }],
+      prefetch: Infinity,
+      onDeliveries: ({ length }) => (received += length),
+      onEnd: () => undefined,
+    });
+    await stage.cluster.run(200);
+    const burst = numbers(1200).map((value, at) =>
+      rig.queues.publish('q', { key: null, value: Buffer.from(value), headers: optionHeaders({ priority: at % 10 }) }),
+    );
+    expect(new Set(await codes(rig, burst))).toEqual(new Set(['ok']));
+    await stage.cluster.until(() => received === 1200, 5000, 'all have arrived');
+  }),
+);
 
 it('a leader change in the middle of a split burst stores no message twice and loses no confirmed one', () =>
   tell({}, async (stage) => {

@@ -125,7 +125,7 @@ export class PartitionWrites {
       const { queueHooks, producers } = this.#partition;
       if (queueHooks === null || origin.internal || producers.blockedBy !== null)
         this.#append(bytes, acks, origin, done);
-      else queueHooks.whenWritable(() => this.#append(bytes, acks, origin, done));
+      else queueHooks.whenWritable(bytes, origin, () => this.#append(bytes, acks, origin, done));
     });
   }
 

@@ -533,6 +533,11 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#sweeper.isUnfinished && this.state.nextExpiry <= this.#environment.wallNow();
   }
 
+  /** Whether a waiting consumer has yet to get a ready message. */
+  get isBacklogged(): boolean {
+    return this.#isBacklogged();
+  }
+
   /** How many messages the waiting consumers can take now. */
   get waitingRoom(): number {
     let sum = 0;

@@ -491,6 +491,10 @@ export class LedSubscription implements Subscription {
     return this.#machine.isExpiring;
   }
 
+  get isBacklogged(): boolean {
+    return this.#run((machine) => machine.isBacklogged);
+  }
+
   get waitingRoom(): number {
     return this.#machine.waitingRoom;
   }

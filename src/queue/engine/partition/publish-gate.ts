@@ -1,39 +1,58 @@
 /**
- * Holds publishes back, in order, while a leader loads its state or decides about a deletion. Both normally take milliseconds.
- * After a second the publishes continue anyway, and get a retriable error if the partition still cannot take them.
+ * Holds publishes back, in order, while a leader loads its state or decides about a deletion, or while waiting consumers are about to
+ * make room for one. All of these normally take milliseconds. After a second in which none has passed, the publishes continue anyway,
+ * and are refused if the partition still cannot take them.
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock, Timer } from '../../../../storage/index.ts';
 
 const WAIT_MAX = millis(1000);
 
+interface Publish {
+  readonly run: () => void;
+  readonly awaitsRoom: () => boolean;
+}
+
 export class PublishGate {
   readonly #clock: Clock;
   readonly #isOpen: () => boolean;
-  #waiting: (() => void)[] = [];
+  readonly #waiting = new Set<Publish>();
   #timer: Timer | null = null;
+  /** A release is deferred or running. The turns that it causes need no other. */
+  #isChecking = false;
 
   constructor(clock: Clock, isOpen: () => boolean) {
     this.#clock = clock;
     this.#isOpen = isOpen;
   }
 
-  pass(publish: () => void): void {
-    if (this.#waiting.length === 0 && this.#isOpen()) return publish();
-    this.#waiting.push(publish);
-    this.#timer ??= this.#clock.setTimer(WAIT_MAX, () => this.#release());
+  pass(run: () => void, awaitsRoom: () => boolean): void {
+    if (this.#waiting.size === 0 && this.#isOpen() && !awaitsRoom()) return run();
+    this.#waiting.add({ run, awaitsRoom });
+    this.#timer ??= this.#clock.setTimer(WAIT_MAX, this.#onTimeout);
   }
 
   /** Call when the gate may have opened. */
   check(): void {
-    if (this.#waiting.length > 0 && this.#isOpen()) this.#clock.defer(() => this.#isOpen() && this.#release());
+    if (this.#waiting.size === 0 || this.#isChecking || !this.#isOpen()) return;
+    this.#isChecking = true;
+    this.#clock.defer(() => {
+      this.#release(({ awaitsRoom }) => this.#isOpen() && !awaitsRoom());
+      this.#isChecking = false;
+    });
   }
 
-  #release(): void {
+  readonly #onTimeout = (): void => this.#release(() => true);
+
+  #release(mayPass: (publish: Publish) => boolean): void {
     // Publishes that arrive meanwhile join the end of the list, and this loop reaches them too.
-    for (const publish of this.#waiting) publish();
-    this.#waiting = [];
-    this.#timer?.cancel();
-    this.#timer = null;
+    for (const publish of this.#waiting) {
+      if (!mayPass(publish)) break;
+      publish.run();
+      this.#waiting.delete(publish);
+      this.#timer?.cancel();
+      this.#timer = null;
+    }
+    if (this.#waiting.size > 0) this.#timer ??= this.#clock.setTimer(WAIT_MAX, this.#onTimeout);
   }
 }

@@ -6,7 +6,7 @@
  * goes back to its last checkpoint.
  */
 import { byteCount, offset as toOffset, termBefore } from '../../../../raft/index.ts';
-import { readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
 import {
   eventTime,
   failureOf,
@@ -218,8 +218,26 @@ export class QueuePartition implements QueueHooks {
     });
   }
 
-  whenWritable(publish: () => void): void {
-    this.#gate.pass(publish);
+  whenWritable(
+    batch: Uint8Array,
+    { isQueueCommit }: BatchOrigin & { readonly internal: false },
+    publish: () => void,
+  ): void {
+    // A commit is not charged for what waiting consumers have room for (length-demand.ts).
+    this.#gate.pass(publish, () => isQueueCommit !== true && this.#awaitsRoom(batch));
+  }
+
+  /** Whether a batch exceeds a length limit while a waiting consumer has yet to get ready messages. It is not validated yet. */
+  #awaitsRoom(batch: Uint8Array): boolean {
+    if (this.#leader?.hasLengthLimit !== true || batch.length < BATCH_HEADER_SIZE) return false;
+    const { recordCount } = readBatchHeader(batch);
+    const isBehind = (): boolean =>
+      this.#leader?.subscriptions().some((each) => each.isFull(recordCount, batch.length) && each.isBacklogged) ===
+      true;
+    this.#guard(() => this.#follow());
+    if (!isBehind()) return false;
+    this.#guardedTurn();
+    return isBehind();
   }
 
   /** A sender that has its response expects to find its messages in the counts. */
