@@ -80,6 +80,31 @@ class Rig {
   }
 }
 
+describe('many messages that become due together', () => {
+  /** A turn makes 2,000 of them due. */
+  function withDue(lastPriority) {
+    const rig = new Rig();
+    rig.publish('.'.repeat(4500), { state: 'delayed', mark: 2000, priority: 5 });
+    rig.publish('.', { state: 'delayed', mark: 2000, priority: lastPriority });
+    rig.machine.attach({ holder: 'a', credit: 1 });
+    return rig;
+  }
+
+  it('delivers the most urgent first', () => {
+    const rig = withDue(1);
+    expect([rig.turn(1000), rig.turn(), rig.turn()]).toEqual([{}, {}, { a: [4500] }]);
+  });
+
+  it('holds others back for at most five seconds', () => {
+    const rig = withDue(1);
+    expect([rig.turn(1000), rig.turn(5000)]).toEqual([{}, { a: [0] }]);
+  });
+
+  it('holds nothing back if none is more urgent', () => {
+    expect(withDue(5).turn(1000)).toEqual({ a: [0] });
+  });
+});
+
 describe('attempts', () => {
   it.each([1, 2, 5])('dead-letters only the message that stops its consumers, with a limit of %i', (limit) => {
     const rig = new Rig({ 'queue.delivery.limit': `${limit}` });

@@ -142,12 +142,32 @@ it.each(['key', 'group'])('keeps the order from the moment at which it becomes %
     (id) => ({ key: `k${id % 3}`, priority: id < COUNT - 3 ? 2 : 1 }),
     async ({ rig, change }) => {
       const consumer = rig.queue.attach({ holder: 'worker' });
-      expect(texts(await change('queue.order', order, () => consumer.take(3)))).toEqual(['0', '1', '2']);
+      // Until their keys are known, the last three may be the most urgent.
+      expect(await change('queue.order', order, () => consumer.take(3))).toEqual([]);
+      expect(texts(await rig.cluster.wait(consumer.take(3)))).toEqual(['0', '1', '2']);
       const next = texts(await rig.cluster.wait(consumer.take(3)));
       expect(next).toEqual(order === 'key' ? [] : ['3', '4', '5']);
       await change('queue.order', 'none');
       expect(texts(await rig.cluster.wait(consumer.take(1)))).toEqual([`${COUNT - 3}`]);
       expect(rig.queue.stored.state.inconsistency()).toBeNull();
+    },
+  ),
+);
+
+it.each([
+  [1, `${COUNT - 1}`],
+  [2, '0'],
+])('delivers by priority while the order changes (the last message has priority %i)', (priority, first) =>
+  withBacklog(
+    1,
+    {},
+    (id) => ({ key: `k${id}`, priority: id < COUNT - 1 ? 2 : priority }),
+    async ({ rig, change, cluster }) => {
+      const got = [];
+      const onDeliveries = (deliveries) => got.push(...texts(deliveries));
+      await change('queue.order', 'key', () => rig.queue.attach({ holder: 'worker', credit: 1, onDeliveries }));
+      await cluster.run(100);
+      expect(got).toEqual([first]);
     },
   ),
 );

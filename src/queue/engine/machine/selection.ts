@@ -232,7 +232,7 @@ export class Selection {
   }
 
   /** After a change of the policy: whether its order or its expiry is in doubt until the index has been rewritten. */
-  #awaitsReshaping({ first, key, expiresAt, appendedAt }: Run): boolean {
+  awaitsReshaping({ first, key, expiresAt, appendedAt }: Run): boolean {
     const { state, policy } = this.#transitions;
     if (state.outdated === null || first < state.outdated.from) return false;
     if (first >= state.outdated.end) return state.outdated.lacksKeys && key !== 0;
@@ -241,7 +241,7 @@ export class Selection {
   }
 
   #isFor(run: Run, consumer: MachineConsumer): boolean {
-    if (this.#environment.damage?.isDamaged(run.location) === true || this.#awaitsReshaping(run)) return false;
+    if (this.#environment.damage?.isDamaged(run.location) === true || this.awaitsReshaping(run)) return false;
     if (consumer.status.skipsSuspects && this.isSuspect(run, consumer)) return false;
     return (this.#groups?.ownerOf(run.key) ?? consumer.owner) === consumer.owner;
   }

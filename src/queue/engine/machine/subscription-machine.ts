@@ -35,6 +35,7 @@ import type {
   SubscriptionPolicy,
 } from './types.ts';
 import { SubscriptionView } from './subscription-view.ts';
+import { UrgentFirst } from './urgent-first.ts';
 
 /** Consecutive messages of one batch that were acquired together. */
 export interface Grant {
@@ -90,6 +91,7 @@ export class SubscriptionMachine extends SubscriptionView {
   readonly #sweeper: Sweeper;
   readonly #surplus: Surplus;
   readonly #stuck: StuckConsumers;
+  readonly #urgentFirst: UrgentFirst;
   readonly #stalled = new Set<MachineConsumer>();
   #pausedUntil = -Infinity;
   #forwardingFrom: readonly [mark: number, offset: number] = FIRST_UNPARKED;
@@ -104,6 +106,7 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#consumers = new Consumers(() => environment.wallNow());
     this.#selection = new Selection(transitions, environment, this.#consumers);
     this.#stuck = new StuckConsumers(this.#consumers, environment, (consumer) => this.#hasMessage(consumer));
+    this.#urgentFirst = new UrgentFirst(transitions, this.#selection, environment);
     this.#sweeper = new Sweeper(state.pager, environment.later);
     this.#surplus = new Surplus({
       transitions,
@@ -157,6 +160,11 @@ export class SubscriptionMachine extends SubscriptionView {
   /** Whether work was cut short since the last `tick`. */
   get interrupted(): boolean {
     return this.#selection.steps <= 0 || this.#sweeper.isUnfinished;
+  }
+
+  /** Whether messages are held back for more urgent ones that are not ready yet. */
+  get awaitsUrgent(): boolean {
+    return this.#urgentFirst.leftMs < Infinity;
   }
 
   /** Messages that fail `filter` are finished when they are next in line. */
@@ -400,7 +408,10 @@ export class SubscriptionMachine extends SubscriptionView {
 
   /** The message that would be delivered next, to `consumer` if one is given. It ignores filters and expiry. */
   head(consumer?: MachineConsumer): Head | null {
-    if (consumer !== undefined) return this.#isOutranked(consumer) ? null : this.#headFor(consumer);
+    if (consumer !== undefined) {
+      const head = this.#isOutranked(consumer) ? null : this.#headFor(consumer);
+      return head !== null && this.#urgentFirst.holds(head) ? null : head;
+    }
     const run = this.#room() > 0 ? this.#selection.ready() : null;
     return run && { priority: run.priority, offset: run.first, appendedAt: run.appendedAt, isSuspect: false };
   }
@@ -468,7 +479,11 @@ export class SubscriptionMachine extends SubscriptionView {
     let bytesLeft = bytesMax;
     let runsLeft = runsMax;
     const mayPush = (): boolean =>
-      bytesLeft > 0 && runsLeft > 0 && this.permits?.available !== 0 && this.#hasDeliverable();
+      bytesLeft > 0 &&
+      runsLeft > 0 &&
+      this.permits?.available !== 0 &&
+      this.#hasDeliverable() &&
+      !this.#urgentFirst.holdsAll;
     for (let before = -1; pushes.length > before && credited.size > 0 && mayPush();) {
       before = pushes.length;
       const line = this.#eligible(credited);
@@ -514,7 +529,7 @@ export class SubscriptionMachine extends SubscriptionView {
    * (consumer-line.ts). Returns whether it did for any.
    */
   offer(isEnough: (consumer: MachineConsumer) => boolean): boolean {
-    if (this.#consumers.watching.size === 0 || !this.#hasDeliverable()) return false;
+    if (this.#consumers.watching.size === 0 || !this.#hasDeliverable() || this.#urgentFirst.holdsAll) return false;
     const line = this.#eligible(this.#consumers.watching);
     for (const tier of line.tiers) {
       if (this.#isOutranked(tier)) return false;
@@ -562,6 +577,7 @@ export class SubscriptionMachine extends SubscriptionView {
         else this.#transitions.makeDue(run);
       },
     );
+    this.#urgentFirst.onSlice(this.#sweeper.isUnfinished && state.lowest('delayed') <= wallNow);
     this.#surplus.beforeDispatch(wallNow);
     if (this.policy.forwardTopic === null || this.pausedMs > 0 || this.policy.isPaused === true) return;
     // Messages stay revocable until the forwarder has taken the earlier ones.
@@ -586,7 +602,7 @@ export class SubscriptionMachine extends SubscriptionView {
     const wallNow = this.#environment.wallNow();
     const wall = Math.min(this.state.lowest('delayed'), this.#surplus.nextCheck(wallNow)) - wallNow;
     const monotonic = Math.min(this.locks.nextDeadline, this.#stuck.nextDeadline) - this.#environment.now();
-    return Math.max(0, Math.min(wall, monotonic, this.pausedMs || Infinity));
+    return Math.max(0, Math.min(wall, monotonic, this.pausedMs || Infinity, this.#urgentFirst.leftMs));
   }
 
   /** Whether a waiting consumer above this priority has yet to get a ready message. */
@@ -707,7 +723,7 @@ export class SubscriptionMachine extends SubscriptionView {
     const token = this.#transitions.nextMark();
     while (left > 0 && groupsLeft > 0) {
       const run = this.#selection.next(consumer, left);
-      if (run === null) break;
+      if (run === null || this.#urgentFirst.holds(run)) break;
       const isSuspect = this.#selection.isSuspect(run, consumer);
       if (!isSuspect && grants[0]?.isSuspect === true) break;
       if (isSuspect) {

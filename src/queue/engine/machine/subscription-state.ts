@@ -129,6 +129,8 @@ export class SubscriptionState {
   /** Null unless the policy has changed lately. */
   outdated: OutdatedRuns | null = null;
   shortened: ShortenedTtl | null = null;
+  /** No delayed message has a lower priority number. It is not stored, so it is 0 after loading some. */
+  delayedPriorityMin = 0;
   readonly pager: Pick<Pager, 'loads'>;
   readonly #runs: Table;
   readonly #lines: Readonly<Record<Line, Table | BufferedLine>>;
@@ -544,6 +546,8 @@ export class SubscriptionState {
 
   #account(run: Run, sign: 1 | -1): void {
     const count = sign * (run.last - run.first + 1);
+    if (run.state === 'delayed' && sign > 0)
+      this.delayedPriorityMin = Math.min(run.priority, this.count('delayed') > 0 ? this.delayedPriorityMin : Infinity);
     increase(this.#counts, STATE_CODES[run.state], count);
     increase(this.#bytes, STATE_CODES[run.state], count * run.size);
     if (run.valueSize > 0 && (run.state === 'ready' || run.state === 'delayed'))

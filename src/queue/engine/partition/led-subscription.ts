@@ -560,10 +560,10 @@ export class LedSubscription implements Subscription {
     for (const [{ options }, receipts] of machine.takeRevoked())
       this.#consumers.get(options.holder)?.options.onRevoked?.(receipts);
     for (const { options } of machine.takeStalled()) this.#consumers.get(options.holder)?.options.onSuspect?.();
-    const { state, pausedMs, consumerCount, takeTimeouts, backloggedPriority, interrupted } = machine;
+    const { state, pausedMs, consumerCount, takeTimeouts, backloggedPriority, awaitsUrgent, interrupted } = machine;
     const published = state.totals.events[CAUSE_CODES.published];
     const uncommitted = state.count('uncommitted');
-    const seen = [published, uncommitted, pausedMs > 0, consumerCount, takeTimeouts, backloggedPriority];
+    const seen = [published, uncommitted, pausedMs > 0, consumerCount, takeTimeouts, backloggedPriority, awaitsUrgent];
     if (!this.#changed && !interrupted && seen.every((value, at) => value === this.#seen[at])) return;
     this.#changed = false;
     this.#seen = seen;
