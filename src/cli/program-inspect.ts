@@ -29,12 +29,12 @@ function topCommand(on: On): Command {
 export function inspectCommands(on: On): readonly Command[] {
   const load = () => import('./commands/explain.ts');
   const explain = new Command('explain').description(
-    'show recent changes of the cluster, a partition or a group, with their causes',
+    'show recent changes of the cluster, a partition, a group or a queue, with their causes',
   );
-  const subject = (name: string, description: string): Command =>
+  const subject = (name: string, description: string, limit = 'number of latest entries to show'): Command =>
     common(explain.command(name).description(description)).option(
       '-n, --limit <count>',
-      'number of latest entries to show',
+      limit,
       wholeNumber('--limit', 1, 1000),
       20,
     );
@@ -50,6 +50,13 @@ export function inspectCommands(on: On): readonly Command[] {
   const group = subject('group', 'show rebalances with their causes').argument('<group>');
   examples(group, ['explain group billing']);
   on(group, async (context, [name = ''], { limit }) => (await load()).explainGroup(context, name, Number(limit)));
+  const queue = subject('queue', 'show the messages that keep returning from their consumers', 'most messages to show')
+    .argument('<queue>')
+    .option('-g, --group <group>', 'the subscription of this group, on a topic with subscriptions');
+  examples(queue, ['explain queue emails']);
+  on(queue, async (context, [name = ''], { limit }) =>
+    (await load()).explainQueue(context, name, queue.opts<{ group?: string }>().group, Number(limit)),
+  );
   const doctor = common(
     new Command('doctor').description(
       'check nodes, settings and consumers, and suggest fixes; exits with 10 on an error',

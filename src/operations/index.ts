@@ -16,7 +16,7 @@ export type { QueueAccounting } from './queue-accounting.ts';
 export { byQueueName, matchesQueue, queueLabel, queueNames } from './queue-names.ts';
 export type { QueueFilter, QueueNames } from './queue-names.ts';
 export { quotaValue } from './quota-value.ts';
-export { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';
+export { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS, RETURN_REASONS } from './reasons.ts';
 export { recordFromJson, recordJson } from './record-json.ts';
 export { scheduleJson } from './schedule-json.ts';
 export { planSeek } from './seek.ts';

@@ -1,5 +1,6 @@
 /** Descriptions of the reasons that `flotilla explain` and the console show. Reasons without an entry are shown by name only. */
 import type { Rebalance } from '../coordinators/groups/index.ts';
+import type { ReturnReason } from '../queue/engine/index.ts';
 
 export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   'node-down': 'The process exited or refused connections. Check its log and the kernel log for an out-of-memory kill.',
@@ -66,4 +67,14 @@ export const GROUP_REASONS: Readonly<Record<Rebalance['causes'][number]['reason'
   'group-full': 'The group exceeded group.max.size.',
   'write-failed': 'The assignment could not be stored. Check the health of __consumer_offsets.',
   'group-reloaded': 'The group needed a new assignment after a change of coordinator or protocol.',
+};
+
+export const RETURN_REASONS: Readonly<Record<ReturnReason, string>> = {
+  failed: 'Its handler failed. `flotilla message show` has the errors that were reported.',
+  requeued: 'Its consumer requeued it or unsubscribed. That uses no attempt, so no delivery limit ends it.',
+  'lock-expired': 'Its consumer neither finished it nor renewed its lock in time.',
+  'consumer-gone':
+    'Its consumer closed or crashed. Beside other messages it is never dead-lettered, so a consumer that acknowledges in batches needs a timer.',
+  shutdown:
+    'Its worker was stopped while it ran. If its handler stops at the signal, that uses no attempt. Give close() a longer timeout, or the handler its own.',
 };

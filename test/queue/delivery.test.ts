@@ -123,6 +123,16 @@ describe('attempts', () => {
     expect([rig.inState(null), rig.inState('buried'), crashes]).toEqual([[2], [2], Math.max(limit, 2)]);
   });
 
+  it('lists the message that returns most often, among more than it can remember', () => {
+    const rig = new Rig({ 'queue.delivery.limit': '-1' });
+    rig.publish('.'.repeat(300));
+    const consumer = rig.machine.attach({ holder: 'a' });
+    rig.machine.settle(rig.take(consumer, 300), REQUEUE);
+    rig.take(consumer, 299);
+    for (const settlement of [REQUEUE, RELEASE]) rig.machine.settle(rig.take(consumer), settlement);
+    expect(rig.machine.returning()).toEqual([{ offset: 299, returns: 3, reason: 'failed' }]);
+  });
+
   it('leaves a neighbour all its own attempts', () => {
     const rig = new Rig({ 'queue.delivery.limit': '3' });
     rig.publish('..');

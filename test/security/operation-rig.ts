@@ -53,6 +53,10 @@ export const REQUESTS = {
     kafka: ['queueOperation', { operation: 'findJob', input: Buffer.from('{"jobId":"j"}') }],
     http: ['GET /job?jobId=j'],
   },
+  returning: {
+    groups: BOTH,
+    kafka: ['queueOperation', { operation: 'returning', input: Buffer.from('{"max":1}') }],
+  },
   isDuplicate: {
     groups: QUEUE,
     kafka: ['queueOperation', { operation: 'isDuplicate', input: Buffer.from('{"dedupeId":"d"}') }],

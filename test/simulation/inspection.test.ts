@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { ClusterAccess } from '../../src/cli/cluster-access.ts';
 import { clusterStatus } from '../../src/cli/commands/cluster.ts';
 import { doctor } from '../../src/cli/commands/doctor.ts';
-import { explainGroup, explainPartition, pastStatus } from '../../src/cli/commands/explain.ts';
+import { explainGroup, explainPartition, explainQueue, pastStatus } from '../../src/cli/commands/explain.ts';
 import { CliError, EXIT } from '../../src/cli/exit-code.ts';
+import { openClient } from '../../src/client/index.ts';
 import { persistRebalances } from '../../src/coordinators/groups/index.ts';
 import { RebalanceHistory } from '../../src/coordinators/groups/rebalance-history.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
@@ -139,6 +140,27 @@ describe('history', () => {
       ]);
     }));
 });
+
+it('explain queue names the job that stops at every shutdown, until it is finished', () =>
+  tell({ nodes: 1 }, async ({ cluster }) => {
+    const { run } = operator(cluster);
+    const client = openClient(cluster.client('application'), () => undefined);
+    const jobs = await cluster.wait(client.queue('jobs', { partitions: 2 }));
+    const { id } = await cluster.wait(jobs.send('endless'));
+    const untilStopped = ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve));
+    for (let deploys = 0; deploys < 7; deploys += 1) {
+      const worker = jobs.work(untilStopped, { concurrency: 2 });
+      if (deploys === 5) await cluster.wait(jobs.send('younger'));
+      await cluster.run(500);
+      await cluster.wait(worker.stop({ timeout: 0 }));
+    }
+    const explained = async (limit) => (await run(explainQueue, 'jobs', undefined, limit)).messages;
+    expect(await explained(20)).toMatchObject([{ id, returns: 7, reason: 'shutdown' }, { returns: 2 }]);
+    expect(await explained(1)).toMatchObject([{ id }]);
+    jobs.work(() => undefined);
+    await cluster.run(500);
+    expect(await explained(20)).toEqual([]);
+  }));
 
 describe('doctor', () => {
   it('reports each problem once it exists', () =>

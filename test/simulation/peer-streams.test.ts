@@ -22,6 +22,7 @@ const ADDED = [
   'bulk-begin',
   'bulk-step',
   'redrive-mark-once',
+  'returning',
   ...['progress', 'stored', 'reset', 'list-groups', 'all-offsets', 'delete-group'].map((name) => `rocketmq-${name}`),
 ];
 

@@ -1,7 +1,8 @@
 /** `flotilla explain` and `cluster status --at`. Most histories are local to nodes, so all nodes are asked. */
+import { messageId, QueueAdmin } from '../../client/index.ts';
 import type { PartitionEvent } from '../../cluster/metadata-log/index.ts';
 import type { Rebalance } from '../../coordinators/groups/index.ts';
-import { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS } from '../../operations/index.ts';
+import { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS, RETURN_REASONS } from '../../operations/index.ts';
 import type { ClusterStatusView, PartitionHistoryView, RebalanceHistoryView } from '../../protocols/http/index.ts';
 import { attempt } from '../attempt.ts';
 import { unknownName } from '../cluster-access.ts';
@@ -14,6 +15,7 @@ import { parseTime } from '../units.ts';
 import { clusterEvents } from './cluster-events.ts';
 import { statusTable } from './cluster.ts';
 import { requirePartition } from './partition.ts';
+import { requireSource } from './queue.ts';
 
 interface Responses<View> {
   /** At least one; the controller's is first. */
@@ -156,6 +158,24 @@ export async function explainGroup(context: CliContext, group: string, limit: nu
     );
   };
   await show(context, { value: { group, rebalances, missingNodes }, items: rebalances, table: text });
+}
+
+export async function explainQueue(
+  context: CliContext,
+  queue: string,
+  group: string | undefined,
+  limit: number,
+): Promise<void> {
+  const source = await requireSource(context, queue, group === undefined ? {} : { group });
+  const found = await new QueueAdmin(context.access.kafka).returning(source, limit);
+  const messages = found.map((each) => ({ id: messageId({ ...each, topic: queue }), ...each }));
+  const text = (): string => {
+    if (messages.length === 0) return 'no unfinished message has returned more than once';
+    const rows = messages.map(({ id, returns, reason }) => [id, returns, reason]);
+    const reasons = messages.map(({ reason }) => reason);
+    return withLegend(table(['message', 'returns', 'last cause'], rows), reasons, RETURN_REASONS);
+  };
+  await show(context, { value: { queue, group: group ?? null, messages }, items: messages, table: text });
 }
 
 export async function pastStatus(context: CliContext, time: string): Promise<number> {

@@ -112,6 +112,14 @@ function description(
   };
 }
 
+interface ReturningMessage {
+  readonly partition: number;
+  readonly offset: number;
+  readonly returns: number;
+  /** Of the last return. */
+  readonly reason: string;
+}
+
 export class QueueAdmin {
   readonly #kafka: KafkaClient;
 
@@ -171,6 +179,11 @@ export class QueueAdmin {
   /** Makes up to `max` buried or delayed messages ready, and resolves to their number. */
   kick(source: QueueSource, state: 'buried' | 'delayed', max: number, onProgress?: OnProgress): Promise<number> {
     return this.#inSteps(source, 'kickStep', { state, max }, { action: `kick-${state}`, maxMessages: max }, onProgress);
+  }
+
+  /** Up to `max` unfinished messages that keep coming back from their consumers, most often first. Needs feature level 7. */
+  returning(source: QueueSource, max: number): Promise<readonly ReturningMessage[]> {
+    return queueOperation(this.#kafka, 'returning', source, { max });
   }
 
   /** An existing subscription keeps its position. Configs need feature level 3: below it, the code is `UNSUPPORTED_VERSION`. */

@@ -12,6 +12,7 @@ import { pause } from './pause.ts';
 import { peek } from './peek.ts';
 import { purge, purgeStep } from './purge.ts';
 import { redrive } from './redrive.ts';
+import { returning } from './returning.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedule/index.ts';
 import { groups, subscribe, unsubscribe } from './subscriptions.ts';
 
@@ -29,6 +30,7 @@ export const OPERATIONS = {
   pause,
   peek,
   browse,
+  returning,
   jobs,
   listSchedules,
   setSchedule,

@@ -35,6 +35,7 @@ const BULK_REF = {
   action: (action: unknown) => ['purge', 'buried', 'delayed'].includes(action as string),
 };
 const REQUESTS: Readonly<Record<string, RequestCheck>> = {
+  returning: hasFields({ group: isText }),
   'bulk-begin': hasFields(BULK_REF),
   'bulk-step': hasFields({
     ...BULK_REF,
@@ -53,6 +54,8 @@ export interface SubscriptionCalls {
   >;
   readonly unsubscribe: Call<string, boolean>;
   readonly stats: Call<SubscriptionRef, engine.SubscriptionStats>;
+  /** From feature level 7. */
+  readonly returning: Call<SubscriptionRef, readonly engine.ReturningMessage[]>;
   readonly settle: Call<SubscriptionRef & { readonly runs: readonly SettleRun[] }, readonly engine.Outcome[]>;
   readonly cancel: Call<
     SubscriptionRef & { readonly offset: number; readonly states: readonly MessageState[] },
@@ -210,6 +213,7 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     read: leaders.define('read', readRange, isReadOptions),
     ...defineRegistryCalls(leaders, queues),
     stats: onSubscription('stats', (subscription) => Promise.resolve(subscription.stats())),
+    returning: onSubscription('returning', (subscription) => Promise.resolve(subscription.returning())),
     settle: onSubscription<SubscriptionRef & { readonly runs: readonly SettleRun[] }, readonly engine.Outcome[]>(
       'settle',
       (subscription, { runs }) => settle(subscription, runs),

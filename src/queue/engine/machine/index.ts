@@ -48,3 +48,4 @@ export type { FinishedRun, History, HistoryPosition } from './history.ts';
 export { SetMap } from './set-map.ts';
 export { TimeHeap, UNLISTED } from './time-heap.ts';
 export type { Timed } from './time-heap.ts';
+export type { ReturningMessage, ReturnReason } from './returning.ts';

@@ -1,5 +1,6 @@
 /** The read-only half of the machine: describes messages and counts, and changes nothing. */
 import type { Locks } from './locks.ts';
+import type { ReturningMessage } from './returning.ts';
 import { historyOf } from './run.ts';
 import type { Run } from './run.ts';
 import { FORWARDED_BASE } from './subscription-state.ts';
@@ -84,6 +85,11 @@ export abstract class SubscriptionView {
   info(offset: number): MessageInfo | null {
     const run = this.state.at(offset);
     return run === null ? null : this.#describe(run, offset);
+  }
+
+  /** Retention and gaps finish messages without the machine. */
+  returning(): ReturningMessage[] {
+    return this.#transitions.returning.list().filter(({ offset }) => this.state.at(offset) !== null);
   }
 
   /** The first messages of a state, in the order in which they leave it. */

@@ -23,6 +23,8 @@ import type { MachineConsumer } from './consumers.ts';
 import { isWorker } from './holders.ts';
 import { Locks } from './locks.ts';
 import type { Lock } from './locks.ts';
+import { Returning } from './returning.ts';
+import type { ReturnReason } from './returning.ts';
 import type { Run } from './run.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import type {
@@ -72,9 +74,15 @@ function clamp(value: number, max: number): number {
   return value > 0 ? Math.min(Math.ceil(value), max) : 0;
 }
 
+function reasonOf(cause: Cause, isRequeued: boolean): ReturnReason {
+  if (cause === 'lock-expired' || cause === 'consumer-gone') return cause;
+  return isRequeued ? 'requeued' : 'failed';
+}
+
 export class Transitions {
   readonly state: SubscriptionState;
   readonly locks = new Locks();
+  readonly returning = new Returning();
   policy: SubscriptionPolicy;
   observer: TransitionObserver | null = null;
   onReturned: ((token: number) => void) | null = null;
@@ -107,6 +115,7 @@ export class Transitions {
 
   record(change: Change): void {
     if (change.state === 'done') this.observer?.onFinishing(change);
+    if (change.state === 'done' || change.state === 'buried') this.returning.forget(change.first, change.last);
     this.state.apply(change);
     const previous = this.#changes.at(-1);
     const continues =
@@ -267,6 +276,8 @@ export class Transitions {
       return this.#move(range, 'done', settlement.filtered === true ? 'filtered' : 'acked');
     if (settlement.kind === 'return' && settlement.isShutdown === true)
       return this.#shutDown(range, clamp(settlement.delayMs ?? 0, DELAY_MS_MAX), settlement.isAlone === true);
+    if (settlement.kind === 'return' && settlement.wasStarted === true && settlement.delayMs === undefined)
+      for (const run of this.state.runs(range.first, range.last)) this.returning.note(run, 'shutdown');
     if (settlement.kind === 'return') return this.#return(range, settlement.delayMs);
     if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
     if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);
@@ -285,6 +296,7 @@ export class Transitions {
         this.deadLetter(run, 'attempts');
         continue;
       }
+      this.returning.note(run, reasonOf(cause, isRequeued));
       const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
       const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
       const crashMs = settlement === DELAYED_RELEASE && ending !== 'requeued' ? lostDelay(run, policy) : 0;
@@ -312,8 +324,10 @@ export class Transitions {
     const dueAt = Math.ceil(this.#clock.wallNow()) + exitMs;
     for (const run of this.state.runs(range.first, range.last)) {
       const uncounted = countDelivery(run, this.policy, 'shutdown') === 'shutdown' ? 'shutdown' : undefined;
-      if (isFreeShutdown(run, this.policy)) this.#move(run, state, 'returned', undefined, dueAt, uncounted);
-      else this.#release(run, DELAYED_RELEASE, 'consumer-gone', isAlone ? 'lost' : 'interrupted', exitMs);
+      if (isFreeShutdown(run, this.policy)) {
+        this.returning.note(run, 'shutdown');
+        this.#move(run, state, 'returned', undefined, dueAt, uncounted);
+      } else this.#release(run, DELAYED_RELEASE, 'consumer-gone', isAlone ? 'lost' : 'interrupted', exitMs);
     }
   }
 

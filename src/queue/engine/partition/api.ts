@@ -24,6 +24,7 @@ import type {
   MessageState,
   Outcome,
   Receipt,
+  ReturningMessage,
   Settlement,
   SubscriptionPolicy,
   SubscriptionState,
@@ -162,6 +163,8 @@ export interface Subscription {
   /** The first ready message, whichever consumer may get it; null if there is none or delivery is held back. */
   head(): Head | null;
   stats(): SubscriptionStats;
+  /** The unfinished messages that have come back from their consumers most often. */
+  returning(): readonly ReturningMessage[];
   /** Null if it is finished. May show state that is not committed yet. */
   info(offset: number): MessageInfo | null;
   /** Its share of its batch; 0 if it is finished. */

@@ -23,6 +23,7 @@ import type {
   MessageState,
   Outcome,
   Receipt,
+  ReturningMessage,
   Settlement,
   SettleRun,
   SubscriptionPolicy,
@@ -344,6 +345,9 @@ export class LedSubscription implements Subscription {
   }
   stats(): SubscriptionStats {
     return this.#run((machine) => machine.stats());
+  }
+  returning(): readonly ReturningMessage[] {
+    return this.#run((machine) => machine.returning());
   }
   info(offset: number): MessageInfo | null {
     return this.#run((machine) => machine.info(offset));
