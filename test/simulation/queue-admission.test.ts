@@ -8,6 +8,7 @@ import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/engine/partit
 import type { Result } from '../../src/queue/service/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { Rig, text } from './forwarding-rig.ts';
+import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
 
 const numbers = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index));
@@ -66,6 +67,17 @@ it.each([1, 2])('a burst of mixed priorities waits for a consumer that has room 
     await stage.cluster.until(() => received === 1200, 5000, 'all have arrived');
   }),
 );
+
+it('a full queue refuses after three seconds if its waiting consumer takes nothing', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = await QueueRig.create(stage, { 'queue.max.length': '1' });
+    rig.queue.attach({ holder: 'clogged', credit: 9, mayPush: () => false });
+    await rig.publish(['a']);
+    const { clock } = rig.leader;
+    const since = clock.now();
+    expect(await rig.publish(['b'])).toMatchObject({ kind: 'queue-full' });
+    expect(Math.round((clock.now() - since) / 1000)).toBe(3);
+  }));
 
 it('a leader change in the middle of a split burst stores no message twice and loses no confirmed one', () =>
   tell({}, async (stage) => {

@@ -1,12 +1,13 @@
 /**
  * Holds publishes back, in order, while a leader loads its state or decides about a deletion, or while waiting consumers are about to
- * make room for one. All of these normally take milliseconds. After a second in which none has passed, the publishes continue anyway,
- * and are refused if the partition still cannot take them.
+ * make room for one. All of these normally take milliseconds. If none has passed for a second, or for three while they wait for
+ * room, the publishes continue anyway, and are refused if the partition still cannot take them.
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock, Timer } from '../../../../storage/index.ts';
 
 const WAIT_MAX = millis(1000);
+const ROOM_WAITS_MAX = 3;
 
 interface Publish {
   readonly run: () => void;
@@ -18,6 +19,8 @@ export class PublishGate {
   readonly #isOpen: () => boolean;
   readonly #waiting = new Set<Publish>();
   #timer: Timer | null = null;
+  /** The timeouts since the last publish has passed. */
+  #timeouts = 0;
   /** A release is deferred or running. The turns that it causes need no other. */
   #isChecking = false;
 
@@ -42,7 +45,11 @@ export class PublishGate {
     });
   }
 
-  readonly #onTimeout = (): void => this.#release(() => true);
+  readonly #onTimeout = (): void => {
+    this.#timer = null;
+    const isOver = (this.#timeouts += 1) >= ROOM_WAITS_MAX || !this.#isOpen();
+    this.#release(({ awaitsRoom }) => isOver || !awaitsRoom());
+  };
 
   #release(mayPass: (publish: Publish) => boolean): void {
     // Publishes that arrive meanwhile join the end of the list, and this loop reaches them too.
@@ -52,6 +59,7 @@ export class PublishGate {
       this.#waiting.delete(publish);
       this.#timer?.cancel();
       this.#timer = null;
+      this.#timeouts = 0;
     }
     if (this.#waiting.size > 0) this.#timer ??= this.#clock.setTimer(WAIT_MAX, this.#onTimeout);
   }
