@@ -30,7 +30,8 @@ it('dead-letters the job that crashes its worker, and none of the prefetched one
   const { cluster, client, queue, work } = await start({ maxAttempts: 1 });
   await cluster.until(Promise.all(upTo(200).map((number) => queue.send(number))));
   const done = new Set();
-  for (let restarts = 0; restarts < 3; restarts += 1) {
+  // The job ends a worker among all others, one in a widened delivery, and one alone.
+  for (let restarts = 0; restarts < 4; restarts += 1) {
     const { kill } = work((message) => (message.json() === 150 ? (kill(), never()) : done.add(message.json())));
     await cluster.pass(5000);
   }

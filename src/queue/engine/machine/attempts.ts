@@ -64,8 +64,8 @@ export function isolationMs(doublings: number): number {
  * The delay of a suspect that is interrupted in company. It lets the backlog pass if its consumer only works in batches. The first
  * time there is none, because it may be a healthy message of a widened delivery.
  */
-export function accompaniedDelay({ doublings }: Run): number {
-  return doublings === 0 ? 0 : isolationMs(doublings);
+export function accompaniedDelay({ doublings }: Run, crashMs: number): number {
+  return doublings === 0 ? 0 : Math.max(crashMs, isolationMs(doublings));
 }
 
 /** Whether a shutdown that interrupts this message costs it nothing. Otherwise it counts as the loss or close of its consumer. */

@@ -300,7 +300,7 @@ export class Transitions {
       const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
       const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
       const crashMs = settlement === DELAYED_RELEASE && ending !== 'requeued' ? lostDelay(run, policy) : 0;
-      const lostMs = count === 'accompanied' ? Math.max(crashMs, accompaniedDelay(run)) : crashMs;
+      const lostMs = count === 'accompanied' ? accompaniedDelay(run, crashMs) : crashMs;
       const retryMs = isScheduled ? scheduledDelay(run, policy) : asked || lostMs;
       const delayMs = Math.max(retryMs || backoffDelay(run, policy, isRequeued), minMs);
       // A release with a priority is beanstalkd's, which orders by priority and id alone.
