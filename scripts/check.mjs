@@ -67,6 +67,7 @@ const slowStage = [
     online(tests('package')),
     // After the real processes, whose timeouts suffer when two simulations share the cores with them.
     tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'),
+    online({ ...tool('compare', 'run', 'compare'), program: 'npm' }),
   ],
   [background(tests('simulation', 'campaigns', 'pairs'))],
 ];

@@ -16,6 +16,7 @@ const TASKS = {
   'backup:speed': ['bin', 'bench/backup.ts', 'back up 5 GB beside a producer, then 1% more'],
   bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],
   'chaos:damage': ['bin', 'chaos/main.ts damage', "damage real nodes' data directories"],
+  compare: ['bin', 'test/e2e/compare/main.ts', 'run generated programs on this build and on a release, and compare'],
   'connection-memory': ['bin', 'bench/connection-memory/main.ts', 'hold what the limits allow on 1,000 connections'],
   'console:bench': ['bin', 'bench/console.ts', 'time the console'],
   'deploy:check': ['bin', 'test/e2e/deploy/check-settings.ts', 'start nodes with the settings in deploy/'],

@@ -1,0 +1,24 @@
+/**
+ * The changes that are worse by a measure and were made on purpose. Each quotes its line in docs/operate/upgrades.md,
+ * and applies only between a baseline that lacks the line and a build that has it.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Finding } from './judge.ts';
+import type { Program } from './programs.ts';
+
+export interface IntendedChange {
+  readonly upgradeNote: string;
+  readonly measures: readonly Finding['measure'][];
+  readonly appliesTo: (program: Program) => boolean;
+}
+
+export const INTENDED_CHANGES: readonly IntendedChange[] = [];
+
+export const upgradeNotesOf = (build: string): string => readFileSync(join(build, 'docs/operate/upgrades.md'), 'utf8');
+
+export function changesBetween(baselineNotes: string, buildNotes: string): readonly IntendedChange[] {
+  return INTENDED_CHANGES.filter(
+    ({ upgradeNote }) => buildNotes.includes(upgradeNote) && !baselineNotes.includes(upgradeNote),
+  );
+}
