@@ -139,6 +139,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   N7: 'pinned replicas stay on nodes that are neither dead nor drained',
   N8: 'no move exceeds its limit on disk use, rate, concurrency or frequency',
   N9: 'the cluster survives as many failures as its status says, and a healthy one of three nodes survives one',
+  N10: 'racks and balance give no replica to a node that joined with other settings',
   L1: 'a controller is elected within ten elections after faults end',
   L2: 'partitions have leaders within a session timeout plus five seconds after faults end',
   L3: 'requests complete within their timeouts, and writes succeed after faults end',

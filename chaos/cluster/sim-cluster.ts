@@ -357,7 +357,8 @@ export class SimCluster extends SimNodes {
 
   #onEnd(number: number, running: RunningNode, end: NodeEnd): void {
     if (this.#running.get(number) !== running) return;
-    this.ended(number, end.kind === 'damaged' ? `damaged data: ${end.reason}` : end.kind, end.kind === 'damaged');
+    const reason = end.kind === 'insecure' ? end.message : end.kind;
+    this.ended(number, end.kind === 'damaged' ? `damaged data: ${end.reason}` : reason, end.kind === 'damaged');
     this.machine(number).kill();
   }
 

@@ -1,13 +1,14 @@
 /** What happens to the cluster in a `growth` seed. Each change returns false if it does not fit the cluster as it is. */
-import { millis, present } from '../../raft/index.ts';
+import { millis, nodeId, present } from '../../raft/index.ts';
 import { addingReplicas, countReassignments } from '../../src/cluster/metadata/index.ts';
+import { removalWarnings } from '../../src/config/index.ts';
 import { checked } from '../activity.ts';
 import { shuffled } from '../nemesis/index.ts';
 import { violated } from '../workload/index.ts';
 import { anyOf, drain, setClusterConfig, untilReady, victimsOf } from './change-context.ts';
 import type { ChangeContext } from './change-context.ts';
 import { settle } from './goals.ts';
-import { COPY_RATE, DEAD_MS, INTERVAL_MS, NEGLIGIBLE_BYTES, partitionsOf, REST_MS } from './growth-stage.ts';
+import { COPY_RATE, DEAD_MS, INTERVAL_MS, NEGLIGIBLE_BYTES, partitionsOf, REST_MS, RETENTION } from './growth-stage.ts';
 import type { GrowthStage } from './growth-stage.ts';
 import { loseQuorum, moveByHand } from './operator.ts';
 import { absence, outage, partialLinks, powerLoss } from './outages.ts';
@@ -111,12 +112,21 @@ async function decommission(context: ChangeContext): Promise<boolean> {
   if (stage.image().assignedVoters.some((each) => each === node)) await stage.wait(admin.removeVoter(node));
   await cluster.run(INTERVAL_MS);
   stage.changesVoters = false;
+  await heedRemovalWarning(stage, node);
   stage.note(`node ${node} is removed`);
   await stage.wait(cluster.stop(node));
   stage.destroy(node);
   await cluster.run(cluster.config(node).timing.brokerSession + 1000);
   await stage.wait(admin.unregisterBroker(node));
+  stage.onUnregistered(node);
   return true;
+}
+
+/** Without a warning the operator does nothing, and the audits find what a shorter retention deletes. */
+async function heedRemovalWarning(stage: GrowthStage, node: number): Promise<void> {
+  if (removalWarnings(stage.image(), nodeId(node)).length === 0) return;
+  stage.reached.add('retention-kept-by-hand');
+  await setClusterConfig(stage, RETENTION, -1);
 }
 
 /** One disk gets too full to keep its replicas, and another too full to take them. */

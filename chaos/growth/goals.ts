@@ -89,6 +89,8 @@ function* gapsOf(stage: GrowthStage): Generator<Gap> {
     yield { goal: 'voters', text, isFixable: true };
   for (const each of partitionsOf(image)) yield* partitionGaps(stage, each);
   if (stage.mode !== 'balance') return;
+  for (const node of receivers.filter((each) => stage.isLastResort(each)))
+    yield { goal: 'balance', text: `node ${node} has other settings`, isFixable: false };
   for (const load of stage.loads()) {
     const { node, bytes, byteShare } = load;
     if (stage.fillOf(node) > 0.85) yield { goal: 'disks', text: `node ${node} is nearly full`, isFixable: false };
@@ -120,7 +122,7 @@ function* partitionGaps(stage: GrowthStage, named: NamedPartition): Generator<Ga
       isFixable: !stage.isPinned(named) && spare.every((node) => stage.fillOf(node) < 0.84),
     };
   if (stage.isPinned(named)) return;
-  const roomy = spare.filter((node) => stage.fillOf(node) < 0.7);
+  const roomy = spare.filter((node) => stage.fillOf(node) < 0.7 && !stage.isLastResort(node));
   if (canSpread(stage, replicas, spare)) yield { goal: 'racks', text, isFixable: canSpread(stage, replicas, roomy) };
 }
 

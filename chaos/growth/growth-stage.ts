@@ -14,6 +14,18 @@ export const NEGLIGIBLE_BYTES = 20_000;
 /** Bytes per second. */
 export const COPY_RATE = 80_000;
 const GIB = 2 ** 30;
+/** The founders of a cluster with mixed settings keep records for ever. */
+export const RETENTION = 'log.retention.ms';
+/** A setting that must agree, and that the workload does not depend on. */
+const OTHER_DEFAULT = 'num.partitions=2';
+/** What a node that joins such a cluster may have. The audits would notice the short retentions. */
+const JOINERS = [
+  [],
+  [`${RETENTION}=-1`],
+  [`${RETENTION}=1`],
+  [OTHER_DEFAULT],
+  [OTHER_DEFAULT, `${RETENTION}=1`],
+] as const;
 
 export class GrowthStage extends Stage {
   readonly shape: GrowthShape;
@@ -41,6 +53,9 @@ export class GrowthStage extends Stage {
   /** What is happening, if that must move nothing. */
   calm: string | null = null;
   readonly #racks = new Map<number, string>();
+  readonly #settings = new Map<number, readonly string[]>();
+  /** Whether the members have `OTHER_DEFAULT`, because all nodes without it have been removed. */
+  #hasOtherDefault = false;
 
   constructor(seed: string, shape: GrowthShape) {
     const settings = [
@@ -60,8 +75,24 @@ export class GrowthStage extends Stage {
     const random = this.random('machines');
     for (const node of this.cluster.numbers()) {
       if (shape.racks > 0) this.#racks.set(node, `rack-${random.below(shape.racks)}`);
+      if (shape.mixedSettings) this.#settings.set(node, this.#drawSettings(node));
       this.cluster.machine(node).disk.capacityBytes = 4 * GIB * (shape.unequalDisks ? 2 ** random.below(3) : 1);
     }
+  }
+
+  #drawSettings(node: number): readonly string[] {
+    if (node <= this.shape.founders) return [`${RETENTION}=-1`];
+    return present(JOINERS[this.random(`settings of ${node}`).below(JOINERS.length)], 'settings');
+  }
+
+  /** It differs from the members in a setting that must agree. */
+  isLastResort(node: number): boolean {
+    return (this.#settings.get(node)?.includes(OTHER_DEFAULT) ?? false) !== this.#hasOtherDefault;
+  }
+
+  onUnregistered(node: number): void {
+    const left = [...this.image().brokers.keys()].filter((each) => each !== node);
+    if (left.every((each) => this.isLastResort(each))) this.#hasOtherDefault = !this.#hasOtherDefault;
   }
 
   override async open(): Promise<this> {
@@ -85,7 +116,11 @@ export class GrowthStage extends Stage {
     const { cluster } = this;
     const rack = this.#racks.get(node);
     const join = peers.map((peer) => `${cluster.host(peer)}:9192`).join();
-    cluster.configure(node, [...(rack === undefined ? [] : [`rack=${rack}`]), ...(join ? [`join=${join}`] : [])]);
+    cluster.configure(node, [
+      ...(rack === undefined ? [] : [`rack=${rack}`]),
+      ...(join ? [`join=${join}`] : []),
+      ...(this.#settings.get(node) ?? []),
+    ]);
     this.present.add(node);
     cluster.launch(node);
   }
@@ -155,10 +190,11 @@ export class GrowthStage extends Stage {
     return Math.max(0, ...hosted.map(({ replica }) => replica.log.sizeBytes));
   }
 
-  /** For each receiver, the bytes and replicas that it has once all moves are complete, and its share of both. */
+  /** For each receiver but the last resorts, the bytes and replicas that it has once all moves are complete, and its share of both. */
   loads(image = this.image()): readonly Load[] {
     const partitions = partitionsOf(image).map(({ partition }) => partition);
-    const held = this.receivers().map((node) => {
+    const sharing = this.receivers().filter((node) => !this.isLastResort(node));
+    const held = sharing.map((node) => {
       const own = partitions.filter((each) => (each.reassignment?.target ?? each.replicas).some((id) => id === node));
       const { capacityBytes } = this.cluster.machine(node).disk;
       const leads = own.filter((each) => (each.reassignment?.target ?? each.replicas)[0] === node).length;

@@ -22,6 +22,8 @@ export const GROWTH_MARKERS = {
   'sole-founder-wiped': 'the node that founded the cluster alone started with an empty disk',
   'loss-accepted': 'a quorum partition served again after an operator accepted its loss',
   'two-destroyed': 'two nodes were destroyed at once',
+  'last-resort-used': 'a node with other settings got a copy that no other node could take',
+  'retention-kept-by-hand': 'an operator was warned that removing a node would shorten the retention',
   'goal-blocked': 'Autopilot named an obstacle',
 } as const;
 

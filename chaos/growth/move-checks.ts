@@ -1,4 +1,4 @@
-/** Judges every step of Autopilot as it appears in the metadata: N2 and N5 to N8. */
+/** Judges every step of Autopilot as it appears in the metadata: N2, N5 to N8 and N10. */
 import {
   addingReplicas,
   controllerTolerance,
@@ -163,6 +163,7 @@ export class MoveChecks {
       if (grows || original.some((node, at) => target[at] !== node && !mayLeave(node)))
         violated('N7', `the pinned partition ${what}`);
     }
+    this.#checkSettings(receivers, goal, what);
     const staying = old.replicas.filter((node) => !this.#missed.has(node) && isSound(before.brokers.get(node)));
     const repairMax = staying.length < requiredReplicas(before, topic, old) ? 1 : REPAIR_FILL_MAX;
     const fillMax = goal === 'copies' || goal === 'drains' ? repairMax : RECEIVER_FILL_MAX;
@@ -171,6 +172,14 @@ export class MoveChecks {
     if (byBytes && !byCount) stage.reached.add('balanced-by-bytes');
     this.balancedBytes += receivers.length * stage.bytesOf(old);
     this.#checkRest(name, receivers.length > 0, what);
+  }
+
+  #checkSettings(receivers: readonly number[], goal: string, what: string): void {
+    const stage = this.#stage;
+    if (stage.shape.mixedSettings) checked('N10');
+    if (!receivers.some((node) => stage.isLastResort(node))) return;
+    if (goal === 'racks' || goal === 'balance') violated('N10', `${what}, to a node with other settings`);
+    stage.reached.add('last-resort-used');
   }
 
   /** Balancing that has begun goes on below its threshold. */

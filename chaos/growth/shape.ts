@@ -45,6 +45,8 @@ export interface GrowthShape {
   readonly racks: number;
   /** Disks hold 4, 8 or 16 GiB. */
   readonly unequalDisks: boolean;
+  /** Nodes join with other settings than the founders, who keep records for ever. Not drawn if `changes` is given. */
+  readonly mixedSettings: boolean;
   /** What `changes` is drawn from. */
   readonly faults: readonly GrowthChange[];
   /** In order. One that does not fit the cluster at its turn is skipped. */
@@ -76,6 +78,7 @@ export function drawGrowthShape(random: Random, fixed: Partial<GrowthShape> = {}
     upgraded: random.fork('upgraded').below(8) === 0,
     racks: pick('racks', 0, 0, 2, 3, 3),
     unequalDisks: pick('disks', false, true),
+    mixedSettings: fixed.changes === undefined && random.fork('settings').below(4) === 0,
     faults,
     changes: founders < 3 && faults.includes('join') ? ['join', ...drawn] : drawn,
     milliseconds: 3000,
@@ -152,5 +155,6 @@ export function smallerGrowthShapes(first: GrowthShape): ((shape: GrowthShape) =
     ...lessWork(first.workload).map((less) => (shape: GrowthShape) => ({ workload: { ...shape.workload, ...less } })),
     () => ({ racks: 0 }),
     () => ({ unequalDisks: false }),
+    () => ({ mixedSettings: false }),
   ];
 }

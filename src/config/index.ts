@@ -5,9 +5,12 @@ export type { InternalTopicSettings, NodeConfig, VoterAddress } from './node-con
 export { segmentFilesMax } from './open-files.ts';
 export { describeSettings, readEnvironment, readSettings } from './read-settings.ts';
 export type { ReadSettings, Settings, SettingSources } from './read-settings.ts';
-export { describeAllowed } from './setting.ts';
+export { describeAllowed, describeMeaning } from './setting.ts';
 export type { Setting } from './setting.ts';
 export { SETTINGS } from './settings.ts';
+export { reportedSettings } from './reported-settings.ts';
+export { retentionInForce, withRetentionInForce } from './retention.ts';
+export { removalWarnings, settingWarnings } from './setting-warnings.ts';
 export { memoryBudget } from './memory-budget.ts';
 export type { ProtocolConfig } from './listeners.ts';
 export {

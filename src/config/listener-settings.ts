@@ -17,6 +17,7 @@ export const LISTENER_SETTINGS = {
   listeners: {
     kind: list('a list of NAME://host:port'),
     default: null,
+    compared: 'access',
     doc: 'Up to 16 Kafka listeners. An empty host means 0.0.0.0. Default: one listener on `host` and `kafka.port`.',
   },
   'advertised.listeners': {
@@ -27,11 +28,13 @@ export const LISTENER_SETTINGS = {
   'listener.security.protocol.map': {
     kind: list('a list of NAME:PROTOCOL'),
     default: null,
+    compared: 'access',
     doc: 'Security protocol of each listener that is not named after its protocol.',
   },
   'security.protocol': {
     kind: choice(SECURITY_PROTOCOLS),
     default: 'PLAINTEXT',
+    compared: 'access',
     doc: 'Protocol and name of the listener on `kafka.port`. Cannot be combined with `listeners`.',
   },
   'peer.host': {
@@ -49,11 +52,13 @@ export const LISTENER_SETTINGS = {
   'ssl.client.auth': {
     kind: choice(CLIENT_AUTH_MODES),
     default: 'none',
+    compared: 'access',
     doc: 'Whether SSL listeners ask for a client certificate. As in Kafka, it does not apply to SASL_SSL listeners.',
   },
   'listener.ssl.client.auth.map': {
     kind: list('a list of NAME:mode'),
     default: null,
+    compared: 'access',
     doc: '`ssl.client.auth` for individual SSL or SASL_SSL listeners.',
   },
   'ssl.min.version': { kind: choice(['TLSv1.2', 'TLSv1.3']), default: 'TLSv1.2', doc: 'Oldest accepted TLS version.' },

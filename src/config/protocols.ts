@@ -47,6 +47,7 @@ export const PROTOCOLS = {
       'amqp.guest.loopback.only': {
         kind: { kind: 'flag' },
         default: 'true',
+        compared: 'access',
         doc: 'Refuse the AMQP user guest unless it connects from a loopback address.',
       },
       'amqp.heartbeat.seconds': {
@@ -71,6 +72,7 @@ export const PROTOCOLS = {
       'beanstalk.principal': {
         kind: { kind: 'text', allowed: 'a principal, such as User:jobs' },
         default: 'User:ANONYMOUS',
+        compared: 'access',
         doc: 'Principal whose ACLs and quotas apply to all beanstalkd clients.',
       },
       'beanstalk.max.job.bytes': {
@@ -213,6 +215,7 @@ export const PROTOCOL_SETTINGS = {
   protocols: {
     kind: { kind: 'list', allowed: CHOICES },
     default: null,
+    compared: 'data',
     doc: `Protocols to serve besides Kafka's. all leaves out openwire, ${MANAGEMENT} and ${SCHEMA_REGISTRY}.`,
   },
   ...(Object.fromEntries(PROTOCOL_NAMES.flatMap(settingsOf)) as Readonly<Record<ProtocolSettingKey, Setting>>),

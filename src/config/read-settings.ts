@@ -3,7 +3,7 @@
  * these. Every key is checked; a problem names key, value, place, and what is allowed.
  */
 import { nearest } from './nearest.ts';
-import { describeAllowed, parseSetting } from './setting.ts';
+import { describeAllowed, describeMeaning, parseSetting } from './setting.ts';
 import type { Setting, SettingValue } from './setting.ts';
 import { SETTINGS } from './settings.ts';
 import type { SettingKey } from './settings.ts';
@@ -211,6 +211,6 @@ export function describeSettings(): readonly {
     key,
     default: setting.default ?? '',
     allowed: describeAllowed(setting.kind),
-    doc: setting.doc,
+    doc: describeMeaning(setting),
   }));
 }

@@ -17,15 +17,17 @@ export const SECURITY_SETTINGS = {
     default: 'full',
     doc: 'What the web console and the HTTP API on the admin port may do.',
   },
-  authorizer: { kind: { kind: 'flag' }, default: 'false', doc: 'Enforce ACLs. Use the same value on every node.' },
+  authorizer: { kind: { kind: 'flag' }, default: 'false', compared: 'access', doc: 'Enforce ACLs.' },
   'super.users': {
     kind: { kind: 'text', allowed: 'principals separated by semicolons, such as User:admin;User:ops' },
     default: null,
+    compared: 'access',
     doc: 'Principals that may do everything, whatever the ACLs say.',
   },
   'allow.everyone.if.no.acl.found': {
     kind: { kind: 'flag' },
     default: 'false',
+    compared: 'access',
     doc: 'Allow all operations on a resource that has no ACL.',
   },
   'bootstrap.user': {
@@ -52,6 +54,7 @@ export const SECURITY_SETTINGS = {
   'sasl.enabled.mechanisms': {
     kind: { kind: 'list', allowed: `a list of ${SASL_MECHANISMS.join(', ')}` },
     default: null,
+    compared: 'access',
     doc: 'Mechanisms offered on SASL listeners. Default: all, OAUTHBEARER only if a JWKS URL is set.',
   },
   'sasl.server.max.receive.size': {
@@ -62,6 +65,7 @@ export const SECURITY_SETTINGS = {
   'connections.max.reauth.ms': {
     kind: { kind: 'whole', least: 0, most: 2 ** 31 - 1, unit: 'ms' },
     default: '0',
+    compared: 'access',
     doc: 'Time after which a SASL client must authenticate again. 0: only when its token expires.',
   },
   'connection.failed.authentication.delay.ms': {
@@ -82,16 +86,19 @@ export const SECURITY_SETTINGS = {
   'sasl.oauthbearer.expected.issuer': {
     kind: { kind: 'text', allowed: 'an issuer' },
     default: null,
+    compared: 'access',
     doc: 'Required iss claim of tokens.',
   },
   'sasl.oauthbearer.expected.audience': {
     kind: { kind: 'list', allowed: 'a list of audiences' },
     default: null,
+    compared: 'access',
     doc: 'The aud claim must contain one of these. If unset, tokens must have no audience.',
   },
   'sasl.oauthbearer.sub.claim.name': {
     kind: { kind: 'text', allowed: 'a claim name' },
     default: 'sub',
+    compared: 'access',
     doc: 'Claim that holds the user name.',
   },
   'sasl.oauthbearer.clock.skew.seconds': {
@@ -102,6 +109,7 @@ export const SECURITY_SETTINGS = {
   'ssl.principal.mapping.rules': {
     kind: { kind: 'text', allowed: 'a list of DEFAULT and RULE:<pattern>/<replacement>/ with an optional L or U' },
     default: 'DEFAULT',
+    compared: 'access',
     doc: 'Maps the subject of a client certificate to a user name. DEFAULT uses the whole subject.',
   },
 } as const satisfies Readonly<Record<string, Setting>>;

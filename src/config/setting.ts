@@ -22,6 +22,8 @@ export interface Setting {
   /** As text; null: none (the setting may be absent). */
   readonly default: string | null;
   readonly doc: string;
+  /** Nodes compare it. Of `retention`, the longest applies; the others must agree. */
+  readonly compared?: 'retention' | 'access' | 'data';
   /** The value is never shown. */
   readonly secret?: true;
 }
@@ -50,6 +52,11 @@ export function describeAllowed(kind: SettingKind): string {
     case 'list':
       return kind.allowed;
   }
+}
+
+export function describeMeaning({ doc, compared }: Setting): string {
+  if (compared === undefined) return doc;
+  return `${doc} ${compared === 'retention' ? 'The longest among the nodes applies.' : 'Must agree between nodes.'}`;
 }
 
 const BYTES = /^(\d+)\s*(kib|mib|gib)$/i;

@@ -83,6 +83,7 @@ export const SETTINGS = {
       choices: ['leader', 'rack-aware', 'org.apache.kafka.common.replica.RackAwareReplicaSelector'],
     },
     default: 'leader',
+    compared: 'data',
     doc: 'Replica that serves consumers with `client.rack` set: the leader, or an in-sync replica in the same rack (KIP-392).',
   },
 
@@ -92,20 +93,33 @@ export const SETTINGS = {
   flush: {
     kind: { kind: 'choice', choices: ['always', 'interval', 'os'] },
     default: 'always',
+    compared: 'data',
     doc:
       'Default flush policy: fdatasync before acknowledging (always), periodically (interval), ' +
       'or leave it to the operating system (os).',
   },
-  'flush.interval.ms': { kind: ms(10, DAY), default: '500', doc: 'Interval between syncs with flush=interval.' },
+  'flush.interval.ms': {
+    kind: ms(10, DAY),
+    default: '500',
+    compared: 'data',
+    doc: 'Interval between syncs with flush=interval.',
+  },
   'default.replication.factor': {
     kind: count(1, 32),
     default: null,
+    compared: 'data',
     doc: 'Default replication factor for new topics. If unset: 3, or the number of nodes if lower.',
   },
-  'num.partitions': { kind: count(1, 10_000), default: '1', doc: 'Default partition count for new topics.' },
+  'num.partitions': {
+    kind: count(1, 10_000),
+    default: '1',
+    compared: 'data',
+    doc: 'Default partition count for new topics.',
+  },
   'auto.create.topics.enable': {
     kind: flag,
     default: 'true',
+    compared: 'data',
     doc: 'Create a missing topic when a client requests its metadata.',
   },
   'offsets.topic.num.partitions': {
@@ -121,6 +135,7 @@ export const SETTINGS = {
   'offsets.topic.replication.factor': {
     kind: count(1, 32),
     default: null,
+    compared: 'data',
     doc:
       'Replication factor of __consumer_offsets at creation. Default: 3, or the number of nodes ' +
       'if lower, but at least default.replication.factor.',
@@ -128,6 +143,7 @@ export const SETTINGS = {
   'transaction.state.log.replication.factor': {
     kind: count(1, 32),
     default: null,
+    compared: 'data',
     doc:
       'Replication factor of __transaction_state at creation. Default: 3, or the number of nodes ' +
       'if lower, but at least default.replication.factor.',
@@ -135,16 +151,19 @@ export const SETTINGS = {
   'transaction.state.log.min.isr': {
     kind: count(1, 32),
     default: null,
+    compared: 'data',
     doc: 'min.insync.replicas of __transaction_state at creation. Default: as for other topics.',
   },
   'transaction.max.timeout.ms': {
     kind: ms(1, 2 ** 31 - 1),
     default: '900000',
+    compared: 'data',
     doc: 'Maximum transaction timeout that a producer may request.',
   },
   'transactional.id.expiration.ms': {
     kind: ms(1000, Number.MAX_SAFE_INTEGER),
     default: String(7 * DAY),
+    compared: 'retention',
     doc: 'Time after which an unused transactional id expires.',
   },
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': {
@@ -191,22 +210,31 @@ export const SETTINGS = {
   'offsets.retention.minutes': {
     kind: count(1, 2 ** 31 - 1),
     default: '10080',
+    compared: 'retention',
     doc: 'Retention time for committed offsets of empty groups and of topics that a group no longer subscribes to.',
   },
   'log.flush.interval.messages': {
     kind: count(1, Number.MAX_SAFE_INTEGER),
     default: null,
+    compared: 'data',
     doc: 'Default flush.messages for topics.',
   },
-  'log.flush.interval.ms': { kind: ms(0, Number.MAX_SAFE_INTEGER), default: null, doc: 'Default flush.ms for topics.' },
+  'log.flush.interval.ms': {
+    kind: ms(0, Number.MAX_SAFE_INTEGER),
+    default: null,
+    compared: 'data',
+    doc: 'Default flush.ms for topics.',
+  },
   'log.retention.ms': {
     kind: ms(-1, Number.MAX_SAFE_INTEGER),
     default: String(7 * DAY),
+    compared: 'retention',
     doc: 'Default retention time for topics; -1 means unlimited.',
   },
   'log.retention.bytes': {
     kind: bytes(-1, Number.MAX_SAFE_INTEGER),
     default: '-1',
+    compared: 'retention',
     doc: 'Default retention size per partition; -1 means unlimited.',
   },
   'log.segment.bytes': {
@@ -232,6 +260,7 @@ export const SETTINGS = {
   'message.max.bytes': {
     kind: bytes(1024, 32 << 20),
     default: '1048588',
+    compared: 'data',
     doc: 'Default maximum size of a record batch.',
   },
 

@@ -14,6 +14,7 @@ import {
   shareConfig,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
+import { retentionInForce } from '../config/index.ts';
 import type { InternalTopicSettings, NodeConfig } from '../config/index.ts';
 import type { RpcClient } from '../replication/rpc/index.ts';
 import type { Hosting, Partition } from '../partition/index.ts';
@@ -36,6 +37,8 @@ import { ConsumerLag } from './consumer-lag.ts';
 
 /** A leader waits this long for the coordinator before it refuses the batch. */
 const VERIFY_TIMEOUT = millis(2000);
+
+const MINUTE_MS = 60_000;
 
 export interface CoordinatorsOptions {
   readonly config: NodeConfig;
@@ -69,6 +72,10 @@ export class Coordinators {
         ...DEFAULT_COORDINATOR_SETTINGS,
         ...config.groups,
         ...rewrites,
+        get offsetsRetentionMs(): number {
+          const minutes = config.groups.offsetsRetentionMs / MINUTE_MS;
+          return retentionInForce(image(), 'offsets.retention.minutes', minutes) * MINUTE_MS;
+        },
         initialRebalanceDelayMs: config.groupInitialRebalanceDelayMs,
         ofGroup: (groupId) => ({
           sessionTimeoutMs: groupConfigNumber(image(), groupId, GROUP_SESSION_TIMEOUT),
@@ -88,7 +95,14 @@ export class Coordinators {
       verify: (request) => this.verifier.verify(request),
     });
     this.lag = new ConsumerLag(config.node, this.groups, rpc);
-    const settings = { ...DEFAULT_TRANSACTION_SETTINGS, ...config.transactions, ...rewrites };
+    const settings = {
+      ...DEFAULT_TRANSACTION_SETTINGS,
+      ...config.transactions,
+      ...rewrites,
+      get idExpirationMs(): number {
+        return retentionInForce(image(), 'transactional.id.expiration.ms', config.transactions.idExpirationMs);
+      },
+    };
     this.transactions = new TransactionCoordinator({
       settings,
       clock,

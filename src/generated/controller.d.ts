@@ -308,6 +308,138 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a Setting.
+         * @deprecated Use flotilla.controller.Setting.$Properties instead.
+         */
+        interface ISetting extends flotilla.controller.Setting.$Properties {
+        }
+
+        /** Represents a Setting. */
+        class Setting {
+
+            /**
+             * Constructs a new Setting.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.controller.Setting.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Setting key. */
+            key: string;
+
+            /** Setting value. */
+            value: string;
+
+            /**
+             * Encodes the specified Setting message. Does not implicitly {@link flotilla.controller.Setting.verify|verify} messages.
+             * @param message Setting message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.controller.Setting.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Setting message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.controller.Setting & flotilla.controller.Setting.$Shape} Setting
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.controller.Setting & flotilla.controller.Setting.$Shape;
+        }
+
+        namespace Setting {
+
+            /** Properties of a Setting. */
+            interface $Properties {
+
+                /** Setting key */
+                key?: (string|null);
+
+                /** Setting value */
+                value?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Setting. */
+            type $Shape = flotilla.controller.Setting.$Properties;
+        }
+
+        /**
+         * Properties of a ReportedSettings.
+         * @deprecated Use flotilla.controller.ReportedSettings.$Properties instead.
+         */
+        interface IReportedSettings extends flotilla.controller.ReportedSettings.$Properties {
+        }
+
+        /** Represents a ReportedSettings. */
+        class ReportedSettings {
+
+            /**
+             * Constructs a new ReportedSettings.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.controller.ReportedSettings.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ReportedSettings values. */
+            values: flotilla.controller.Setting.$Properties[];
+
+            /** ReportedSettings retention. */
+            retention: flotilla.controller.Setting.$Properties[];
+
+            /** ReportedSettings guards. */
+            guards: string[];
+
+            /**
+             * Encodes the specified ReportedSettings message. Does not implicitly {@link flotilla.controller.ReportedSettings.verify|verify} messages.
+             * @param message ReportedSettings message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.controller.ReportedSettings.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReportedSettings message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.controller.ReportedSettings & flotilla.controller.ReportedSettings.$Shape} ReportedSettings
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.controller.ReportedSettings & flotilla.controller.ReportedSettings.$Shape;
+        }
+
+        namespace ReportedSettings {
+
+            /** Properties of a ReportedSettings. */
+            interface $Properties {
+
+                /** ReportedSettings values */
+                values?: (flotilla.controller.Setting.$Properties[]|null);
+
+                /** ReportedSettings retention */
+                retention?: (flotilla.controller.Setting.$Properties[]|null);
+
+                /** ReportedSettings guards */
+                guards?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReportedSettings. */
+            type $Shape = flotilla.controller.ReportedSettings.$Properties;
+        }
+
+        /**
          * Properties of a Register.
          * @deprecated Use flotilla.controller.Register.$Properties instead.
          */
@@ -370,6 +502,9 @@ export namespace flotilla {
 
             /** Register machine. */
             machine: number;
+
+            /** Register settings. */
+            settings?: (flotilla.controller.ReportedSettings.$Properties|null);
 
             /**
              * Encodes the specified Register message. Does not implicitly {@link flotilla.controller.Register.verify|verify} messages.
@@ -440,6 +575,9 @@ export namespace flotilla {
                 /** Register machine */
                 machine?: (number|null);
 
+                /** Register settings */
+                settings?: (flotilla.controller.ReportedSettings.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -494,6 +632,9 @@ export namespace flotilla {
             /** Heartbeat diskAtFloor. */
             diskAtFloor: boolean;
 
+            /** Heartbeat settings. */
+            settings?: (flotilla.controller.ReportedSettings.$Properties|null);
+
             /**
              * Encodes the specified Heartbeat message. Does not implicitly {@link flotilla.controller.Heartbeat.verify|verify} messages.
              * @param message Heartbeat message or plain object to encode
@@ -544,6 +685,9 @@ export namespace flotilla {
 
                 /** Heartbeat diskAtFloor */
                 diskAtFloor?: (boolean|null);
+
+                /** Heartbeat settings */
+                settings?: (flotilla.controller.ReportedSettings.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1031,6 +1031,7 @@ export const flotilla = $root.flotilla = (() => {
             BrokerRegistered.prototype.listeners = $util.emptyArray;
             BrokerRegistered.prototype.hasMachine = false;
             BrokerRegistered.prototype.machine = 0;
+            BrokerRegistered.prototype.settings = null;
             BrokerRegistered.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1059,6 +1060,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.hasMachine);
                 if (message.machine != null && $Object.hasOwnProperty.call(message, "machine") && message.machine !== 0)
                     writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.machine);
+                if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+                    $root.flotilla.metadata.NodeSettings.encode(message.settings, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1168,6 +1171,12 @@ export const flotilla = $root.flotilla = (() => {
                                 delete message.machine;
                             continue;
                         }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.settings = $root.flotilla.metadata.NodeSettings.decode(reader, reader.size(), $undefined, _depth + 1, message.settings);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -1186,6 +1195,221 @@ export const flotilla = $root.flotilla = (() => {
             };
 
             return BrokerRegistered;
+        })();
+
+        metadata.NodeSettings = (function() {
+            const NodeSettings = function (properties) {
+                this.values = [];
+                this.retention = [];
+                this.guards = [];
+                this.follows = [];
+                this.differs = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            NodeSettings.prototype.values = $util.emptyArray;
+            NodeSettings.prototype.retention = $util.emptyArray;
+            NodeSettings.prototype.guards = $util.emptyArray;
+            NodeSettings.prototype.follows = $util.emptyArray;
+            NodeSettings.prototype.differs = $util.emptyArray;
+            NodeSettings.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.values != null && message.values.length)
+                    for (let i = 0; i < message.values.length; ++i)
+                        $root.flotilla.metadata.Config.encode(message.values[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.retention != null && message.retention.length)
+                    for (let i = 0; i < message.retention.length; ++i)
+                        $root.flotilla.metadata.Config.encode(message.retention[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.guards != null && message.guards.length)
+                    for (let i = 0; i < message.guards.length; ++i)
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.guards[i]);
+                if (message.follows != null && message.follows.length)
+                    for (let i = 0; i < message.follows.length; ++i)
+                        writer.uint32(/* id 4, wireType 2 =*/34).string(message.follows[i]);
+                if (message.differs != null && message.differs.length)
+                    for (let i = 0; i < message.differs.length; ++i)
+                        writer.uint32(/* id 5, wireType 2 =*/42).string(message.differs[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            NodeSettings.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.NodeSettings();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.values && message.values.length))
+                                message.values = [];
+                            message.values.push($root.flotilla.metadata.Config.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.retention && message.retention.length))
+                                message.retention = [];
+                            message.retention.push($root.flotilla.metadata.Config.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.guards && message.guards.length))
+                                message.guards = [];
+                            message.guards.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.follows && message.follows.length))
+                                message.follows = [];
+                            message.follows.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.differs && message.differs.length))
+                                message.differs = [];
+                            message.differs.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return NodeSettings;
+        })();
+
+        metadata.BrokerSettingsSet = (function() {
+            const BrokerSettingsSet = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            BrokerSettingsSet.prototype.life = null;
+            BrokerSettingsSet.prototype.settings = null;
+            BrokerSettingsSet.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.life != null && $Object.hasOwnProperty.call(message, "life"))
+                    $root.flotilla.metadata.Life.encode(message.life, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+                    $root.flotilla.metadata.NodeSettings.encode(message.settings, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            BrokerSettingsSet.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.BrokerSettingsSet();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.life = $root.flotilla.metadata.Life.decode(reader, reader.size(), $undefined, _depth + 1, message.life);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.settings = $root.flotilla.metadata.NodeSettings.decode(reader, reader.size(), $undefined, _depth + 1, message.settings);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return BrokerSettingsSet;
         })();
 
         metadata.ImportOwner = (function() {
@@ -9130,6 +9354,7 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.producerIdsAllocated = null;
             MetadataRecord.prototype.noOp = null;
             MetadataRecord.prototype.featureLevelSet = null;
+            MetadataRecord.prototype.brokerSettingsSet = null;
             MetadataRecord.prototype.brokerDemoted = null;
             MetadataRecord.prototype.votersAssigned = null;
             MetadataRecord.prototype.quorumVotersReported = null;
@@ -9150,7 +9375,7 @@ export const flotilla = $root.flotilla = (() => {
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "idBaseRaised", "clusterEvent", "autopilotSet", "placementSet", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerSettingsSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "idBaseRaised", "clusterEvent", "autopilotSet", "placementSet", "backupsSet", "schemaChanged"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -9192,6 +9417,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.NoOp.encode(message.noOp, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
                 if (message.featureLevelSet != null && $Object.hasOwnProperty.call(message, "featureLevelSet"))
                     $root.flotilla.metadata.FeatureLevelSet.encode(message.featureLevelSet, writer.uint32(/* id 16, wireType 2 =*/130).fork(), _depth + 1).ldelim();
+                if (message.brokerSettingsSet != null && $Object.hasOwnProperty.call(message, "brokerSettingsSet"))
+                    $root.flotilla.metadata.BrokerSettingsSet.encode(message.brokerSettingsSet, writer.uint32(/* id 18, wireType 2 =*/146).fork(), _depth + 1).ldelim();
                 if (message.brokerDemoted != null && $Object.hasOwnProperty.call(message, "brokerDemoted"))
                     $root.flotilla.metadata.BrokerDemoted.encode(message.brokerDemoted, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
                 if (message.votersAssigned != null && $Object.hasOwnProperty.call(message, "votersAssigned"))
@@ -9350,6 +9577,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.featureLevelSet = $root.flotilla.metadata.FeatureLevelSet.decode(reader, reader.size(), $undefined, _depth + 1, message.featureLevelSet);
+                            continue;
+                        }
+                    case 18: {
+                            if (wireType !== 2)
+                                break;
+                            message.brokerSettingsSet = $root.flotilla.metadata.BrokerSettingsSet.decode(reader, reader.size(), $undefined, _depth + 1, message.brokerSettingsSet);
                             continue;
                         }
                     case 19: {

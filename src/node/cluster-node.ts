@@ -82,7 +82,7 @@ import { Rpc } from '../replication/rpc/index.ts';
 import { serveAutopilot } from './autopilot-wiring.ts';
 import { commitFallback } from './commit-fallback.ts';
 import { clockPeers } from './clock-wiring.ts';
-import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
+import { contactOf, controllerSettings, mayForward, registration, suspectOf } from './controller-wiring.ts';
 import { makeBootstrap } from './founding.ts';
 import { HealthMonitor } from './health/index.ts';
 import { LazyMirrors } from './lazy-mirrors.ts';
@@ -100,6 +100,7 @@ import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
+import { SettingsWatch } from './settings-watch.ts';
 import { SpaceReports } from './space-reports.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
@@ -163,6 +164,7 @@ export class ClusterNode implements NodeServices {
   readonly #quorums: QuorumGroups;
   readonly protocols: Record<string, ProtocolServer>;
   readonly #updateGate: () => void;
+  readonly #settingsWatch = new SettingsWatch(this);
   /** The bound port of each protocol. */
   readonly #boundPorts = new Map<string, number>();
   #metadata: MetadataGroup | null = null;
@@ -193,7 +195,7 @@ export class ClusterNode implements NodeServices {
     this.#bootstrap = makeBootstrap(this, self);
     this.versions = new FeatureLevels(options, this.transport, () => this.#voterIds());
     this.controller = this.#makeController();
-    serveController(this.rpc, this.controller);
+    serveController(this.rpc, this.controller, (sender) => mayForward(this.image(), sender));
     this.#client = this.#makeControllerClient(life);
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
@@ -508,6 +510,7 @@ export class ClusterNode implements NodeServices {
           },
         },
         onState: (state) => this.#onLifecycle(state),
+        onInsecure: (message) => this.options.onEnd({ kind: 'insecure', message }),
       },
       {
         heartbeatInterval: millis(config.timing.brokerSession / 4),
@@ -735,6 +738,7 @@ export class ClusterNode implements NodeServices {
   }
 
   #onImage(image: MetadataImage): void {
+    this.#settingsWatch.onImage(image);
     this.versions.onImage(image);
     joinCluster(image, this.options.store, this.transport);
     this.controller.onApplied(image);

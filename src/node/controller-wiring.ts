@@ -2,11 +2,14 @@
 import { millis, present } from '../../raft/index.ts';
 import type { Incarnation, Millis, NodeId } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
+import { reportedSettings } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { BrokerLife, ContactOf, Controller, RegisterBroker } from '../cluster/controller/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import { FeatureLevel, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
-import { DEFAULT_LISTENER } from '../cluster/metadata/index.ts';
+import { DEFAULT_LISTENER, sharedGuards } from '../cluster/metadata/index.ts';
+import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { isRegistered } from '../cluster/serving/index.ts';
 
 const PARTITIONS_PER_COMMAND_MAX = 100_000;
 const WAITING_COMMANDS_MAX = 1000;
@@ -48,6 +51,7 @@ export function registration(
     peer: config.peer.advertised,
     admin: config.admin.advertised,
     rack: config.rack,
+    settings: reportedSettings(config),
     levels: THIS_SOFTWARE,
     // An older controller would drop `machine`, but it does refuse a node that needs a higher level.
     ...(config.machine !== config.node && {
@@ -56,6 +60,11 @@ export function registration(
     }),
     knownIncarnations: [store.standing.registered, ...store.standing.attempted].filter((known) => known !== null),
   };
+}
+
+/** Each node checks its own clients. A secured cluster relies on that only once it has accepted the node's settings. */
+export function mayForward(image: MetadataImage, { node, incarnation }: BrokerLife): boolean {
+  return isRegistered(image, node, incarnation) || sharedGuards(image).length === 0;
 }
 
 /** The last sign of a broker's life that this node has, for the controller's sessions. Of itself it has one now. */

@@ -351,6 +351,7 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
     },
   );
   void running.ended.then((end) => {
+    if (end.kind === 'insecure') refuse(CONFIG, end.message, 'see docs/operate/security.md', real);
     if (end.kind === 'claimed') refuse(DATA, end.message, end.next, real);
     const message =
       end.kind === 'damaged' ? `damaged data: ${end.reason}` : `another process has registered as node ${config.node}`;

@@ -1,6 +1,6 @@
 /**
  * A partition's settings: the topic's own config, else the cluster's, else this node's configuration file, else the
- * built-in default.
+ * built-in default. For retention, the longest of all nodes stands in for this node's.
  */
 import {
   brokerConfig,
@@ -15,6 +15,7 @@ import {
 } from '../cluster/metadata/index.ts';
 import type { ImportOwner, MetadataImage, QueueMode, Topic } from '../cluster/metadata/index.ts';
 import { isStreamTopic } from '../cluster/metadata/routing/index.ts';
+import { retentionInForce } from '../config/index.ts';
 import { present } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { Compression } from '../../storage/compression/index.ts';
@@ -60,6 +61,17 @@ const PRODUCER_EXPIRATION = 'producer.id.expiration.ms';
 
 function bounded(value: number): number | null {
   return value === UNBOUNDED ? null : value;
+}
+
+function retention(
+  image: MetadataImage,
+  { retentionMs, retentionBytes }: NodeTopicDefaults,
+  set: (key: string, fallback: number) => number,
+): Pick<LogSettings, 'retentionMs' | 'retentionBytes'> {
+  return {
+    retentionMs: bounded(set('retention.ms', retentionInForce(image, 'log.retention.ms', retentionMs))),
+    retentionBytes: bounded(set('retention.bytes', retentionInForce(image, 'log.retention.bytes', retentionBytes))),
+  };
 }
 
 /** Nothing, when batches are kept as they come. */
@@ -137,8 +149,7 @@ export function partitionSettings(
         finite(set('flush.ms', defaults.flushMs ?? Infinity)),
       ),
       segmentBytesMax: segmentBytes(segmentBytesMax, indexBytesMax, indexIntervalBytes),
-      retentionMs: bounded(set('retention.ms', defaults.retentionMs)),
-      retentionBytes: bounded(set('retention.bytes', defaults.retentionBytes)),
+      ...retention(image, defaults, set),
       indexIntervalBytes,
       compact,
       // An importing topic follows its source's log start instead.

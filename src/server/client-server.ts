@@ -46,6 +46,7 @@ export class ClientServer implements ListenerHost {
   stuckClosed = 0;
   /** With the relayed requests, which the registry leaves out. */
   readonly #open = new Set<ClientConnection>();
+  #refusal: string | null = null;
   #lastId = 0;
   #checkIntervalMs = CHECK_INTERVAL_MS;
   /** Set while there are connections. */
@@ -75,7 +76,18 @@ export class ClientServer implements ListenerHost {
     return (this.#lastId += 1);
   }
 
+  /** Why no client is served on any port, or null. */
+  get refusal(): string | null {
+    return this.#refusal;
+  }
+
+  setRefusal(reason: string | null): void {
+    this.#refusal = reason;
+    if (reason !== null) for (const each of this.connections.list()) each.close({ kind: 'shutdown', message: reason });
+  }
+
   admits(protocol: string, remote: string): boolean {
+    if (this.#refusal !== null) return false;
     const isFull = this.connections.count(protocol) >= this.limit('max.connections');
     if (!isFull && this.connections.count(protocol, remote) < this.limit('max.connections.per.ip')) return true;
     // A client that connects again and again must not fill the log.

@@ -51,6 +51,14 @@ it('spreads a topic that was created during the maintenance of the only node in 
   expect(markers).toContain('moved-for-racks');
 });
 
+it('keeps the records and the balance away from nodes that join with other settings', async () => {
+  const changes = ['join', 'join', 'death', 'decommission'] as const;
+  const shape = { ...USUAL, nodes: 6, founders: 1, mixedSettings: true, changes };
+  const { failure, markers } = await growthCampaign({ seed: '1', shape });
+  expect(failure?.details).toBeUndefined();
+  expect(markers).toContain('last-resort-used');
+});
+
 it('refuses a shape that it cannot run', () => {
   expect(invalidGrowthShape({ nodes: 9, founders: 5, replicas: 5, changes: ['join'] })).toBeNull();
   expect(invalidGrowthShape({ nodes: 2, founders: 3 })).toMatch(/^founders must be/);

@@ -10,7 +10,7 @@ import { describe, expect, it } from 'vitest';
 import { TestCluster } from '../../chaos/testing.ts';
 import { EXIT } from '../../src/cli/exit-code.ts';
 import { buildProgram } from '../../src/cli/program.ts';
-import { describeAllowed, SETTINGS } from '../../src/config/index.ts';
+import { describeAllowed, describeMeaning, SETTINGS } from '../../src/config/index.ts';
 import type { Setting } from '../../src/config/index.ts';
 import { CLUSTER_CONFIGS, describeConfigType, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../src/cluster/metadata/index.ts';
 import type { ConfigDefinition } from '../../src/cluster/metadata/index.ts';
@@ -109,7 +109,7 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
     '| setting | default | allowed | meaning |',
     Object.entries<Setting>(SETTINGS)
       .filter(([key]) => !isPortSetting(key))
-      .map(([key, { kind, default: value, doc }]) => row(code(key), defaultOf(value), allowedSetting(kind), doc)),
+      .map(([key, each]) => row(code(key), defaultOf(each.default), allowedSetting(each.kind), describeMeaning(each))),
   ],
   [
     'docs/reference/settings.md',

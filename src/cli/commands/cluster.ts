@@ -137,6 +137,7 @@ export function statusTable(status: SeenStatus, isStale = false): string {
     ...status.brokers.flatMap(quarantineLines).map((line) => ['quarantined', line] as const),
     ...scrubFacts(status.brokers),
     ...status.brokers.flatMap(damageFacts),
+    ...(status.warnings ?? []).map((line) => ['warning', line] as const),
     ['verdict', `${status.verdict}${status.reasons.length === 0 ? '' : `: ${status.reasons.join('; ')}`}`],
   ]);
   return `${head}\n\n${table(headers, rows, { drop: ['version', 'admin', 'metadata lag', 'replicas', 'leaders', 'kafka'] })}\n\n${tail}`;

@@ -47,9 +47,21 @@ export async function unregisterFenced({ access, timeoutMs }: CliContext, node: 
   }
 }
 
+/** The workers of a machine have the same settings, so only the removal of its last one changes the retention. */
+export function warnOfRemoval(context: CliContext, status: ClusterStatusView, nodes: readonly number[]): void {
+  const removed = status.brokers.find(({ node }) => nodes.includes(node));
+  if (removed === undefined) return;
+  const workers = status.brokers.filter(({ node, machine = node }) => machine === (removed.machine ?? removed.node));
+  if (!workers.every(({ node }) => nodes.includes(node))) return;
+  const member = status.membership?.nodes.find(({ node }) => node === removed.node);
+  for (const line of member?.removalWarnings ?? []) context.note(`warning: ${line}`);
+}
+
 export async function unregisterNode(context: CliContext, node: number): Promise<void> {
   const { access } = context;
-  const { replicas = 0, fenced = false } = (await access.status()).brokers.find((broker) => broker.node === node) ?? {};
+  const status = await access.status();
+  warnOfRemoval(context, status, [node]);
+  const { replicas = 0, fenced = false } = status.brokers.find((broker) => broker.node === node) ?? {};
   await (fenced ? unregisterFenced(context, node) : access.admin.unregisterBroker(node));
   await context.afterUnregister?.();
   await show(context, { value: { node, replicas }, table: () => `unregistered node ${node}` });

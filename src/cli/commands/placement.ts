@@ -24,7 +24,7 @@ import type { Blocked } from '../placement/plans.ts';
 import { followMoves, readWaits } from '../placement/progress.ts';
 import type { Move } from '../placement/progress.ts';
 import { findShrinks } from '../placement/shrinks.ts';
-import { unregisterFenced } from './membership.ts';
+import { unregisterFenced, warnOfRemoval } from './membership.ts';
 
 interface Options extends MoveOptions {
   readonly cancel?: boolean;
@@ -159,6 +159,8 @@ export async function rebalance(context: CliContext, options: MoveOptions): Prom
   const { steps, obstacles } = planFor(layout, { goals: ['racks', 'balance'], reservedBytes: REBALANCE_RESERVE_BYTES });
   const moves = await checkedMoves(context, layout, [...ongoingIn(layout), ...byName(steps)]);
   for (const line of blockedLines(blockedBy(layout, obstacles))) context.note(`cannot spread over racks: ${line}`);
+  for (const { node } of layout.nodes.filter(({ isLastResort }) => isLastResort))
+    context.note(`node ${node} is left out, because it joined with other settings: see \`flotilla doctor\``);
   const uneven = obstacles.flatMap((each) => (each.reason === 'no-move' ? [each.machine] : []));
   if (uneven.length > 0)
     context.note(
@@ -183,7 +185,9 @@ export async function drainNode(context: CliContext, node: number, options: Opti
 export async function decommissionNode(context: CliContext, node: number, options: Options): Promise<void> {
   const { access } = context;
   const nodes = await nodesMeant(context, node, options);
-  const { brokers, membership } = await access.status();
+  const status = await access.status();
+  const { brokers, membership } = status;
+  warnOfRemoval(context, status, nodes);
   const voters = brokers.filter(({ roles }) => roles.includes('voter'));
   const others = voters.filter((each) => !nodes.includes(each.node));
   const voter = [...voters.map((each) => each.node), ...(membership?.pendingVoters ?? [])].find((each) =>

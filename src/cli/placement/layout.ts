@@ -1,5 +1,5 @@
 /** Reads where replicas are, how large they are, and which nodes can take more. */
-import { CORDONED } from '../../cluster/metadata/index.ts';
+import { CORDONED, OTHER_SETTINGS } from '../../cluster/metadata/index.ts';
 import type { NodeAvailability } from '../../cluster/metadata/index.ts';
 import { readPlacement } from '../../operations/index.ts';
 import type { Placement } from '../../operations/index.ts';
@@ -18,6 +18,7 @@ interface LayoutNode {
   readonly machine: number;
   readonly rack: string | null;
   readonly availability: NodeAvailability;
+  readonly isLastResort: boolean;
 }
 
 export interface Layout extends Placement {
@@ -36,13 +37,16 @@ export function machineIn({ nodes }: Layout, node: number): number {
 export async function readLayout(access: ClusterAccess): Promise<Layout> {
   const placement = await readPlacement(access);
   const { brokers } = await access.admin.describeCluster({ fenced: true });
-  const availabilityOf = async (node: number): Promise<NodeAvailability> => {
-    if (!placement.disks.get(node)) return 'down';
-    const [cordon] = await access.admin.describeConfigs({ kind: 'broker', node }, { keys: [CORDONED] });
-    return cordon?.value === '*' ? 'cordoned' : 'available';
+  const stateOf = async (node: number): Promise<Pick<LayoutNode, 'availability' | 'isLastResort'>> => {
+    if (!placement.disks.get(node)) return { availability: 'down', isLastResort: false };
+    const configs = await access.admin.describeConfigs({ kind: 'broker', node }, { keys: [CORDONED, OTHER_SETTINGS] });
+    return {
+      availability: configs.some(({ key, value }) => key === CORDONED && value === '*') ? 'cordoned' : 'available',
+      isLastResort: configs.some(({ key }) => key === OTHER_SETTINGS),
+    };
   };
   const nodes = brokers
     .toSorted((a, b) => a.node - b.node)
-    .map(async ({ node, machine = node, rack }) => ({ node, machine, rack, availability: await availabilityOf(node) }));
+    .map(async ({ node, machine = node, rack }) => ({ node, machine, rack, ...(await stateOf(node)) }));
   return { ...placement, nodes: await Promise.all(nodes) };
 }

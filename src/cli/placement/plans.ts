@@ -26,7 +26,7 @@ export interface Blocked extends PartitionName {
 }
 
 export function planFor(layout: Layout, { goals, draining = [], resized, reservedBytes = 0 }: Intent): Plan {
-  const registered = layout.nodes.map(({ node, machine, rack, availability }): PlanNode => {
+  const registered = layout.nodes.map(({ node, machine, rack, availability, isLastResort }): PlanNode => {
     const { totalBytes = -1, freeBytes = -1 } = layout.disks.get(node) ?? {};
     const isKnown = totalBytes > 0 && freeBytes >= 0;
     return {
@@ -35,6 +35,7 @@ export function planFor(layout: Layout, { goals, draining = [], resized, reserve
       rack,
       liveness: availability === 'down' ? 'down' : 'live',
       restriction: draining.includes(node) ? 'draining' : availability === 'cordoned' ? 'cordoned' : undefined,
+      isLastResort,
       disk: isKnown ? { capacityBytes: totalBytes, usedBytes: totalBytes - freeBytes, reservedBytes } : undefined,
     };
   });

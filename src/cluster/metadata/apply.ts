@@ -134,6 +134,8 @@ function applyBrokerRecord(draft: Draft, record: BrokerRecord, at: Offset): void
     }
     case 'broker-leaving':
       return changeBroker(draft, record, { leaving: true });
+    case 'broker-settings-set':
+      return changeBroker(draft, record, { settings: record.settings });
     case 'broker-demoted':
       return demoteBroker(draft, record);
     case 'broker-unregistered':
@@ -263,7 +265,7 @@ function brokerOf(draft: Draft, life: { readonly node: NodeId; readonly incarnat
 function changeBroker(
   draft: Draft,
   life: { readonly node: NodeId; readonly incarnation: Incarnation },
-  change: Partial<Pick<Broker, 'fenced' | 'leaving'>>,
+  change: Partial<Pick<Broker, 'fenced' | 'leaving' | 'settings'>>,
 ): void {
   const broker = brokerOf(draft, life);
   brokersOf(draft).set(life.node, { ...broker, ...change });

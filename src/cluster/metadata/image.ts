@@ -16,6 +16,7 @@ import { NO_BACKUPS } from './backups.ts';
 import type { Backups } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { Mirrors } from './mirrors.ts';
+import type { NodeSettings } from './node-settings-types.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
@@ -40,6 +41,8 @@ export interface Broker {
   readonly rack: string | null;
   /** The first worker of its machine. Absent: the node itself. Needs feature level 3. */
   readonly machine?: NodeId;
+  /** Needs feature level 7. */
+  readonly settings?: NodeSettings;
   /** Registered but not to be used: leads nothing, is in no ISR, is not shown to clients. */
   readonly fenced: boolean;
   /** In controlled shutdown: gets no new leaderships. */

@@ -36,6 +36,22 @@ export {
   topicConfigNumber,
 } from './effective-config.ts';
 export type { DescribedConfig, NodeValue, NodeValues } from './effective-config.ts';
+export {
+  agreeingNodes,
+  describeOtherSettings,
+  differingKeys,
+  GUARDS,
+  hasOtherSettings,
+  OTHER_SETTINGS,
+  readReportedSettings,
+  reportingNodes,
+  settingsEdit,
+  sharedGuards,
+  whyInsecure,
+  writeReportedSettings,
+} from './node-settings.ts';
+export type { ReportingNode } from './node-settings.ts';
+export type { Guard, NodeSettings, ReportedSettings } from './node-settings-types.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
 export { checkingNodes, commitIsrSize, isUncheckedIsr, uncheckedFlag } from './unchecked-leader.ts';

@@ -31,6 +31,7 @@ import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSchemaChange, writeSchemaChange } from './schemas/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 import type { AutopilotRecord } from './autopilot-types.ts';
+import { readNodeSettings, writeNodeSettings } from './node-settings.ts';
 import { isAutopilotRecord, readAutopilot, readPlacement, writeAutopilot, writePlacement } from './autopilot.ts';
 import { readBackups, writeBackups } from './backups.ts';
 import { readEvent, writeEvent } from './cluster-events.ts';
@@ -82,12 +83,8 @@ function autopilotMessage(record: AutopilotRecord): RecordMessage {
   return { placementSet: { topicId: record.topicId, placement: writePlacement(record.placement) } };
 }
 
-function recordMessage(record: Exclude<MetadataRecord, AutopilotRecord>): RecordMessage {
+function brokerMessage(record: Extract<MetadataRecord, { readonly kind: `broker-${string}` }>): RecordMessage {
   switch (record.kind) {
-    case 'cluster-created':
-      return { clusterCreated: { clusterId: record.clusterId } };
-    case 'feature-level-set':
-      return { featureLevelSet: record };
     case 'broker-registered':
       return { brokerRegistered: writeRegistered(record) };
     case 'broker-fenced':
@@ -96,10 +93,29 @@ function recordMessage(record: Exclude<MetadataRecord, AutopilotRecord>): Record
       return { brokerUnfenced: { ...lifeMessage(record), ...uncheckedFlag(record) } };
     case 'broker-leaving':
       return { brokerLeaving: lifeMessage(record) };
+    case 'broker-settings-set':
+      return { brokerSettingsSet: { life: lifeMessage(record), settings: writeNodeSettings(record.settings) } };
     case 'broker-demoted':
       return { brokerDemoted: { life: lifeMessage(record), demotion: writeDemotion(record.demotion) } };
     case 'broker-unregistered':
       return { brokerUnregistered: lifeMessage(record) };
+  }
+}
+
+function recordMessage(record: Exclude<MetadataRecord, AutopilotRecord>): RecordMessage {
+  switch (record.kind) {
+    case 'cluster-created':
+      return { clusterCreated: { clusterId: record.clusterId } };
+    case 'feature-level-set':
+      return { featureLevelSet: record };
+    case 'broker-registered':
+    case 'broker-fenced':
+    case 'broker-unfenced':
+    case 'broker-leaving':
+    case 'broker-settings-set':
+    case 'broker-demoted':
+    case 'broker-unregistered':
+      return brokerMessage(record);
     case 'topic-created':
       return { topicCreated: record };
     case 'import-finished':
@@ -204,20 +220,30 @@ function partitionMessage(record: PartitionRecord): RecordMessage {
   }
 }
 
-/** Null: none of the kinds that this version knows. */
-function readRecord(message: RecordMessage): MetadataRecord | null {
-  if (message.partitionChanged) return readPartitionChanged(message.partitionChanged);
-  if (message.clusterCreated) return { kind: 'cluster-created', clusterId: message.clusterCreated.clusterId ?? '' };
+function readBrokerRecord(message: RecordMessage): MetadataRecord | null {
   if (message.brokerRegistered) return readRegistered(message.brokerRegistered);
   if (message.brokerFenced) return { kind: 'broker-fenced', ...readLife(message.brokerFenced) };
   if (message.brokerUnfenced)
     return { kind: 'broker-unfenced', ...readLife(message.brokerUnfenced), ...uncheckedFlag(message.brokerUnfenced) };
   if (message.brokerLeaving) return { kind: 'broker-leaving', ...readLife(message.brokerLeaving) };
+  if (message.brokerSettingsSet) {
+    const { life, settings } = message.brokerSettingsSet;
+    return { kind: 'broker-settings-set', ...readLife(life), settings: readNodeSettings(settings ?? {}) };
+  }
   if (message.brokerDemoted) {
     const { life, demotion } = message.brokerDemoted;
     return { kind: 'broker-demoted', ...readLife(life), ...readDemotion(demotion) };
   }
   if (message.brokerUnregistered) return { kind: 'broker-unregistered', ...readLife(message.brokerUnregistered) };
+  return null;
+}
+
+/** Null: none of the kinds that this version knows. */
+function readRecord(message: RecordMessage): MetadataRecord | null {
+  if (message.partitionChanged) return readPartitionChanged(message.partitionChanged);
+  if (message.clusterCreated) return { kind: 'cluster-created', clusterId: message.clusterCreated.clusterId ?? '' };
+  const ofBroker = readBrokerRecord(message);
+  if (ofBroker !== null) return ofBroker;
   if (message.topicCreated) {
     const { topicId, name, internal, importing } = message.topicCreated;
     return {

@@ -29,6 +29,8 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   const { kind } = record;
   if (kind === 'partition-changed' && record.lossy?.some((each) => each.matchedTerm !== undefined) === true)
     return level >= FeatureLevel.V7;
+  if (kind === 'broker-settings-set' || (kind === 'broker-registered' && record.settings !== undefined))
+    return level >= FeatureLevel.V7;
   if (isAutopilotRecord(record)) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.reassignment?.goal !== undefined) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.lossy?.some((each) => each.wasEligible) === true)

@@ -17,6 +17,7 @@ import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './
 import type { AutopilotRecord } from './autopilot-types.ts';
 import type { BackupsSet } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
+import type { NodeSettings } from './node-settings-types.ts';
 import type { MirrorRecord } from './mirrors.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SchemaRecord } from './schemas/state.ts';
@@ -73,6 +74,13 @@ export type MetadataRecord =
       readonly admin: Endpoint;
       readonly rack: string | null;
       readonly machine?: NodeId;
+      readonly settings?: NodeSettings;
+    }
+  | {
+      readonly kind: 'broker-settings-set';
+      readonly node: NodeId;
+      readonly incarnation: Incarnation;
+      readonly settings: NodeSettings;
     }
   | { readonly kind: 'broker-fenced'; readonly node: NodeId; readonly incarnation: Incarnation }
   /** Repeated without `hasUncheckedLogs` when the checks are done. */

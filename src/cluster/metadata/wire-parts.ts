@@ -11,6 +11,7 @@ import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LossyReplica, MatchedTerm, Replication, Reassignment } from './image.ts';
 import type { Leadership, MetadataRecord } from './record.ts';
 import { readListeners } from './broker-listeners.ts';
+import { readNodeSettings, writeNodeSettings } from './node-settings.ts';
 
 export const wire = flotilla.metadata;
 export type EndpointMessage = flotilla.metadata.Endpoint.$Properties;
@@ -95,6 +96,7 @@ export function writeRegistered(broker: Omit<BrokerRegistered, 'kind'>): Registe
     hasRack: broker.rack !== null,
     rack: broker.rack,
     ...(broker.machine !== undefined && { hasMachine: true, machine: broker.machine }),
+    ...(broker.settings && { settings: writeNodeSettings(broker.settings) }),
   };
 }
 
@@ -109,6 +111,7 @@ export function readRegistered(message: RegisteredMessage): BrokerRegistered {
     admin: readEndpoint(message.admin),
     rack: message.hasRack === true ? (message.rack ?? '') : null,
     ...(message.hasMachine === true && { machine: nodeId(message.machine ?? 0) }),
+    ...(message.settings && { settings: readNodeSettings(message.settings) }),
   };
 }
 

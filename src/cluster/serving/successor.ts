@@ -1,13 +1,13 @@
 /**
  * Ranks the nodes that could lead a group. The caller supplies the safe candidates: ISR or ELR members, or voters.
  *
- *   reachable ─▶ has disk space ─▶ not demoted ─▶ no demoted sibling ─▶ least lag ─▶ the caller's order
+ *   reachable ─▶ has disk space ─▶ not demoted ─▶ agreeing settings ─▶ no demoted sibling ─▶ least lag ─▶ the caller's order
  *
  * Space comes before demotion, because a demoted leader is slow and a full one refuses writes. A failover takes the best candidate.
  * A voluntary move needs one that is fitter than the leader, so two moves never undo each other.
  */
 import type { NodeId } from '../../../raft/index.ts';
-import { isLive, isSound, machineOf } from '../metadata/index.ts';
+import { hasOtherSettings, isLive, isSound, machineOf } from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 
 /** A fact that is left out counts in every candidate's favour. */
@@ -22,7 +22,7 @@ export interface SuccessorFacts {
 }
 
 /** Each outweighs all that follow it. */
-const PENALTY = { unreachable: 16, diskFull: 8, lowOnSpace: 4, demoted: 2, demotedMachine: 1 };
+const PENALTY = { unreachable: 32, diskFull: 16, lowOnSpace: 8, demoted: 4, otherSettings: 2, demotedMachine: 1 };
 
 /** A failover ranks the replicas of every partition against the same brokers. */
 const demotedMachines = new WeakMap<MetadataImage['brokers'], readonly NodeId[]>();
@@ -43,6 +43,7 @@ function penaltyOf(facts: SuccessorFacts, node: NodeId): number {
     (facts.diskFull?.includes(node) === true ? PENALTY.diskFull : 0) +
     (facts.lowOnSpace?.includes(node) === true ? PENALTY.lowOnSpace : 0) +
     (isSound(broker) && node !== facts.sidelined ? 0 : PENALTY.demoted) +
+    (hasOtherSettings(facts.image, node) ? PENALTY.otherSettings : 0) +
     (isOnDemotedMachine(facts, node) ? PENALTY.demotedMachine : 0)
   );
 }

@@ -89,6 +89,8 @@ export interface MembershipView {
     readonly replicasBehind: number;
     /** Why its data directory cannot be discarded now. Null if it can. */
     readonly irreplaceable: string | null;
+    /** Present if removing its machine would shorten a retention. */
+    readonly removalWarnings?: readonly string[];
   }[];
 }
 
@@ -119,6 +121,8 @@ export interface ClusterStatusView {
   readonly waitingMoves?: BoundedList<WaitingMove>;
   /** Absent in a past status, and in responses of older releases. */
   readonly voterContact?: VoterContact;
+  /** Present while settings differ between nodes. They do not change the verdict, which rolling restarts wait for. */
+  readonly warnings?: readonly string[];
   readonly verdict: Verdict;
   /** Sentences; empty when healthy. */
   readonly reasons: readonly string[];

@@ -20,6 +20,12 @@ const SHORT_OF_MEMORY: HttpAnswer = {
   body: '{"error":"the response buffer of the node is full; read pending responses, then retry"}\n',
 };
 
+const NOT_SERVING: HttpAnswer = {
+  status: 503,
+  contentType: 'application/json; charset=utf-8',
+  body: '{"error":"this node serves no clients; see its log"}\n',
+};
+
 export interface TrackedRequest extends HttpRequest {
   /** Absent if the request did not come through a socket. */
   readonly connection?: HttpConnection;
@@ -37,6 +43,7 @@ export function trackConnections(clients: ClientServer, answer: TrackedAnswerer)
   };
   return (request) => {
     const { socket, remote, target } = request;
+    if (clients.refusal !== null) return NOT_SERVING;
     if (socket === undefined) return answer(request);
     const connection = open.get(socket) ?? register(socket, remote);
     if (!clients.responses.over) return connection.serve(request, answer);

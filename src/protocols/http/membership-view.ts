@@ -8,6 +8,7 @@ import {
   whyIrreplaceable,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { removalWarnings } from '../../config/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MembershipView, PartitionName } from './admin-view.ts';
 
@@ -30,12 +31,16 @@ export function membershipView(image: MetadataImage, hasController: boolean): Me
       limitedBy = { topic: topic.name, partition: partition.index };
     }
   }
-  const nodes = [...image.brokers.values()].map(({ node, directory }) => ({
-    node,
-    directory,
-    replicasBehind: behind.get(node) ?? 0,
-    irreplaceable: whyIrreplaceable(image, node),
-  }));
+  const nodes = [...image.brokers.values()].map(({ node, directory }) => {
+    const warnings = removalWarnings(image, node);
+    return {
+      node,
+      directory,
+      replicasBehind: behind.get(node) ?? 0,
+      irreplaceable: whyIrreplaceable(image, node),
+      ...(warnings.length > 0 && { removalWarnings: warnings }),
+    };
+  });
   return { toleratedFailures, limitedBy, pendingVoters: pendingVoters(image), nodes };
 }
 

@@ -1,6 +1,7 @@
 /**
  * What this node shows of itself and of the cluster: the admin contract, filled from memory when asked.
  */
+import { settingWarnings } from '../../config/index.ts';
 import { nodeId } from '../../../raft/index.ts';
 import type { PeerStatus, Status } from '../../../raft/index.ts';
 import { describeFailure } from '../../../storage/index.ts';
@@ -176,6 +177,7 @@ export class NodeView implements AdminView {
       ],
       nodes: metadata === null ? [] : [ownFindings(this.#node)],
     });
+    const warnings = settingWarnings(image).map(({ message, fix }) => `${message}; ${fix}`);
     const waiting = metadata === null ? [] : this.#node.controller.waitingMoves();
     return {
       node: this.#node.options.config.node,
@@ -195,6 +197,7 @@ export class NodeView implements AdminView {
       membership: membershipView(image, hasController),
       ...(waiting.length > 0 && { waitingMoves: boundedList(waiting) }),
       ...(metadata !== null && { voterContact: voterContact(this.#node) }),
+      ...(warnings.length > 0 && { warnings }),
       verdict,
       reasons,
       health,

@@ -81,6 +81,17 @@ export const EVERY_RECORD: readonly MetadataRecord[] = [
   { kind: 'broker-leaving', ...life },
   { kind: 'broker-demoted', ...life, demotion: { reason: 'disk-slow', peers: [] } },
   { kind: 'broker-demoted', ...life },
+  {
+    kind: 'broker-settings-set',
+    ...life,
+    settings: {
+      values: { flush: 'os' },
+      retention: { 'log.retention.ms': '-1' },
+      guards: ['acls'],
+      follows: ['log.retention.bytes'],
+      differs: ['flush'],
+    },
+  },
   { kind: 'broker-demoted', ...life, demotion: { reason: 'link-broken', peers: [life.node] } },
   { kind: 'broker-demoted', ...life, demotion: { reason: 'node-pausing', peers: [] } },
   { kind: 'broker-fenced', ...life },

@@ -4,6 +4,7 @@ import { defineMethod } from '../../../replication/rpc/index.ts';
 import {
   addingReplicas,
   autopilotMode,
+  describeOtherSettings,
   isPinned,
   isSound,
   placementOf,
@@ -13,7 +14,7 @@ import {
 import type { AutopilotMode, MetadataImage } from '../../metadata/index.ts';
 import type { Goal, Obstacle, Plan } from '../placement/index.ts';
 import { shortfalls } from './shortfalls.ts';
-import { isLeftAlone, nodesIn, replicaHolders } from './situation.ts';
+import { candidatesOf, isLeftAlone, nodesIn, replicaHolders } from './situation.ts';
 import type { NodeFacts, Situation } from './situation.ts';
 import { areVotersSettled } from './voter-choice.ts';
 import type { VoterChange } from './voter-choice.ts';
@@ -162,8 +163,11 @@ function moveProgress({ situation, plan, balanceWait }: Round, goal: Goal): Prog
   const [first] = obstacles;
   const subject = first?.reason === 'no-move' ? `machine ${first.machine}` : `${first?.topic}-${first?.partition}`;
   const more = obstacles.length > 1 ? ` (and ${obstacles.length - 1} more)` : '';
-  const stuck = goal === 'copies' ? (stuckMove(situation) ?? pinnedShortfall(situation)) : null;
-  const obstacle = first === undefined ? stuck : `${subject} ${OBSTACLES[first.reason]}${more}`;
+  const stuck = goal === 'copies' ? (stuckMove(situation) ?? pinnedShortfall(situation)) : unusedNode(situation, goal);
+  const obstacle =
+    first === undefined || (goal === 'balance' && stuck !== null)
+      ? stuck
+      : `${subject} ${OBSTACLES[first.reason]}${more}`;
   const holders = goal === 'copies' ? [...replicaHolders(situation.image)] : [];
   const wait = goal === 'balance' ? balanceWait : waitFor(situation, goal, holders);
   // A node that is settling may be the receiver that is missing.
@@ -190,6 +194,15 @@ function stuckMove(situation: Situation): string | null {
     }
   }
   return null;
+}
+
+/** Racks and balance do not use a node that joined with other settings. */
+function unusedNode(situation: Situation, goal: Goal): string | null {
+  const { image } = situation;
+  const [found] = candidatesOf(situation).flatMap((node) => describeOtherSettings(image, node) ?? []);
+  if (found === undefined) return null;
+  const isAffected = goal === 'balance' || (goal === 'racks' && shortfalls(image).some(({ kind }) => kind === goal));
+  return isAffected ? `${found.message}; ${found.fix}` : null;
 }
 
 function pinnedShortfall({ image }: Situation): string | null {

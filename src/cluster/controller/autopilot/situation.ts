@@ -3,6 +3,7 @@ import type { NodeId } from '../../../../raft/index.ts';
 import {
   addingReplicas,
   countMachines,
+  hasOtherSettings,
   isCordoned,
   isPinned,
   machineOf,
@@ -101,6 +102,7 @@ export function* snapshotOf(situation: Situation): Generator<void, Snapshot, voi
     liveness: state === 'stable' ? 'live' : state === 'dead' ? 'dead' : 'down',
     restriction: isCordoned(image, node) ? 'draining' : avoided.includes(node) ? 'cordoned' : undefined,
     lowOnSpace: lowOnSpace.includes(node),
+    isLastResort: hasOtherSettings(image, node),
     disk: reports.diskOf(node),
   }));
   const receivers = nodesIn(situation, 'stable', 'settling').filter((node) => !isCordoned(image, node));

@@ -1,6 +1,14 @@
 /** Chooses the nodes that should vote in the metadata group. No choice has fewer voters than before. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { hasVote, isCordoned, isSound, machineOf, siblingIn, wantedVoters } from '../../metadata/index.ts';
+import {
+  hasOtherSettings,
+  hasVote,
+  isCordoned,
+  isSound,
+  machineOf,
+  siblingIn,
+  wantedVoters,
+} from '../../metadata/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import { lowest } from '../placement/loads.ts';
 
@@ -33,7 +41,12 @@ export function bestVoter(
 ): NodeId | undefined {
   return lowest(
     candidates.filter((node) => !kept.includes(node) && siblingIn(image, kept, node) === undefined),
-    (node) => [Number(!hasVote(image, image.voters, node)), inSameRack(image, node, kept), node],
+    (node) => [
+      Number(!hasVote(image, image.voters, node)),
+      Number(hasOtherSettings(image, node)),
+      inSameRack(image, node, kept),
+      node,
+    ],
   );
 }
 

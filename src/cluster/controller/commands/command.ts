@@ -17,7 +17,7 @@ import type { Gap, Acl, ImportOwner, ReportedVoters } from '../../metadata/index
 import type { Demotion, MatchedTerm } from '../../metadata/index.ts';
 import type { DemotionChange, Link } from '../membership/impairments.ts';
 import type { ItemResult } from './refusal.ts';
-import type { ListenerEndpoint } from '../../metadata/index.ts';
+import type { ListenerEndpoint, ReportedSettings } from '../../metadata/index.ts';
 import type { FinishImport, TopicImport } from '../topics/decide-import.ts';
 import type { ChangeAutopilot } from '../autopilot/decide-autopilot.ts';
 import type { VoterChange } from '../autopilot/voter-choice.ts';
@@ -63,6 +63,8 @@ export interface RegisterBroker extends BrokerLife {
   readonly rack: string | null;
   /** The first worker of its machine. Absent: the node itself. Needs feature level 3. */
   readonly machine?: NodeId;
+  /** Absent from nodes of 0.6.0 and earlier. */
+  readonly settings?: ReportedSettings;
   /** Must include the cluster's feature level. */
   readonly levels: LevelRange;
   /**
@@ -91,6 +93,8 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly diskAtFloor?: boolean;
   /** See `Broker.hasUncheckedLogs`. */
   readonly hasUncheckedLogs?: boolean;
+  /** Sent from feature level 7, while its registration lacks them. */
+  readonly settings?: ReportedSettings;
 }
 
 export interface IsrProposal {

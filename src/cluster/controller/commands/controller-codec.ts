@@ -25,7 +25,13 @@ import type {
 } from './command.ts';
 import { KAFKA_ERROR_OF } from './refusal.ts';
 import type { Refusal, RefusalReason } from './refusal.ts';
-import { matchedTermOf, readListeners, uncheckedFlag } from '../../metadata/index.ts';
+import {
+  matchedTermOf,
+  readListeners,
+  readReportedSettings,
+  uncheckedFlag,
+  writeReportedSettings,
+} from '../../metadata/index.ts';
 
 const wire = flotilla.controller;
 
@@ -63,7 +69,8 @@ export function methodOf<C extends RemoteCommand>({ kind }: C): Method<C, Outcom
 }
 
 function encodeHeartbeat(command: BrokerHeartbeat): Uint8Array {
-  return wire.Heartbeat.encode({ ...command }).finish();
+  const settings = command.settings === undefined ? null : writeReportedSettings(command.settings);
+  return wire.Heartbeat.encode({ ...command, settings }).finish();
 }
 
 function encodeAlterPartition(command: AlterPartition): Uint8Array {
@@ -87,6 +94,7 @@ function encodeRegister(command: RegisterBroker): Uint8Array {
     hasRack: rack !== null,
     rack,
     ...(command.machine !== undefined && { hasMachine: true }),
+    settings: command.settings === undefined ? null : writeReportedSettings(command.settings),
     knownIncarnations: [...knownIncarnations],
     found: [...found],
   }).finish();
@@ -112,6 +120,7 @@ function readRegister(message: flotilla.controller.Register.$Properties): Regist
     admin: readEndpoint(message.admin),
     rack: message.hasRack === true ? (message.rack ?? '') : null,
     ...(message.hasMachine === true && { machine: nodeId(message.machine ?? 0) }),
+    ...(message.settings && { settings: readReportedSettings(message.settings) }),
     levels: readLevelRange(message),
     knownIncarnations: (message.knownIncarnations ?? []).map((each) => incarnation(each)),
     found: (message.found ?? []).map((each) => ({
@@ -138,6 +147,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     ...(message.diskFull === true && { diskFull: true }),
     ...(message.diskAtFloor === true && { diskAtFloor: true }),
     ...uncheckedFlag(message),
+    ...(message.settings && { settings: readReportedSettings(message.settings) }),
   };
 }
 

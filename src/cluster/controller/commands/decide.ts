@@ -34,6 +34,7 @@ import { decideAssignVoters, decideChangeVoter, decideReportQuorumVoters } from 
 import type { Decision, DecisionContext } from './decision.ts';
 import { withQuorumIsrs } from '../elections/quorum-isr.ts';
 import { refusal } from './refusal.ts';
+import { lateSettings, withSettingsReview } from '../membership/settings-rules.ts';
 import { decideRaiseFeatureLevel } from '../membership/decide-feature-level.ts';
 import {
   decideAdvanceReassignments,
@@ -63,14 +64,17 @@ export function decide<C extends Command>(
 ): Decision<AnswerOf<C>> {
   // TypeScript cannot tie the row to the type parameter.
   const { records, answer } = (DECIDERS[command.kind] as unknown as Decider<C>)(image, command, context);
-  return { records: withThrottleReset(image, withQuorumIsrs(image, records)), answer };
+  return { records: withThrottleReset(image, withQuorumIsrs(image, withSettingsReview(image, records))), answer };
 }
 
 type Decider<C extends Command> = (image: MetadataImage, command: C, context: DecisionContext) => Decision<AnswerOf<C>>;
 
 const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'register-broker': decideRegisterBroker,
-  'broker-heartbeat': decideHeartbeat,
+  'broker-heartbeat': (image, command, context) => {
+    const { records, answer } = decideHeartbeat(image, command, context);
+    return { records: [...lateSettings(image, command), ...records], answer };
+  },
   'alter-partition': decideAlterPartition,
   'report-quorum-leader': decideReportQuorumLeader,
   'report-failed-replicas': decideReportFailedReplicas,

@@ -31,6 +31,7 @@ export const KAFKA_ERROR_OF = {
   'ineligible-replica': 107,
   'unknown-broker': 102,
   'node-in-use': 101,
+  'insecure-node': 31,
   'unsafe-change': 42,
   'invalid-voter-key': 125,
   'duplicate-voter': 126,

@@ -54,6 +54,8 @@ export interface BrokerLifecyclePorts {
   readonly space?: SpaceReports;
   /** Called on each change of state. On `superseded` the process must end: another one owns this node id. */
   readonly onState: (state: LifecycleState) => void;
+  /** The controller refuses this node's security settings, so the process must end. */
+  readonly onInsecure?: (message: string) => void;
 }
 
 export interface BrokerLifecycleSettings {
@@ -207,6 +209,7 @@ export class BrokerLifecycle {
     if (!this.#running || outcome.kind !== 'answer') return;
     if (outcome.answer.kind === 'refused') {
       const { refusal } = outcome.answer;
+      if (refusal.reason === 'insecure-node') this.#ports.onInsecure?.(refusal.message);
       if (refusal.message !== this.#refused) sink.log('warn', 'broker registration rejected', { ...refusal });
       this.#refused = refusal.message;
       return;
@@ -230,8 +233,10 @@ export class BrokerLifecycle {
 
   async #heartbeat(): Promise<void> {
     const { registration, client, clock, image, ready } = this.#ports;
-    const { node, incarnation } = registration;
+    const { node, incarnation, settings } = registration;
     const applied = image();
+    const own = applied.featureLevel >= FeatureLevel.V7 ? applied.brokers.get(node) : undefined;
+    const lacksSettings = own?.incarnation === incarnation && own.settings === undefined;
     const command: BrokerHeartbeat = {
       kind: 'broker-heartbeat',
       node,
@@ -243,6 +248,7 @@ export class BrokerLifecycle {
       ...(this.#ports.space?.isFull() === true && { diskFull: true }),
       ...(this.#ports.space?.isAtFloor() === true && { diskAtFloor: true }),
       ...(this.#ports.hasUncheckedLogs?.() === true && { hasUncheckedLogs: true }),
+      ...(lacksSettings && settings && { settings }),
     };
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');

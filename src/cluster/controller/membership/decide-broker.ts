@@ -38,6 +38,7 @@ import { isNeeded } from './decide-demotion.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
 import { hasRestarted, isBlocked } from '../elections/log-comparison.ts';
 import { refuseMachine } from './machine-rules.ts';
+import { refuseInsecure, registeredSettings } from './settings-rules.ts';
 import { factsOf, partitionChange } from '../elections/partition-change.ts';
 import type { PartitionTarget } from '../elections/partition-change.ts';
 import { refusal } from '../commands/refusal.ts';
@@ -49,11 +50,14 @@ export function decideRegisterBroker(
   command: RegisterBroker,
   context: DecisionContext,
 ): Decision<Answers['register-broker']> {
-  const { kind: _kind, knownIncarnations: _known, levels: _levels, found, ...life } = command;
+  const { kind: _kind, knownIncarnations: _known, levels: _levels, settings: _settings, found, ...life } = command;
   const before = image.brokers.get(command.node);
   if (before !== undefined && before.incarnation === command.incarnation) return { records: [], answer: done(null) };
   const refused =
-    refuseMachine(image, command) ?? refuseLevels(image, command) ?? refuseRegistration(before, command, context);
+    refuseInsecure(image, command) ??
+    refuseMachine(image, command) ??
+    refuseLevels(image, command) ??
+    refuseRegistration(before, command, context);
   if (refused !== null) return { records: [], answer: { kind: 'refused', refusal: refused } };
   // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
   const own = before !== undefined && isOwnDirectory(before, command);
@@ -63,7 +67,7 @@ export function decideRegisterBroker(
     const isMarked = log?.lossy === true && image.featureLevel < FeatureLevel.V5 && partition.replicas.length > 1;
     return eligibilityOf(partition, command.node, isMarked ? asRebuild(partition, command.node, log) : log, own);
   };
-  const registered: MetadataRecord = { kind: 'broker-registered', ...life };
+  const registered: MetadataRecord = { kind: 'broker-registered', ...life, ...registeredSettings(image, command) };
   const changes = changesWithout(image, [registered], [command.node], context, leavesBehind);
   return { records: [registered, ...changes], answer: done(null) };
 }

@@ -17,7 +17,7 @@ const BALANCE_STOP = 0.1;
 const RELIEF_STOP = 0.8;
 
 export function* relieveDisks(draft: Draft): Work {
-  for (const machine of draft.machines)
+  for (const machine of draft.receivers)
     for (const fileSystem of machine.fileSystems) yield* relieve(draft, machine, fileSystem);
 }
 
@@ -42,7 +42,7 @@ function* relieve(draft: Draft, from: Machine, full: FileSystem): Work {
         'disks',
       );
     } else {
-      const candidates = draft.machines.filter((to) => draft.mayMove(partition, from, to, true));
+      const candidates = draft.receivers.filter((to) => draft.mayMove(partition, from, to, true));
       const kept = partition.target.map(({ machine }) => machine).filter((machine) => machine !== from);
       const to = bestMachine(candidates, kept, topic, bytes, draft.options.copiesPerMachineMax);
       if (to !== undefined) draft.move(partition, from, to, 'disks');

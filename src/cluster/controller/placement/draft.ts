@@ -21,6 +21,8 @@ const NEGLIGIBLE_BYTES = 1 << 20;
 export class Draft {
   options: Required<PlanOptions>;
   /** Those that may receive moves. */
+  readonly receivers: readonly Machine[];
+  /** The receivers that are no last resort. Racks and balance use only these. */
   readonly machines: readonly Machine[];
   readonly partitions: Planned[] = [];
   readonly topics = new Map<string, Planned[]>();
@@ -44,10 +46,11 @@ export class Draft {
     };
     const workers = machinesOf(nodes).flatMap((machine) => machine.workers);
     this.#workers = new Map(workers.map((worker) => [worker.info.node, worker]));
-    this.machines = [...new Set(workers.filter(({ isOpen }) => isOpen).map(({ machine }) => machine))];
+    this.receivers = [...new Set(workers.filter(({ isOpen }) => isOpen).map(({ machine }) => machine))];
+    this.machines = this.receivers.filter(({ isLastResort }) => !isLastResort);
     const capacities = this.machines.flatMap(({ capacityBytes }) => capacityBytes ?? []);
     const usual = capacities.reduce((sum, each) => sum + each, 0) / capacities.length || 1;
-    for (const machine of this.machines) machine.weight = machine.capacityBytes ?? usual;
+    for (const machine of this.receivers) machine.weight = machine.capacityBytes ?? usual;
   }
 
   add(info: PlanPartition): void {

@@ -89,10 +89,14 @@ export class Machine extends Load {
     return this.fileSystems.reduce((sum, { disk }) => sum + (disk?.capacityBytes ?? 0), 0) || undefined;
   }
 
-  /** 0 if it can take writes, 1 if it is low on space, and 2 if it is not live. */
+  get isLastResort(): boolean {
+    return this.workers.some(({ info }) => info.isLastResort === true);
+  }
+
+  /** 0 if it can take writes, 1 if it is a last resort, 2 if it is low on space, and 3 if it is not live. */
   get handicap(): number {
-    const isLow = this.fileSystems.every(({ isLowOnSpace }) => isLowOnSpace);
-    return this.workers.some(({ isLive }) => isLive) ? Number(isLow) : 2;
+    if (!this.workers.some(({ isLive }) => isLive)) return 3;
+    return this.fileSystems.every(({ isLowOnSpace }) => isLowOnSpace) ? 2 : Number(this.isLastResort);
   }
 
   /** The share in use of its emptiest file system, after its incoming copies and `bytes` more. 0 if unknown. */

@@ -9,6 +9,8 @@ export interface PlanNode {
   /** Neither receives moves. A `draining` node is also emptied. */
   readonly restriction?: 'cordoned' | 'draining' | undefined;
   readonly lowOnSpace?: boolean;
+  /** It gets only the replicas that no other node can take, and has no share in the balance. */
+  readonly isLastResort?: boolean;
   /** Absent if unknown. */
   readonly disk?: PlanDisk | undefined;
 }

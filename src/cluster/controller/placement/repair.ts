@@ -67,13 +67,20 @@ function repair(draft: Draft, partition: Planned, goal: Goal): void {
     const live = target.filter(({ isLive }) => isLive).length;
     if (live < Math.min(target.length, partition.info.liveMin ?? 1))
       return draft.report(partition, goal, 'too-few-live');
-    draft.assign(partition, draft.options.automatic ? withEvenLeader(draft, partition, target) : target, goal);
+    const ordered = draft.options.automatic ? withEvenLeader(draft, partition, target) : target;
+    draft.assign(partition, withLastResortsLast(partition, ordered), goal);
   }
   const unmet = unmetGoal(draft, partition, target);
   if (unmet === null) return;
   if (target.some(isKept)) return draft.report(partition, unmet, 'pinned');
   const staying = target.filter((worker) => whyLeaving(draft, worker) === null);
   draft.report(partition, unmet, machinesBeside(draft, staying).length === 0 ? 'no-machine' : 'no-space');
+}
+
+/** A pin fixes the order too. */
+function withLastResortsLast({ info }: Planned, target: readonly Worker[]): readonly Worker[] {
+  if (info.kept !== undefined) return target;
+  return target.toSorted((a, b) => Number(a.machine.isLastResort) - Number(b.machine.isLastResort));
 }
 
 /** A single node leads everything, and nothing else would change that once all machines hold the same replicas. */
@@ -115,8 +122,8 @@ function leastFit({ options }: Draft, { info }: Planned, target: readonly Worker
   return target.filter(({ isLive }) => isLive).length < (info.liveMin ?? 1) ? Fit.Harmless : Fit.Good;
 }
 
-function machinesBeside({ machines }: Draft, workers: readonly Worker[]): readonly Machine[] {
-  return machines.filter((machine) => !workers.some((worker) => worker.machine === machine));
+function machinesBeside({ receivers }: Draft, workers: readonly Worker[]): readonly Machine[] {
+  return receivers.filter((machine) => !workers.some((worker) => worker.machine === machine));
 }
 
 function mostDispensable({ info }: Planned, target: readonly Worker[]): Worker {
@@ -151,7 +158,9 @@ function leaveCrowdedRack(draft: Draft, partition: Planned): boolean {
   // A running move is judged when it has completed.
   if (from === undefined || from.inSameRack(machines) === 1 || info.move !== undefined) return false;
   const rest = machines.filter((machine) => machine !== from);
-  const better = machinesBeside(draft, target).filter((machine) => machine.inSameRack(rest) < from.inSameRack(rest));
+  const better = machinesBeside(draft, target).filter(
+    (machine) => !machine.isLastResort && machine.inSameRack(rest) < from.inSameRack(rest),
+  );
   if (better.length === 0) return false;
   const candidates = better.filter((machine) => draft.hasSpareRoom(partition, machine.workers));
   const to = bestMachine(candidates, rest, info.topic, bytes, draft.options.copiesPerMachineMax);

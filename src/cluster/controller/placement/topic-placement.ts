@@ -13,6 +13,7 @@ import { refusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
 import {
   countMachines,
+  hasOtherSettings,
   isCordoned,
   isLive,
   isSound,
@@ -81,6 +82,7 @@ export function place(
     leads: load.get(broker.node)?.leads ?? 0,
     liveness: mayLead(broker) ? 'live' : 'down',
     lowOnSpace: isLive(broker) && low.includes(broker.node),
+    isLastResort: hasOtherSettings(image, broker.node),
   }));
   return placePartitions(nodes, partitions, replicationFactor, random).map((replicas) => replicas.map(nodeId));
 }

@@ -1,7 +1,8 @@
 /** The checks of `flotilla doctor` that a node runs on itself. docs/operate/troubleshooting.md lists the thresholds. */
+import type { NodeId } from '../../../../raft/index.ts';
 import type { UnrepairableLoss } from '../../../cluster/controller/index.ts';
-import { countMachines, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
-import { openListeners, plaintextLogins } from '../../../config/index.ts';
+import { countMachines, isLive, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
+import { openListeners, plaintextLogins, settingWarnings } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import { shortfallsOf } from '../autopilot-view.ts';
@@ -202,6 +203,16 @@ function soleFounder(node: ObservedNode): readonly Result[] {
   ];
 }
 
+/** One node reports each warning: the first live one that it is about, or else the controller. */
+function differingSettings(node: ObservedNode): readonly Result[] {
+  const image = node.image();
+  const reporter = (nodes: readonly NodeId[]): NodeId | null =>
+    nodes.find((each) => isLive(image.brokers.get(each))) ?? node.metadataLeader;
+  return settingWarnings(image)
+    .filter(({ nodes }) => reporter(nodes) === node.options.config.node)
+    .map(({ message, fix }) => warning(message, fix));
+}
+
 function redundancy(node: ObservedNode): readonly Result[] {
   const isVoterCountReported = voterCount(node).length > 0;
   return shortfallsOf(node)
@@ -363,7 +374,13 @@ export function checkNode(
     'file-limit': [fileLimit(node, descriptorLimit)],
     peers: orPassed(peers(node), 'connected to all other nodes'),
     settings: orPassed(
-      [...voterCount(node), ...soleFounder(node), ...redundancy(node), ...topicSettings(node)],
+      [
+        ...voterCount(node),
+        ...soleFounder(node),
+        ...redundancy(node),
+        ...differingSettings(node),
+        ...topicSettings(node),
+      ],
       'no unsafe settings',
     ),
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),

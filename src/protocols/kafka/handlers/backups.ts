@@ -1,4 +1,5 @@
 /** BackupBegin, BackupRead, BackupRenew and BackupEnd: each request is one call to the node's backups. */
+import { withRetentionInForce } from '../../../config/index.ts';
 import { kafkaErrorOf } from '../../../cluster/controller/index.ts';
 import { encodeImage } from '../../../cluster/metadata/index.ts';
 import type { NodeValues } from '../../../cluster/metadata/index.ts';
@@ -48,7 +49,7 @@ export function backupHandlers(backups: NodeBackups, values: NodeValues): readon
       const result = await backups.begin(backupId, holdMs, skipUnavailable);
       if (result.kind !== 'cut') return respond({ ...statusOf(result), cut: null });
       const { time, image, topics, skipped } = result;
-      const settings = comparedSettings(values);
+      const settings = comparedSettings(withRetentionInForce(image, values));
       // Mirrors hold the credentials of other clusters, and are not restored.
       const metadata = encodeImage({ ...image, mirrors: new Map() });
       return respond({

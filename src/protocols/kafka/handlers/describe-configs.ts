@@ -2,6 +2,7 @@
  * DescribeConfigs of topics (resource type 2), brokers (4) and groups (32), with where each value comes from. However often the same is
  * asked for, it is told once: the answer is a thousand times longer than the question.
  */
+import { withRetentionInForce } from '../../../config/index.ts';
 import { WorkBudget } from '../../../../storage/index.ts';
 import { nodeId } from '../../../../raft/index.ts';
 import {
@@ -12,9 +13,11 @@ import {
   invalidTopicName,
   KAFKA_CONFIG_SOURCE,
   layerValues,
+  OTHER_SETTINGS,
   topicReplicationFactor,
 } from '../../../cluster/metadata/index.ts';
 import type {
+  Broker,
   ConfigDefinition,
   DescribedConfig,
   MetadataImage,
@@ -60,6 +63,13 @@ function adminAddress(endpoint: Endpoint): DescribedConfig {
   return { ...synonym, definition: ADMIN_ADDRESS, synonyms: [synonym] };
 }
 
+function otherSettings({ settings }: Broker): readonly DescribedConfig[] {
+  if (settings === undefined || settings.differs.length === 0) return [];
+  const doc = 'The settings in which this node has differed from the members since it joined.';
+  const synonym = { key: OTHER_SETTINGS, value: settings.differs.join(), source: 'default' as const };
+  return [{ ...synonym, definition: { ...ADMIN_ADDRESS, key: OTHER_SETTINGS, doc }, synonyms: [synonym] }];
+}
+
 /** Kafka has one source for all that is set on a topic, so a queue's layers follow that as the synonyms `LAYER:KEY`. */
 function withLayers(
   image: MetadataImage,
@@ -78,8 +88,9 @@ function withLayers(
 
 type Found = { readonly configs: readonly DescribedConfig[] } | { readonly code: number; readonly message: string };
 
-function find(broker: BrokerView, resource: Resource, values: NodeValues, fixed: readonly DescribedConfig[]): Found {
+function find(broker: BrokerView, resource: Resource, own: NodeValues, fixed: readonly DescribedConfig[]): Found {
   const image = broker.image();
+  const values = withRetentionInForce(image, own);
   const { resourceType, resourceName } = resource;
   if (resourceType === TOPIC) {
     const invalid = invalidTopicName(resourceName);
@@ -109,7 +120,14 @@ function find(broker: BrokerView, resource: Resource, values: NodeValues, fixed:
     const message = `this is broker ${broker.self}: send the request to broker ${node}`;
     return { code: errorCode('INVALID_REQUEST'), message };
   }
-  return { configs: [adminAddress(registered.admin), ...describeBrokerConfigs(image, node, values), ...fixed] };
+  return {
+    configs: [
+      adminAddress(registered.admin),
+      ...otherSettings(registered),
+      ...describeBrokerConfigs(image, node, values),
+      ...fixed,
+    ],
+  };
 }
 
 /** @param fixed settings of this node that cannot change while it runs */

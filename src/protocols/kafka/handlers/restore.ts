@@ -1,4 +1,5 @@
 /** RestoreMetadata and RestoreGroup: the parts of a restore that go to the controller and to group coordinators. */
+import { withRetentionInForce } from '../../../config/index.ts';
 import { Buffer } from 'node:buffer';
 import { millis } from '../../../../raft/index.ts';
 import { kafkaErrorOf, noAnswer } from '../../../cluster/controller/index.ts';
@@ -76,7 +77,7 @@ async function submit(admin: TopicAdminOptions, request: Request): Promise<Respo
 function describeCluster({ image, values }: TopicAdminOptions): Pick<Response, 'settings' | 'directories'> {
   const { clusterConfigs, brokers } = image();
   return {
-    settings: comparedSettings(values, clusterConfigs),
+    settings: comparedSettings(withRetentionInForce(image(), values), clusterConfigs),
     directories: [...brokers.values()].map(({ directory }) => ({ id: directory })),
   };
 }

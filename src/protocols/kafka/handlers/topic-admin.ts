@@ -2,6 +2,7 @@
  * CreateTopics, DeleteTopics, CreatePartitions: wire to controller command and back. They are answered when this node
  * has applied the change too, so that a client that asks it next finds what it made.
  */
+import { withRetentionInForce } from '../../../config/index.ts';
 import { millis, nodeId } from '../../../../raft/index.ts';
 import { kafkaErrorOf, noAnswer } from '../../../cluster/controller/index.ts';
 import type {
@@ -112,15 +113,18 @@ interface CreatedConfig {
 /** What is in force for a topic that was made (or, only asked for, would be). */
 function effectiveConfigs({ image, values }: TopicAdminOptions, created: CreatedTopic): readonly CreatedConfig[] {
   const configs = new Map(created.configs.map(({ key, value }) => [key, value]));
-  return describeTopicConfigs(image(), { configs }, created.replicationFactor, values).map(
-    ({ key, value, source, definition }) => ({
-      name: key,
-      value,
-      readOnly: !definition.dynamic,
-      configSource: KAFKA_CONFIG_SOURCE[source],
-      isSensitive: false,
-    }),
-  );
+  return describeTopicConfigs(
+    image(),
+    { configs },
+    created.replicationFactor,
+    withRetentionInForce(image(), values),
+  ).map(({ key, value, source, definition }) => ({
+    name: key,
+    value,
+    readOnly: !definition.dynamic,
+    configSource: KAFKA_CONFIG_SOURCE[source],
+    isSensitive: false,
+  }));
 }
 
 function createdResponse(

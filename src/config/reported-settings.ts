@@ -1,0 +1,77 @@
+/** The settings that a node reports to the controller. Equal behaviour gives equal text, and no address or secret is included. */
+import { Buffer } from 'node:buffer';
+import { crc32c } from '../../storage/batch/index.ts';
+import type { Guard, ReportedSettings } from '../cluster/metadata/index.ts';
+import { parseSuperUsers, SASL_MECHANISMS } from '../security/index.ts';
+import { adminRequiresLogin } from './admin-access.ts';
+import { itemsOf } from './listeners.ts';
+import type { ListenerConfig } from './listeners.ts';
+import type { NodeConfig } from './node-config.ts';
+import type { Setting } from './setting.ts';
+import { SETTINGS } from './settings.ts';
+import type { SettingKey } from './settings.ts';
+
+/** A longer value is compared by its start and its checksum. */
+const VALUE_LENGTH_MAX = 1000;
+
+type Normalized = Partial<Record<SettingKey, string | null>>;
+
+const joined = (items: readonly string[], separator = ','): string | null =>
+  items.length === 0 ? null : [...new Set(items)].sort().join(separator);
+
+/** `security.protocol=SSL` and `listeners=SSL://…` mean the same. */
+function listenerValues(listeners: readonly ListenerConfig[]): Normalized {
+  const only = listeners.length === 1 ? listeners.find(({ name, protocol }) => name === protocol) : undefined;
+  const plainAuth = only?.protocol === 'SSL' ? only.tls?.clientAuth : undefined;
+  const renamed = listeners.filter(({ name, protocol }) => name !== protocol);
+  const verifying = listeners.filter(({ tls }) => plainAuth === undefined && tls !== null && tls.clientAuth !== 'none');
+  return {
+    'security.protocol': only?.protocol ?? null,
+    listeners: only === undefined ? joined(listeners.map(({ name }) => `${name}://HOST:PORT`)) : null,
+    'listener.security.protocol.map': joined(renamed.map(({ name, protocol }) => `${name}:${protocol}`)),
+    'ssl.client.auth': plainAuth ?? null,
+    'listener.ssl.client.auth.map': joined(verifying.map(({ name, tls }) => `${name}:${tls?.clientAuth}`)),
+  };
+}
+
+function normalized({ listeners, protocols, security, rackAwareReads }: NodeConfig): Normalized {
+  const usual = joined(SASL_MECHANISMS.filter((name) => name !== 'OAUTHBEARER'));
+  const mechanisms = joined(security.mechanisms);
+  return {
+    ...listenerValues(listeners),
+    protocols: joined(protocols.map(({ name }) => name)),
+    'sasl.enabled.mechanisms': mechanisms === usual ? null : mechanisms,
+    'replica.selector.class': rackAwareReads ? 'rack-aware' : null,
+  };
+}
+
+function sorted(key: SettingKey, value: string | null): string | null {
+  if (key === 'super.users') return joined(parseSuperUsers(value), ';');
+  return SETTINGS[key].kind.kind === 'list' ? joined(itemsOf(value)) : value;
+}
+
+function bounded(value: string): string {
+  if (value.length <= VALUE_LENGTH_MAX) return value;
+  return `${value.slice(0, VALUE_LENGTH_MAX)}… (shortened, checksum ${crc32c(Buffer.from(value)).toString(16)})`;
+}
+
+function guardsOf({ listeners, security }: NodeConfig): readonly Guard[] {
+  const guards: Guard[] = adminRequiresLogin(listeners) ? ['logins'] : [];
+  if (security.authorizer) guards.push('acls');
+  if (security.authorizer && !security.allowIfNoAcl) guards.push('deny-by-default');
+  return guards;
+}
+
+export function reportedSettings(config: NodeConfig): ReportedSettings {
+  const special = normalized(config);
+  const values: Record<string, string> = {};
+  const retention: Record<string, string> = {};
+  for (const { key, value, place } of config.settings) {
+    const { compared, default: unset }: Setting = SETTINGS[key];
+    if (compared === 'retention' && place !== 'default' && value !== null) retention[key] = value;
+    if (compared === undefined || compared === 'retention') continue;
+    const text = key in special ? (special[key] ?? null) : sorted(key, value);
+    if (text !== null && text !== unset) values[key] = bounded(text);
+  }
+  return { values, retention, guards: guardsOf(config) };
+}
