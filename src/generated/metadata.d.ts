@@ -4805,6 +4805,9 @@ export namespace flotilla {
             /** MirrorHeader secret. */
             secret: string;
 
+            /** MirrorHeader knownBrokers. */
+            knownBrokers: string[];
+
             /**
              * Encodes the specified MirrorHeader message. Does not implicitly {@link flotilla.metadata.MirrorHeader.verify|verify} messages.
              * @param message MirrorHeader message or plain object to encode
@@ -4864,6 +4867,9 @@ export namespace flotilla {
 
                 /** MirrorHeader secret */
                 secret?: (string|null);
+
+                /** MirrorHeader knownBrokers */
+                knownBrokers?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

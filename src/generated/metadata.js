@@ -6991,6 +6991,7 @@ export const flotilla = $root.flotilla = (() => {
             const MirrorHeader = function (properties) {
                 this.bootstrap = [];
                 this.ignoreConfigs = [];
+                this.knownBrokers = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7008,6 +7009,7 @@ export const flotilla = $root.flotilla = (() => {
             MirrorHeader.prototype.sasl = null;
             MirrorHeader.prototype.tls = null;
             MirrorHeader.prototype.secret = "";
+            MirrorHeader.prototype.knownBrokers = $util.emptyArray;
             MirrorHeader.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7041,6 +7043,9 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.MirrorTls.encode(message.tls, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
                 if (message.secret != null && $Object.hasOwnProperty.call(message, "secret") && message.secret !== "")
                     writer.uint32(/* id 12, wireType 2 =*/98).string(message.secret);
+                if (message.knownBrokers != null && message.knownBrokers.length)
+                    for (let i = 0; i < message.knownBrokers.length; ++i)
+                        writer.uint32(/* id 13, wireType 2 =*/106).string(message.knownBrokers[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7171,6 +7176,14 @@ export const flotilla = $root.flotilla = (() => {
                                 message.secret = value;
                             else
                                 delete message.secret;
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.knownBrokers && message.knownBrokers.length))
+                                message.knownBrokers = [];
+                            message.knownBrokers.push(reader.stringVerify());
                             continue;
                         }
                     }

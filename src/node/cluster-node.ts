@@ -555,7 +555,7 @@ export class ClusterNode implements NodeServices {
   }
 
   async #repairAndRun(damage: LogFailure, rounds = REPAIR_ROUNDS): Promise<void> {
-    this.#discovery.start();
+    this.#discovery.start(this);
     const failed = rounds > 0 && damage.transient === undefined ? await this.startupRepair.run(damage) : damage;
     if (this.#stopped) return;
     if (failed !== null) {
@@ -581,7 +581,7 @@ export class ClusterNode implements NodeServices {
     const { voters } = this.#bootstrap;
     if (voters !== null) opened.replica.input({ kind: 'bootstrap', voters });
     this.#connectPeers();
-    this.#discovery.start();
+    this.#discovery.start(this);
     this.lifecycle.start();
     this.health.start();
     this.maintenance.start();

@@ -3,6 +3,7 @@
  * node connects to the voters, their leader sends it the metadata log, which has all other addresses.
  *
  * A new node that only has `voters`, and is not among them, asks those after a while: the votes may have moved to other nodes.
+ * For the same reason, any node that finds no controller at its start asks the members that it reaches.
  */
 import { millis } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
@@ -47,6 +48,11 @@ interface Seed {
   timer: Timer | null;
 }
 
+interface DiscoveringNode {
+  readonly metadataLeader: NodeId | null;
+  image(): MetadataImage;
+}
+
 export class VoterDiscovery {
   readonly #options: ClusterNodeOptions;
   readonly #transport: PeerTransport;
@@ -54,6 +60,7 @@ export class VoterDiscovery {
   readonly #onChange: () => void;
   readonly #seeds: readonly Seed[];
   readonly #addresses = new Map<NodeId, Endpoint>();
+  #membersTimer: Timer | null = null;
   #started = false;
   #stopped = false;
 
@@ -73,7 +80,7 @@ export class VoterDiscovery {
     return this.#addresses;
   }
 
-  start(): void {
+  start(node: DiscoveringNode): void {
     if (this.#started) return;
     this.#started = true;
     const { config, ports } = this.#options;
@@ -81,6 +88,7 @@ export class VoterDiscovery {
       if (config.join.length > 0) void this.#poll(seed);
       else seed.timer = ports.clock.setTimer(ASK_VOTERS_AFTER, () => void this.#poll(seed));
     }
+    this.#askMembersLater(node);
   }
 
   /** Called once the node serves, or stops. */
@@ -88,6 +96,33 @@ export class VoterDiscovery {
     this.#stopped = true;
     this.#addresses.clear();
     for (const { timer } of this.#seeds) timer?.cancel();
+    this.#membersTimer?.cancel();
+  }
+
+  #askMembersLater(node: DiscoveringNode): void {
+    const { config, ports } = this.#options;
+    this.#membersTimer = ports.clock.setTimer(ASK_VOTERS_AFTER, () => {
+      this.#askMembersLater(node);
+      if (node.metadataLeader !== null) return;
+      const known = [...node.image().brokers.keys(), ...config.voters.map((voter) => voter.node)];
+      for (const member of new Set([...known, ...this.#addresses.keys()]))
+        if (member !== config.node && this.#transport.status(member)?.connected === true)
+          void this.#askMember(node, member);
+    });
+  }
+
+  /** A member that is starting too may know less than this node. One that does not answer is asked again. */
+  async #askMember(node: DiscoveringNode, member: NodeId): Promise<void> {
+    const response = await this.#rpc.call(member, DISCOVER_VOTERS, null);
+    if (this.#stopped || response.kind === 'error') return;
+    const newer = [...response.value.brokers.values()].filter(
+      (voter) =>
+        voter.node !== this.#options.config.node &&
+        this.#transport.status(voter.node)?.connected !== true &&
+        voter.registeredAt > (node.image().brokers.get(voter.node)?.registeredAt ?? -1),
+    );
+    for (const voter of newer) this.#addresses.set(voter.node, voter.peer);
+    if (newer.length > 0) this.#onChange();
   }
 
   async #poll(seed: Seed): Promise<void> {

@@ -97,3 +97,18 @@ it('promotes without the source only when forced, and then aborts what is open',
   await target.write('t', ['b']);
   expect([await target.read('t'), await target.committed('g')]).toEqual([['0:a', '3:b'], ['t@1 note']]);
 });
+
+it('finds its source through another broker when the one that it was created with is gone, also after a restart', async () => {
+  const rig = await MirrorRig.start({ nodes: 3 });
+  const { source, target } = rig;
+  await source.topic('t');
+  await rig.create({ bootstrap: ['node1:9092'] });
+  await rig.caughtUp();
+  await rig.run(1500);
+  await rig.wait(source.cluster.stop(1));
+  await rig.wait(target.cluster.stop(1));
+  await target.cluster.startAll();
+  await source.write('t', ['a']);
+  await rig.promote();
+  expect(await target.read('t')).toEqual(['0:a']);
+});

@@ -1,6 +1,8 @@
 /** Nodes that restart at another address, while the voters setting still has the old one. */
 import { expect, it } from 'vitest';
 import { GroupAdmin, KafkaClient } from '../../src/client/index.ts';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { on, settle, votersOf } from './autopilot-rig.ts';
 import { tell } from './story.ts';
 
 async function restart(cluster, node, settings) {
@@ -23,6 +25,25 @@ it('each voter and observer rejoins at a new address, and is found there after a
     await cluster.startAll();
     expect(cluster.ends).toEqual([]);
   });
+});
+
+it('a node returns at a new address although it has never heard of the controller', async () => {
+  const cluster = new SimCluster({ seed: 1, nodes: 4, voters: 3, ...on('repair') });
+  cluster.startDead([4]);
+  await cluster.untilReady();
+  await cluster.wait(cluster.stop(3));
+  await cluster.wait(cluster.start(4));
+  await settle(cluster, 'the vote of node 4', () => votersOf(cluster).join() === '1,2,4');
+  for (let round = 0; cluster.controller() !== 4; round += 1) {
+    expect(round).toBeLessThan(20);
+    const controller = cluster.controller();
+    await restart(cluster, controller, []);
+    await cluster.untilReady();
+    await cluster.run(1000);
+  }
+  await restart(cluster, 3, ['peer.port=9300']);
+  await cluster.untilReady(10_000);
+  expect(cluster.image().brokers.get(3)).toMatchObject({ fenced: false, peer: { port: 9300 } });
 });
 
 it('the crash of a moved voter is detected before its session times out', async () => {

@@ -6,6 +6,7 @@ import { blobKey } from '../../src/backup/repository.ts';
 import { sendMetadata } from '../../src/backup/restore/requests.ts';
 import { GroupAdmin, Producer } from '../../src/client/index.ts';
 import { acl } from '../security/sasl-cluster.ts';
+import { CLUSTER, leaveOut, on, settle } from './autopilot-rig.ts';
 import { Backup, clientOf, committedRecords, offsetsOf } from './restore-rig.ts';
 import { tell } from './story.ts';
 
@@ -150,6 +151,30 @@ it('keeps the wanted replicas of a topic that is restored onto fewer nodes, unle
     expect(await placements('small', [])).toEqual([wanted(3), undefined, wanted(2), { ...wanted(3), isDefault: true }]);
     expect(await placements('chosen', [], { replicationFactor: 1 })).toEqual(none);
     expect(await placements('older', ['feature.level.initial=5'])).toEqual(none);
+  }));
+
+it('leaves nothing lowered once a cluster that was restored onto one node has grown', () =>
+  tell({ ...ONE, nodes: 4 }, async (stage) => {
+    await stage.wait(stage.admin.alterConfigs(CLUSTER, [{ key: 'default.replication.factor', value: '4' }]));
+    await stage.topic('old', { replicationFactor: null, configs: { 'min.insync.replicas': '3' } });
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement(on('repair', { ...ONE, nodes: 4, voters: 1 }));
+    const { cluster } = target;
+    await leaveOut(cluster, target.admin, [2, 3, 4]);
+    await backup.restore(target);
+    await target.topic('small', { replicationFactor: null });
+    await write(target, 'old', 'with one replica');
+
+    await cluster.startAll();
+    const hasFour = (topic: string) => cluster.record(topic, 0).isr.length === 4;
+    await settle(cluster, 'four replicas', () => hasFour('old') && hasFour('small'));
+    await target.topic('new', { replicationFactor: null });
+    expect(cluster.record('new', 0).replicas).toHaveLength(4);
+    expect(cluster.replica(1, 'old', 0).settings.minInsyncReplicas).toBe(3);
+
+    const older = await backup.replacement({ settings: ['feature.level.initial=6'] }, 'older');
+    await backup.restore(older);
+    expect(older.cluster.image().clusterConfigs).toEqual(new Map());
   }));
 
 it('keeps pinned partitions on their nodes where it can, and the settings of Autopilot', () =>

@@ -436,12 +436,12 @@ it('restores users, ACLs, quotas and cluster configs, but only for a super user,
   const target = await backup.replacement({ settings: [...secured, 'super.users=User:admin'] });
   const { warnings } = await backup.restore(target, { client: login(target.cluster, 'admin', 'new-s3cret') });
   expect(warnings).toEqual([
-    'default.replication.factor is 1 instead of 3',
+    expect.stringContaining('default.replication.factor is 1 instead of 3, until nodes join'),
     'not restored: user admin: it exists with another value',
   ]);
   const restored = target.cluster.image();
   expect(restored.security).toMatchObject({ acls: security.acls, quotas: security.quotas });
-  expect(restored.clusterConfigs).toEqual(new Map([['default.replication.factor', '1']]));
+  expect(restored.clusterConfigs).toEqual(new Map([['autopilot.replication.factor', '3']]));
   expect([...(await target.wait(login(target.cluster, 'alice').refresh(null))).topics.keys()]).toEqual(['t']);
 });
 

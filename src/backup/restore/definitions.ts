@@ -1,5 +1,11 @@
 /** The metadata records that a restore sends, in the order in which they depend on each other. */
-import { AUTOPILOT, PLACEMENT_CONFIGS, subscriptionsOf, userNames } from '../../cluster/metadata/index.ts';
+import {
+  AUTOPILOT,
+  AUTOPILOT_FACTOR,
+  PLACEMENT_CONFIGS,
+  subscriptionsOf,
+  userNames,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../cluster/metadata/index.ts';
 import { bindingKey, exchangeKey, queueSettings, routingChanges } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, RoutingChange, RoutingTable } from '../../cluster/metadata/routing/index.ts';
@@ -9,16 +15,20 @@ import type { PlannedTopic, RestorePlan } from './plan.ts';
 /** Records that must travel in one request. */
 export type Entry = readonly MetadataRecord[];
 
+const DEFAULT_FACTOR = 'default.replication.factor';
+
 const alone = (record: MetadataRecord): Entry => [record];
 
 /** Throttles of moves and cordons belong to the old nodes. The settings of Autopilot do not. */
-export function clusterConfigEntries({ image, nodes }: RestorePlan): readonly Entry[] {
-  return [...image.clusterConfigs]
+export function clusterConfigEntries({ image, nodes, hasGrowingFactor }: RestorePlan): readonly Entry[] {
+  const configs = new Map(image.clusterConfigs);
+  const factor = configs.get(DEFAULT_FACTOR);
+  // No topic could be created with it, and a lowered value would stay when the cluster grows.
+  if (factor !== undefined && Number(factor) > nodes) configs.set(AUTOPILOT_FACTOR, factor).delete(DEFAULT_FACTOR);
+  if (!hasGrowingFactor) configs.delete(AUTOPILOT_FACTOR);
+  return [...configs]
     .filter(([key]) => key.startsWith(AUTOPILOT) || !PLACEMENT_CONFIGS.some((each) => each.key === key))
-    .map(([key, value]) => {
-      const fitted = key === 'default.replication.factor' ? String(Math.min(Number(value), nodes)) : value;
-      return alone({ kind: 'config-set', scope: { kind: 'cluster' }, key, value: fitted });
-    });
+    .map(([key, value]) => alone({ kind: 'config-set', scope: { kind: 'cluster' }, key, value }));
 }
 
 /** They keep new queues from repeating the job ids of deleted tubes. */

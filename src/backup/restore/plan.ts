@@ -54,6 +54,8 @@ export interface Target {
   readonly nodes: number;
   /** The machine of each node that a partition can be pinned to. Empty below feature level 6. */
   readonly machines: ReadonlyMap<number, number>;
+  /** It knows `autopilot.replication.factor`. Asked only if the backup has a default factor. */
+  readonly hasGrowingFactor: boolean;
   readonly topics: ReadonlyMap<string, TargetTopic>;
   /** A restore from another cluster has begun here, or the backup's topics may first have come from here. */
   readonly mayHaveUsedIds: boolean;
@@ -91,6 +93,7 @@ export interface RestorePlan {
   readonly existing: readonly string[];
   readonly settings: SettingsComparison;
   readonly nodes: number;
+  readonly hasGrowingFactor: boolean;
   readonly topics: readonly PlannedTopic[];
 }
 
@@ -157,7 +160,8 @@ export function planRestore(input: PlanInput): RestorePlan {
     const id = target.topics.get(topic)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, topic));
     return planTopic(input, logs, settings, source, { name: topic, id });
   });
-  return { name, image, full, users, records, existing, settings, nodes: target.nodes, topics };
+  const { nodes, hasGrowingFactor } = target;
+  return { name, image, full, users, records, existing, settings, nodes, hasGrowingFactor, topics };
 }
 
 /** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */
@@ -256,9 +260,10 @@ function planTopic(
   });
   const replicationFactor = selection.replicationFactor ?? Math.min(topicReplicationFactor(source), target.nodes);
   const configured = { ...source, configs: new Map([...source.configs, ...settings.pins(source)]) };
-  const configs = fitConfigs(configured, name, replicationFactor, selection);
   const wanted = placementOf(source).wantedReplicas || (source.internal ? DEFAULT_REDUNDANCY : 0);
   const wantedReplicas = selection.replicationFactor ?? Math.max(wanted, topicReplicationFactor(source));
+  // `min.insync.replicas` never counts for more than a partition's replicas, so it need not be lowered until they are back.
+  const configs = fitConfigs(configured, name, wantedReplicas, selection);
   const { isDefault: wasDefault = source.internal && placementOf(source).wantedReplicas === 0 } = placementOf(source);
   const isDefault = wasDefault && wantedReplicas !== selection.replicationFactor;
   const exists = target.topics.has(name);

@@ -3,7 +3,13 @@ import { Buffer } from 'node:buffer';
 import { AdminClient, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
-import { invalidKeyAcl, isAllowedAtLevel, isQuorumTopic, placementOf } from '../../cluster/metadata/index.ts';
+import {
+  AUTOPILOT_FACTOR,
+  invalidKeyAcl,
+  isAllowedAtLevel,
+  isQuorumTopic,
+  placementOf,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../cluster/metadata/index.ts';
 import { enabledProtocols } from '../../config/index.ts';
 import { predatesMark } from '../../coordinators/groups/index.ts';
@@ -208,6 +214,8 @@ async function describeTarget(client: KafkaClient, image: MetadataImage): Promis
   const hasPins = [...image.topicsById.values()].some((topic) => placementOf(topic).pinned.length > 0);
   const pinnable = hasPins && (await hasLevel(client, FeatureLevel.V6)) ? brokers : [];
   const machines = new Map(pinnable.map(({ node, machine = node }) => [node, machine]));
+  const hasFactor = ['default.replication.factor', AUTOPILOT_FACTOR].some((key) => image.clusterConfigs.has(key));
+  const hasGrowingFactor = hasFactor && (await hasLevel(client, FeatureLevel.V7));
   // A new cluster may have been given the old one's id, except by the releases that report no directories.
   const hasSameId = clusterId === image.clusterId;
   const sameCluster =
@@ -221,5 +229,5 @@ async function describeTarget(client: KafkaClient, image: MetadataImage): Promis
   // The backup of a restored cluster has the ids of an earlier one, which may be any target that is not new.
   const mayBeOrigin = image.nextProducerId >= PRODUCER_ID_MARGIN && nextProducerId > 0;
   const mayHaveUsedIds = sameCluster || mayContinue || mayBeOrigin || nextProducerId >= PRODUCER_ID_MARGIN;
-  return { sameCluster, nodes, machines, topics, mayHaveUsedIds, metadataEnd, settings };
+  return { sameCluster, nodes, machines, hasGrowingFactor, topics, mayHaveUsedIds, metadataEnd, settings };
 }

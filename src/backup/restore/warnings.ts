@@ -49,7 +49,8 @@ function* topicWarnings(
   if (replicationFactor !== replicas) yield `the replication factor is ${replicationFactor} instead of ${replicas}`;
   if (topic.pinned.length < placementOf(source).pinned.length)
     yield 'partitions that cannot have the same nodes here are placed anew, and are no longer pinned';
-  const [minimum, before] = [configs, source.configs].map((each) => each.get('min.insync.replicas'));
+  const [set, before] = [configs, source.configs].map((each) => each.get('min.insync.replicas'));
+  const minimum = Number(set) > replicationFactor ? String(replicationFactor) : set;
   if (minimum !== before) yield `min.insync.replicas is ${minimum} instead of ${before ?? 'the default'}`;
   if (isQuorumTopic(source) && !isQuorumTopic(topic))
     yield `replication=quorum becomes replication=isr with flush=${configs.get('flush')}`;
@@ -87,12 +88,21 @@ function* accessWarnings(
       yield `${name}: ACLs and permissions go by name, so those of ${source.name} do not carry over`;
 }
 
-function* clusterWarnings({ image, topics, records, nodes: available }: RestorePlan): Generator<string> {
+function* clusterWarnings({
+  image,
+  topics,
+  records,
+  nodes: available,
+  hasGrowingFactor,
+}: RestorePlan): Generator<string> {
   if (records && topics.some(({ id, source }) => id !== source.id))
     yield 'the topics get new ids, because this cluster may have had them: forwarded messages may arrive twice; a new cluster avoids that';
   const { brokerConfigs, clusterConfigs, routing, mirrors } = image;
   const replicas = Number(clusterConfigs.get('default.replication.factor'));
-  if (replicas > available) yield `default.replication.factor is ${available} instead of ${replicas}`;
+  if (replicas > available)
+    yield hasGrowingFactor
+      ? `default.replication.factor is ${available} instead of ${replicas}, until nodes join: it is kept as autopilot.replication.factor`
+      : `default.replication.factor is unset instead of ${replicas}: set it again when the cluster has the nodes`;
   const nodes = [...brokerConfigs.keys()].map(String);
   if (nodes.length > 0) yield `the configs of single nodes are not restored: ${someOf(nodes)}`;
   if (mirrors.size > 0) yield `mirrors are not restored: ${someOf([...mirrors.keys()])}`;

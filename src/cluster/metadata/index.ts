@@ -79,7 +79,9 @@ export type { Reassignment } from './image.ts';
 export {
   AUTOPILOT,
   AUTOPILOT_DEAD_MS,
+  AUTOPILOT_FACTOR,
   AUTOPILOT_RATE,
+  growingFactor,
   CORDONED,
   isCordoned,
   PLACEMENT_CONFIGS,

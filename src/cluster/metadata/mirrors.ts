@@ -31,6 +31,8 @@ export interface MirrorSettings {
   readonly tls: { readonly ca: string; readonly cert: string; readonly privateKey: string } | null;
   /** From level 4: the folder in each node's `mirror.secrets.dir` that holds the password and the client certificate. */
   readonly secret?: string;
+  /** From level 7: further addresses that the source has advertised, the latest first. An update forgets them. */
+  readonly knownBrokers?: readonly string[];
 }
 
 export interface MirrorHeader {
@@ -120,7 +122,11 @@ type EntryMessage = flotilla.metadata.MirroredTopic.$Properties;
 type RecordMessage = flotilla.metadata.MirrorRecord.$Properties;
 
 function writeHeader({ version, phase, settings }: MirrorHeader): HeaderMessage {
-  const lists = { bootstrap: [...settings.bootstrap], ignoreConfigs: [...settings.ignoreConfigs] };
+  const lists = {
+    bootstrap: [...settings.bootstrap],
+    ignoreConfigs: [...settings.ignoreConfigs],
+    knownBrokers: [...(settings.knownBrokers ?? [])],
+  };
   return { version, phase: MIRROR_PHASES.indexOf(phase), ...settings, ...lists };
 }
 
@@ -139,6 +145,7 @@ function readHeader({ version, phase, sasl, tls, ...message }: HeaderMessage): M
       sasl: sasl ? { mechanism: sasl.mechanism ?? '', user: sasl.user ?? '', password: sasl.password ?? '' } : null,
       tls: tls ? { ca: tls.ca ?? '', cert: tls.cert ?? '', privateKey: tls.privateKey ?? '' } : null,
       ...(message.secret ? { secret: message.secret } : {}),
+      ...(message.knownBrokers?.length ? { knownBrokers: message.knownBrokers } : {}),
     },
   };
 }

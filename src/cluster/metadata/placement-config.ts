@@ -10,6 +10,7 @@ export const CORDONED = 'cordoned.log.dirs';
 export const AUTOPILOT = 'autopilot';
 export const AUTOPILOT_DEAD_MS = 'autopilot.dead.ms';
 export const AUTOPILOT_RATE = 'autopilot.throttled.rate';
+export const AUTOPILOT_FACTOR = 'autopilot.replication.factor';
 
 function rate(key: string, doc: string): ConfigDefinition {
   return { key, type: { kind: 'integer', min: 1, max: LONG_MAX }, default: null, clusterKey: null, dynamic: true, doc };
@@ -60,7 +61,23 @@ export const PLACEMENT_CONFIGS: readonly ConfigDefinition[] = [
     ),
     default: '67108864',
   },
+  {
+    key: AUTOPILOT_FACTOR,
+    type: { kind: 'integer', min: 1, max: 32_767 },
+    default: null,
+    clusterKey: null,
+    dynamic: true,
+    doc:
+      'Replication factor of new topics while default.replication.factor is no cluster config. ' +
+      'With fewer machines they start smaller, and grow. A restore sets it. Needs feature level 7.',
+  },
 ];
+
+/** The replicas that a new topic grows to if it names no factor. Null if a fixed factor or the built-in default applies. */
+export function growingFactor({ clusterConfigs }: MetadataImage): number | null {
+  const set = clusterConfigs.get(AUTOPILOT_FACTOR);
+  return set === undefined || clusterConfigs.has('default.replication.factor') ? null : Number(set);
+}
 
 export function isCordoned(image: MetadataImage, node: NodeId): boolean {
   return (image.brokerConfigs.get(node)?.get(CORDONED) ?? image.clusterConfigs.get(CORDONED)) === '*';

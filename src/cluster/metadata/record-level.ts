@@ -31,6 +31,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
     return level >= FeatureLevel.V7;
   if (kind === 'broker-settings-set' || (kind === 'broker-registered' && record.settings !== undefined))
     return level >= FeatureLevel.V7;
+  if (kind === 'mirror-set' && record.header?.settings.knownBrokers !== undefined) return level >= FeatureLevel.V7;
   if (isAutopilotRecord(record)) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.reassignment?.goal !== undefined) return level >= FeatureLevel.V6;
   if (kind === 'partition-changed' && record.lossy?.some((each) => each.wasEligible) === true)

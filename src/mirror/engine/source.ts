@@ -60,7 +60,10 @@ export async function openSource(
       network: await networkOf(ports, settings, secret),
     },
     {
-      bootstrap: settings.bootstrap.map((address) => present(parseAddress(address), 'a checked address')),
+      bootstrap: [
+        ...settings.bootstrap.map((address) => present(parseAddress(address), 'a checked address')),
+        ...(settings.knownBrokers ?? []).flatMap((address) => parseAddress(address) ?? []),
+      ],
       clientId: `flotilla-mirror-${name}`,
       sasl:
         sasl !== null && mechanism !== undefined

@@ -4,10 +4,17 @@
  * It keeps nothing that a new controller would need. Every change carries the mirror's version, so a late one is refused.
  */
 import { millis } from '../../../raft/index.ts';
-import { partitionName } from '../../client/index.ts';
+import { formatAddress, partitionName } from '../../client/index.ts';
 import type { MirrorChange } from '../../cluster/controller/index.ts';
-import { mirrorCopyOf, mirrorErrorOf, topicConfigList, topicConfigNumber } from '../../cluster/metadata/index.ts';
+import {
+  MIRROR_LIMITS,
+  mirrorCopyOf,
+  mirrorErrorOf,
+  topicConfigList,
+  topicConfigNumber,
+} from '../../cluster/metadata/index.ts';
 import type { Mirror } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MirrorHost } from '../service.ts';
 import type { CommitCopier } from './commit-copier.ts';
 import { SAFE_STEPS } from './compaction-guard.ts';
@@ -99,7 +106,11 @@ export class Supervisor {
     const { term } = this.#host.image();
     const topics = await this.#syncTopics();
     const progress = await gatherProgress(this.#host, this.#mirror);
-    await this.#submitAll([...this.#safeTimes(progress), ...this.#finishedFirstCopies(progress)]);
+    await this.#submitAll([
+      ...this.#safeTimes(progress),
+      ...this.#finishedFirstCopies(progress),
+      ...this.#newBrokers(),
+    ]);
     const records =
       phase === 'running' ? null : (topics ?? this.#failedTopic() ?? (await this.#missingRecords(progress)));
     const isFinal = phase !== 'running' && records === null;
@@ -154,6 +165,20 @@ export class Supervisor {
           topics.get(topic)?.isFirstCopy === true && partitions.every((each) => each?.hasCaughtUp === true),
       )
       .map(({ topicId }) => ({ kind: 'topic-caught-up', version, topicId }));
+  }
+
+  /** Later connections start from them too, so that the mirror outlives the nodes that it was created with. */
+  #newBrokers(): readonly MirrorChange[] {
+    const { version, settings } = this.#mirror;
+    const { brokers, clusterId } = this.#source.client.metadata;
+    if (this.#host.image().featureLevel < FeatureLevel.V7 || clusterId !== settings.sourceClusterId) return [];
+    const addresses = [...brokers.values()]
+      .map((broker) => formatAddress(broker))
+      .filter((address) => address.length <= MIRROR_LIMITS.textLength && !settings.bootstrap.includes(address))
+      .sort()
+      .slice(0, MIRROR_LIMITS.listItems);
+    const isKnown = addresses.every((address) => settings.knownBrokers?.includes(address) === true);
+    return isKnown ? [] : [{ kind: 'source-brokers', version, addresses }];
   }
 
   #failedTopic(): string | null {

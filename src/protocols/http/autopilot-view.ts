@@ -1,7 +1,7 @@
 /** The shortfalls in redundancy that this node sees, and the metrics of Autopilot. */
 import { AUTOPILOT_GOALS, shortfalls } from '../../cluster/controller/index.ts';
 import type { Shortfall } from '../../cluster/controller/index.ts';
-import { AUTOPILOT_MODES, autopilotMode, brokerConfig } from '../../cluster/metadata/index.ts';
+import { AUTOPILOT_MODES, autopilotMode, brokerConfig, growingFactor } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
@@ -12,10 +12,11 @@ const DEFAULT_FACTOR = 'default.replication.factor';
 export function shortfallsOf(node: ObservedNode, image: MetadataImage = node.image()): readonly Shortfall[] {
   const { replicationFactor, offsets, transactions } = node.options.config.topics;
   const set = brokerConfig(image, null, DEFAULT_FACTOR);
+  const ownFactor = growingFactor(image) === null ? replicationFactor : null;
   const unlessCreated = (topic: string, factor: number | null): number | null =>
     image.topicsByName.has(topic) ? null : factor;
   return shortfalls(image, {
-    [DEFAULT_FACTOR]: set === null ? replicationFactor : Number(set),
+    [DEFAULT_FACTOR]: set === null ? ownFactor : Number(set),
     'offsets.topic.replication.factor': unlessCreated('__consumer_offsets', offsets.replicationFactor),
     'transaction.state.log.replication.factor': unlessCreated('__transaction_state', transactions.replicationFactor),
   });

@@ -228,6 +228,7 @@ const mirrorChange = union<MirrorChange>({
     copies: optional(list(object({ topicId: name, stableEnds: list(whole), ends: list(whole) }))),
   }),
   'topic-skip': object({ version: natural, topicId: name, partition: natural, from: natural, to: natural }),
+  'source-brokers': object({ version: natural, addresses: list(name) }),
   'topic-caught-up': object({ version: natural, topicId: name }),
   'sync-topic': object({
     version: natural,

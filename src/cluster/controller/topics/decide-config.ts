@@ -11,6 +11,7 @@ import {
   applyRecords,
   AUTOPILOT,
   AUTOPILOT_DEAD_MS,
+  AUTOPILOT_FACTOR,
   clusterConfigDefinition,
   groupConfigDefinition,
   invalidClusterConfig,
@@ -85,6 +86,8 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
   if (target.topic === undefined) {
     if (image.featureLevel < FeatureLevel.V6 && [...after.keys()].some((key) => key.startsWith(AUTOPILOT)))
       return refusal('invalid-config', AUTOPILOT_LEVEL_MESSAGE);
+    if (image.featureLevel < FeatureLevel.V7 && after.has(AUTOPILOT_FACTOR))
+      return refusal('invalid-config', `${AUTOPILOT_FACTOR} needs feature level 7: run \`flotilla cluster upgrade\``);
     const tooNew = queueConfigsAboveLevel(after, image.featureLevel);
     return tooNew === null ? configChanges(target.scope, target.configs, after) : refusal('invalid-config', tooNew);
   }
@@ -151,6 +154,7 @@ const CLUSTER_WIDE: readonly string[] = [
   'producer.id.expiration.ms',
   AUTOPILOT,
   AUTOPILOT_DEAD_MS,
+  AUTOPILOT_FACTOR,
 ];
 
 function invalidOwnConfig(key: string, value: string): string | null {

@@ -116,6 +116,8 @@ function changeActive(
       return change.phase === 'promoted'
         ? [...endRecords(image, mirror, change.copies ?? []), ...finish(image, mirror)]
         : [headerRecord(image, mirror, change.phase)];
+    case 'source-brokers':
+      return image.featureLevel < FeatureLevel.V7 ? [] : [withKnownBrokers(mirror, change.addresses)];
     case 'sync-topic':
       return syncTopic(image, mirror, change.topic, change.source, context);
     case 'topic-problem':
@@ -168,6 +170,12 @@ function headerRecord(
   phase: MirrorPhase,
 ): MetadataRecord {
   return { kind: 'mirror-set', name, header: { version: image.end, phase, settings } };
+}
+
+/** It keeps the version, so that the running copies go on. */
+function withKnownBrokers({ name, version, phase, settings }: Mirror, addresses: readonly string[]): MetadataRecord {
+  const knownBrokers = [...new Set([...addresses, ...(settings.knownBrokers ?? [])])].slice(0, MIRROR_LIMITS.listItems);
+  return { kind: 'mirror-set', name, header: { version, phase, settings: { ...settings, knownBrokers } } };
 }
 
 function update(image: MetadataImage, mirror: Mirror, settings: MirrorSettings): Records | Refusal {

@@ -14,6 +14,7 @@ import {
   ID_BASE_MAX,
   integerOf,
   countMachines,
+  growingFactor,
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
@@ -154,8 +155,10 @@ function wantedAtCreation(
   replicas: number,
   context: DecisionContext,
 ): Partial<TopicPlacement> {
-  if (replicas > DEFAULT_REDUNDANCY) return {};
   const isRequested = topic.replicationFactor !== null || topic.assignments !== null;
+  const growing = isRequested ? null : growingFactorOf(image, topic);
+  if (growing !== null) return { wantedReplicas: growing, isDefault: true };
+  if (replicas > DEFAULT_REDUNDANCY) return {};
   if (topic.internal) return isRequested && replicas < DEFAULT_REDUNDANCY ? { wantedReplicas: replicas } : {};
   if (!isRequested)
     return (brokerConfig(image, null, 'default.replication.factor') ?? context.defaults.replicationFactor) === null
@@ -283,15 +286,20 @@ function withPinnedReplicas(image: MetadataImage, topic: NewTopic, placed: Assig
   return invalidAssignments(image, assignments, placed[0]?.length ?? 0) ?? assignments;
 }
 
+function growingFactorOf(image: MetadataImage, { internal }: NewTopic): number | null {
+  const factor = growingFactor(image);
+  return factor !== null && internal ? Math.max(factor, DEFAULT_REDUNDANCY) : factor;
+}
+
 /** Voters count before they have registered: the first topics are made while a cluster comes up. */
-function defaultReplicas(image: MetadataImage, { internal }: NewTopic, { defaults }: DecisionContext): number {
-  const usual = Math.min(
-    DEFAULT_REDUNDANCY,
-    Math.max(image.assignedVoters.length || defaults.voters, countMachines(image)),
-  );
+function defaultReplicas(image: MetadataImage, topic: NewTopic, { defaults }: DecisionContext): number {
+  const machines = Math.max(image.assignedVoters.length || defaults.voters, countMachines(image));
+  const growing = growingFactorOf(image, topic);
+  if (growing !== null) return Math.min(growing, machines);
+  const usual = Math.min(DEFAULT_REDUNDANCY, machines);
   const configured = clusterDefault(image, 'default.replication.factor', defaults.replicationFactor ?? usual);
   // Many Kafka configuration files set default.replication.factor=1, which Kafka does not apply to internal topics.
-  return internal ? Math.max(usual, configured) : configured;
+  return topic.internal ? Math.max(usual, configured) : configured;
 }
 
 function clusterDefault(image: MetadataImage, key: string, fallback: number): number {

@@ -37,6 +37,8 @@ export type MirrorChange =
       readonly from: number;
       readonly to: number;
     }
+  /** Addresses that the source advertises now. Feature level 7. */
+  | { readonly kind: 'source-brokers'; readonly version: number; readonly addresses: readonly string[] }
   | { readonly kind: 'topic-caught-up'; readonly version: number; readonly topicId: string }
   /** Creates the copy, or gives it the source's partitions and configs. */
   | { readonly kind: 'sync-topic'; readonly version: number; readonly topic: string; readonly source: SourceTopic }
