@@ -215,7 +215,8 @@ export async function writeLevel3Sample(cluster, build) {
 async function registerMachine(cluster) {
   const machine = await WorkerMachine.create();
   try {
-    await machine.start(2, ['node.id=4', `join=${cluster.address(1, 'peer')}`]);
+    const secured = ['authorizer=true', 'super.users=User:ANONYMOUS'];
+    await machine.start(2, ['node.id=4', `join=${cluster.address(1, 'peer')}`, ...secured]);
     assert.equal(await machine.stop('SIGTERM'), 0);
   } finally {
     await machine.remove();
