@@ -10,6 +10,7 @@ import {
   isPinned,
   QUEUE_MODE,
 } from '../../src/cluster/metadata/index.ts';
+import { shortfallsOf } from '../../src/protocols/http/autopilot-view.ts';
 import { checkNode } from '../../src/protocols/http/inspection/node-checks.ts';
 import {
   change,
@@ -213,7 +214,10 @@ it('stays off and healthy after an upgrade, until it is turned on', async () => 
     await settle(cluster, 'three voters', () => votersOf(cluster).length === 3);
     await cluster.wait(admin.alterConfigs(CLUSTER, [{ key: 'default.replication.factor', value: '4' }]));
     await cluster.run(500);
-    expect(statusOf(cluster).reasons).toEqual([expect.stringContaining('default.replication.factor=4')]);
+    expect(statusOf(cluster).reasons).toEqual([]);
+    expect(shortfallsOf(cluster.node(1).node)).toMatchObject([
+      { message: expect.stringContaining('default.replication.factor=4'), degrades: false },
+    ]);
   });
 });
 

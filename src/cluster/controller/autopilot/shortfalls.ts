@@ -33,10 +33,12 @@ export function shortfalls(
   cache.set(image, found);
   // Scripts that restart a cluster which never had Autopilot wait for `healthy`, and nothing would get it there.
   const isStrict = autopilotMode(image) !== 'off' || autopilotState(image).initialMode !== 'off';
-  return [...found, ...unmetDefaults(image, factors)].map((each) => ({
+  const degrading = found.map((each) => ({
     ...each,
     degrades: isStrict && each.kind !== 'pinned-racks',
   }));
+  // A shared configuration may name a factor for topics that this cluster never creates.
+  return [...degrading, ...unmetDefaults(image, factors).map((each) => ({ ...each, degrades: false }))];
 }
 
 function fixOf(image: MetadataImage, byHand: string): string {
