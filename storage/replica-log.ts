@@ -299,7 +299,7 @@ export interface ReplicaLog {
   ): Promise<number>;
   /** Null: nothing is to be compacted. What no checkpoint covers counts too. */
   compactionNeed(wallNow: number, stableEnd: Offset, expiredEnd?: number): CompactionNeed | null;
-  /** Closes the segment that is written when it is older than the settings allow; rejects with the log's failure. */
+  /** Closes the active segment if it is too old, or if a full disk needs it compacted. Rejects with the log's failure. */
   rollIfOld(wallNow: number): Promise<void>;
   /** Closes it now, so that a later trim can delete all present files. */
   roll(): Promise<void>;

@@ -55,6 +55,8 @@ export class SpaceAccount {
   readonly floorBytes: number;
   /** The part of the floor that is left for the metadata that deletes a topic. */
   readonly metadataBytes: number;
+  /** What a large copy into the reserve must leave, so that decisions go on beside it. */
+  readonly #aboveFloorBytes: number;
   readonly #options: SpaceAccountOptions;
   readonly #waits = new Map<WaitingWork, { readonly until: number; readonly neededBytes: number }>();
   #measured: number | null = null;
@@ -70,6 +72,7 @@ export class SpaceAccount {
     this.#options = options;
     this.reserveBytes = options.limits.freeBytesMin;
     this.floorBytes = Math.floor(this.reserveBytes / 4);
+    this.#aboveFloorBytes = 1.25 * this.floorBytes;
     this.metadataBytes = Math.floor(this.floorBytes / 8);
   }
 
@@ -94,7 +97,7 @@ export class SpaceAccount {
 
   /** A replacement gives its space back whether or not it succeeds, so this much of it does not stop other writers. */
   get #lentBytes(): number {
-    return Math.min(this.#replacing, this.floorBytes);
+    return Math.min(this.#replacing, this.reserveBytes - this.#aboveFloorBytes);
   }
 
   admits(use: SpaceUse, bytes = 0): boolean {
@@ -141,7 +144,7 @@ export class SpaceAccount {
 
   /**
    * Runs `write`, which writes files that replace `replacedBytes`, and ends by deleting either the old or the new ones.
-   * It stops at the reserve, unless it is small: that is how a disk that has reached the reserve is freed.
+   * It stops at the reserve, unless it is small or the only compaction: that is how a disk that has reached the reserve is freed.
    */
   async replace<T>(work: WaitingWork, replacedBytes: number, write: (take: TakeSpace) => Promise<T>): Promise<T> {
     let taken = 0;
@@ -172,7 +175,7 @@ export class SpaceAccount {
   /** Whether the next copy may be appended under the loan. */
   borrow(borrower: object, bytes: number): boolean {
     const now = this.#options.clock.now();
-    if (this.#loan?.borrower !== borrower || this.freeBytes - bytes < 1.25 * this.floorBytes) return false;
+    if (this.#loan?.borrower !== borrower || this.freeBytes - bytes < this.#aboveFloorBytes) return false;
     if (now >= this.#loanRound.until) this.#loanRound = { until: now + LOAN_ROUND_MS, bytes: 0 };
     if (this.#loanRound.bytes >= this.floorBytes / 4) return false;
     this.#loanRound.bytes += bytes;
@@ -199,11 +202,11 @@ export class SpaceAccount {
 
   #check(work: WaitingWork, taken: number, bytes: number, replacedBytes: number | null): void {
     const { floorBytes, reserveBytes } = this;
-    const isSmall =
-      replacedBytes !== null &&
-      taken + bytes <= replacedBytes + SMALL_WRITE_BYTES &&
-      this.#replacing + bytes <= floorBytes;
-    this.#leave(work, taken, bytes, isSmall ? floorBytes : reserveBytes);
+    const isReplacement = replacedBytes !== null && taken + bytes <= replacedBytes + SMALL_WRITE_BYTES;
+    const isSmall = isReplacement && this.#replacing + bytes <= floorBytes;
+    // Two large copies could both stop halfway, and a repair frees nothing.
+    const mayBeLarge = isReplacement && work === 'compaction' && this.#replacing - taken <= SMALL_WRITE_BYTES;
+    this.#leave(work, taken, bytes, isSmall ? floorBytes : mayBeLarge ? this.#aboveFloorBytes : reserveBytes);
   }
 
   #leave(work: WaitingWork, taken: number, bytes: number, leftBytes: number): void {

@@ -277,11 +277,19 @@ export class LogHost implements LogEnvironment {
     if (this.#onStuck !== null) return;
     this.noteSpace('free bytes', isFull ? { path: directory, message } : null);
     if (isFull) this.#after('space', SPACE_MS, () => void this.#lookAtSpace());
+    if (isFull) this.#shrinkJournal();
     if (isFull && free === 0) return;
     // Writes that were already accepted may use the reserve: segment deletions are queued behind them.
     const waiting = [...this.#full];
     this.#full.clear();
     for (const log of waiting) log.retry();
+  }
+
+  /** The journal keeps the size of its largest burst. A checkpoint turns its files into spares, which the next call removes. */
+  #shrinkJournal(): void {
+    const { files } = this.journal;
+    files.removeSurplus();
+    if (files.hasSurplusInUse) this.requestCheckpoint();
   }
 
   #scheduleSync(log: HostedLog): void {

@@ -21,6 +21,8 @@ export const FILE_VERSION = 1;
 /** Reserved when a file is made; the rest of it is taken when it is needed. */
 const RESERVED_BYTES = 4 * 1024 * 1024;
 const ZEROS_BYTES = 1024 * 1024;
+/** A full disk keeps spares of this size, so that the journal can go on without new space. */
+const KEPT_BYTES = 2 * RESERVED_BYTES;
 
 export interface JournalFile {
   readonly file: DiskFile;
@@ -59,6 +61,7 @@ export class JournalFiles {
   /** They hold only zeros. */
   readonly #blank = new Set<JournalFile>();
   #wiping: Promise<void> | null = null;
+  #removing: Promise<unknown> | null = null;
   #lastNumber = 0;
   #making: Promise<void> | null = null;
 
@@ -138,6 +141,35 @@ export class JournalFiles {
     }
   }
 
+  get #keptFiles(): number {
+    return Math.ceil(KEPT_BYTES / this.#fileBytes);
+  }
+
+  /** Whether a checkpoint would leave more spares than a full disk keeps. */
+  get hasSurplusInUse(): boolean {
+    return this.#full.length > 0 && this.#full.length + this.#spares.length > this.#keptFiles;
+  }
+
+  /** Deletes the spares that a burst has left. One that the disk refuses to delete is used again after the next start. */
+  removeSurplus(): void {
+    if (this.#removing !== null || this.#spares.length <= this.#keptFiles) return;
+    this.#removing = orDiskError(this.#removeSurplus()).finally(() => {
+      this.#removing = null;
+    });
+  }
+
+  async #removeSurplus(): Promise<void> {
+    for (let spare = this.#spares.at(-1); spare && this.#spares.length > this.#keptFiles; spare = this.#spares.at(-1)) {
+      this.#spares.pop();
+      this.#stale.delete(spare);
+      this.#blank.delete(spare);
+      await spare.file.close();
+      await this.#disk.removeFile(spare.path);
+    }
+    // A power loss must not bring back erased records.
+    await this.#disk.syncDirectory(this.#directory);
+  }
+
   get hasStale(): boolean {
     return this.#stale.size > 0;
   }
@@ -160,6 +192,7 @@ export class JournalFiles {
   }
 
   async close(): Promise<void> {
+    if (this.#removing !== null) await this.#removing;
     if (this.#wiping !== null) await this.#wiping.catch(() => undefined);
     if (this.#making !== null) await this.#making.catch(() => undefined);
     const files = [...this.#spares, ...this.#full, ...(this.#active === null ? [] : [this.#active])];

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { SpaceAccount } from '../../storage/index.ts';
 import { expired, keyed, records } from './keyed-batches.ts';
-import { StoreRig } from './store-rig.ts';
+import { makeBatch, StoreRig } from './store-rig.ts';
 
 const MIB = 1 << 20;
 
@@ -34,13 +34,16 @@ it('adds up what was charged since the last measurement began', async () => {
 });
 
 it.each([
-  [100, 36],
-  [60, 16],
-  [20, 4],
-])('with %d MiB free, stops a replacement after %d MiB, without making the disk full', async (free, written) => {
+  [100, 'repair', 36],
+  [60, 'repair', 16],
+  [20, 'repair', 4],
+  [100, 'compaction', 80],
+  [60, 'compaction', 40],
+  [20, 'compaction', 4],
+])('with %d MiB free, stops a %s after %d MiB, without making the disk full', async (free, work, written) => {
   const { space, disk } = await accountWith(free * MIB);
   const wasFull = space.isInReserve;
-  const writing = space.replace('compaction', 1000 * MIB, async (take) => {
+  const writing = space.replace(work, 1000 * MIB, async (take) => {
     for (;;) {
       await take(MIB);
       expect(space.isInReserve).toBe(wasFull);
@@ -49,7 +52,7 @@ it.each([
   });
   await expect(writing).rejects.toMatchObject({ kind: 'full' });
   expect(free - disk.free / MIB).toBe(written);
-  expect(space.waiting()).toEqual(['compaction']);
+  expect(space.waiting()).toEqual([work]);
   disk.free = 200 * MIB;
   await space.measure();
   expect(space.waiting()).toEqual([]);
@@ -75,4 +78,83 @@ it('compacts the segments that fit behind one that does not, and keeps their tom
   expect(await gone()).toEqual(['0:gone=1', '40:gone=']);
   await rig.run(log.compact(1e12, log.logEnd, []));
   expect(await gone()).toEqual([]);
+});
+
+it('lends the reserve to one large compaction at a time', async () => {
+  const { space, disk } = await accountWith(64 * MIB);
+  await space.replace('compaction', 100 * MIB, async (take) => {
+    await take(20 * MIB);
+    disk.free -= 20 * MIB;
+    await expect(space.replace('compaction', 100 * MIB, (other) => other(MIB))).rejects.toMatchObject({ kind: 'full' });
+  });
+});
+
+/** Writes `keys` in turn with values of 1,000 bytes, and then leaves 95% of a reserve of 100,000 bytes free. */
+async function fullOfKeys(keys, settings, limits = {}) {
+  const rig = new StoreRig('full of keys');
+  const store = await rig.open({ freeBytesMin: 100_000, tailBytesPerLogMax: 100, ...limits });
+  const log = await rig.openLog(store, { compact: true, ...settings });
+  const write = async (names) => {
+    for (const name of names) await rig.persist(log, { append: [keyed(log.logEnd, `k${name}=${'x'.repeat(1000)}`)] });
+  };
+  const fill = async () => {
+    rig.machine.disk.capacityBytes = rig.machine.disk.usedBytes() + 95_000;
+    store.watchSpace();
+    await rig.world.runFor(5000);
+  };
+  await write(keys);
+  return { rig, store, log, write, fill };
+}
+
+const inTurn = (count, keys) => Array.from({ length: count }, (_, at) => at % keys);
+
+it.each([
+  ['closed', 120_000, 120],
+  ['active', 10_000_000, 110],
+])('frees a full disk when half a reserve of live keys lies in the %s segment', async (_, segmentBytesMax, count) => {
+  const { rig, store, log, fill } = await fullOfKeys(
+    inTurn(count, 50),
+    { segmentBytesMax },
+    { checkpointBytes: 20_000 },
+  );
+  await fill();
+  expect(store.status().isFull).toBe(true);
+  await rig.run(log.rollIfOld(0));
+  await rig.run(log.compact(0, log.logEnd, []));
+  await rig.world.runFor(2000);
+  expect(store.status().isFull).toBe(false);
+  expect(new Set((await records(rig, log)).map((record) => /k\d+/.exec(record)[0])).size).toBe(50);
+});
+
+it('compacts below the dirty ratio on a full disk', async () => {
+  const { rig, log, write, fill } = await fullOfKeys(
+    inTurn(100, 100),
+    { segmentBytesMax: 10_000 },
+    { checkpointBytes: 20_000 },
+  );
+  await rig.run(log.compact(0, log.logEnd, []));
+  await write(inTurn(30, 1));
+  expect(log.compactionNeed(0, log.logEnd).isDue).toBe(false);
+  await fill();
+  expect(log.compactionNeed(0, log.logEnd).isDue).toBe(true);
+});
+
+it('gives back the journal files of a burst when the disk is full, and keeps every record through a power loss', async () => {
+  const limits = { journalFileBytes: MIB, checkpointBytes: 100 * MIB, referenceBytesMin: Infinity };
+  const { rig, store, log, fill } = await fullOfKeys([], { compact: false }, limits);
+  const write = async (count) => {
+    for (let at = 0; at < count; at += 1) {
+      await rig.persist(log, { append: [makeBatch(log.logEnd, 1, { bytes: 250_000 })] });
+      // A journal that runs out of spare files would begin a checkpoint.
+      await rig.world.runFor(50);
+    }
+  };
+  await rig.persist(log, { openTerms: [{ term: 1, start: 0 }] });
+  await write(60);
+  await fill();
+  expect(store.status().isFull).toBe(false);
+  expect(store.status().freeBytes).toBeGreaterThan(5 * MIB);
+  await write(8);
+  rig.powerLoss();
+  expect(await rig.readAll(await rig.openLog(await rig.open(limits)))).toHaveLength(68);
 });

@@ -75,6 +75,12 @@ export class LogCleaner {
     return this.#log.offline || this.#hooks.closed();
   }
 
+  /** The node refuses records, and compaction has space to work in. */
+  get #mustMakeRoom(): boolean {
+    const { space } = this.#environment;
+    return this.#log.settings.compact && space.isInReserve && space.admits('decision');
+  }
+
   need(wallNow: number, stableEnd: Offset, expiredEnd: number): CompactionNeed | null {
     const log = this.#log;
     const { compact: isCompacted, life } = log.settings;
@@ -82,7 +88,7 @@ export class LogCleaner {
     const { cleaned, compactedEnd, leftovers } = log.record;
     const need = needOf(log.set, { wallNow, minLagMs: life.minLagMs, stableEnd }, cleaned, life);
     // A repair may have brought back records that an earlier pass had removed.
-    if (need !== null && (need.isDue || cleaned < compactedEnd)) return { ...need, isDue: true };
+    if (need !== null && (need.isDue || cleaned < compactedEnd || this.#mustMakeRoom)) return { ...need, isDue: true };
     // In an earlier format, every start would cost a pass.
     if (leftovers === undefined && this.#environment.formatVersion < AGES_FORMAT) return need;
     if (cleaned === 0 || cleaned > stableEnd || !haveExpired(leftovers, wallNow, expiredEnd)) return need;
@@ -99,8 +105,10 @@ export class LogCleaner {
     const log = this.#log;
     const active = log.set.segments.at(-1);
     const ageMax = segmentAgeMax(log.settings, drawOf(log.group, log.set.segments.length));
-    if (ageMax === null || active === undefined || this.#ended || !isOldSegment(active, ageMax, wallNow)) return;
-    await this.roll();
+    if (active === undefined || this.#ended) return;
+    // No write can fill the active segment any more, and compaction leaves it out.
+    const isInTheWay = this.#mustMakeRoom && active.bytes >= this.#environment.space.floorBytes / 16;
+    if (isInTheWay || (ageMax !== null && isOldSegment(active, ageMax, wallNow))) await this.roll();
   }
 
   async roll(): Promise<void> {
