@@ -49,7 +49,10 @@ export interface LinkOptions {
   readonly onError: (error: unknown) => void;
 }
 
-export const lockMsOf = ({ jobMs }: QueueProgram): number => Math.max(30_000, 2 * jobMs);
+/** The lock of a pushed message also runs while it waits in the prefetch, so it gets RabbitMQ's consumer timeout. */
+export function lockMsOf({ protocol, jobMs }: QueueProgram): number {
+  return ['amqp', 'stomp', 'openwire'].includes(protocol) ? 1_800_000 : Math.max(30_000, 2 * jobMs);
+}
 
 function amqpArguments({
   declaration,

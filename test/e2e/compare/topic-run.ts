@@ -24,7 +24,8 @@ export const anyTopicProgram = fc.record({
   cleanup: fc.constantFrom('compact', 'compact', 'delete'),
   /** The size of the live keys, or `retention.bytes` of all partitions. */
   keptMiB: fc.constantFrom(0.25, 1.25, 2, 3),
-  pauseMs: fc.constantFrom(0, 0, 200, 1000),
+  /** After each 256 KiB. The rate is scaled down with the disk. */
+  pauseMs: fc.constantFrom(50, 50, 200, 1000),
 });
 
 export type TopicProgram = typeof anyTopicProgram extends fc.Arbitrary<infer Value> ? Value : never;
