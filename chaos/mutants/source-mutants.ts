@@ -58,6 +58,7 @@ const SOURCES = [
   'chaos',
   'test',
   'scripts',
+  'examples',
   'package.json',
   'tsconfig.json',
   'vitest.config.ts',
