@@ -29,7 +29,7 @@ export const PERMUTATIONS: readonly Permutation[] = [
 /** For values whose nodes are not interchangeable. */
 export const SAME_NAMES: readonly Permutation[] = PERMUTATIONS.slice(0, 1);
 
-type Kind = 'instant' | 'duration' | 'node' | 'sequence' | 'in any order' | 'left out';
+type Kind = 'instant' | 'node' | 'sequence' | 'in any order' | 'left out';
 
 /**
  * What fields are, by their names. Left out: settings, what was handed out already; the next progress id decides nothing
@@ -41,11 +41,12 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
     'contactAt electionAt since sentAt unansweredSince lastContact lastCaughtUp markAt until askedAt notBefore issuedAt',
   ),
   ...names('instant', 'caughtUpAt persistedAt votedAt'),
-  ...names('duration', 'roundTime'),
   ...names('node', 'node peer leader senderInTerm to from candidate'),
   ...names('sequence', 'sequence persistedSequence issuedSequence voteSequence openSequence'),
   ...names('in any order', 'voters initialVoters baseVoters announcedVoters replicas isr expelled leaders granted'),
   ...names('left out', 'config directory now due output lastProgressId electionTimeout campaigns'),
+  // These only lead up to `isSteady`, which takes more rounds than a schedule has.
+  ...names('left out', 'roundTime seriesRounds seriesTime lastSeriesTime'),
 ]);
 
 function names(kind: Kind, fields: string): readonly (readonly [string, Kind])[] {
@@ -76,7 +77,8 @@ export function timeless(names: Permutation): Frame {
   return { names, now: 0, durable: 0, sequence: 0 };
 }
 
-function age(passed: number): string {
+function age(frame: Frame, instant: number): string {
+  const passed = frame.now - instant;
   if (passed >= ANCIENT) return 'ancient';
   return passed >= OLD ? 'old' : 'fresh';
 }
@@ -97,8 +99,7 @@ function listText(frame: Frame, field: string, values: readonly unknown[]): stri
 function numberText(frame: Frame, field: string, value: number): string {
   const kind = field === '' ? undefined : KINDS.get(field);
   if (kind === undefined) return String(value);
-  if (kind === 'instant') return age(frame.now - value);
-  if (kind === 'duration') return age(value);
+  if (kind === 'instant') return age(frame, value);
   if (kind === 'node') return nameOf(frame, value);
   if (kind !== 'sequence') return String(value);
   return value <= frame.durable ? 'durable' : String(value - frame.sequence);
