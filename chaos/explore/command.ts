@@ -3,6 +3,7 @@
  *
  * Exit code 0: nothing found; 1: something does not hold, told with a lightest schedule; 64: bad usage.
  */
+import { getHeapStatistics } from 'node:v8';
 import type { Policy } from '../../raft/index.ts';
 import { FeatureLevel, THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
 import { parsed, UsageError, whole } from '../command/options.ts';
@@ -27,6 +28,7 @@ const POLICIES: readonly Policy[] = ['quorum', 'isr'];
 const GRAINS: readonly Grain[] = ['fine', 'coarse', 'exchange'];
 const BEGINNINGS: readonly Beginning[] = ['start', 'led', 'diverged'];
 const REACH_MAX = 8;
+const HEAP_SHARE_MAX = 0.85;
 
 function listOf<T extends string>(name: string, text: string | undefined, all: readonly T[]): readonly T[] {
   const given = text?.split(',');
@@ -34,6 +36,12 @@ function listOf<T extends string>(name: string, text: string | undefined, all: r
   const unknown = given.find((value) => !(all as readonly string[]).includes(value));
   if (unknown !== undefined) throw new UsageError(`invalid --${name} ${unknown}; use one of ${all.join(', ')}`);
   return all.filter((value) => given.includes(value));
+}
+
+/** Every state stays in memory. */
+function isHeapFull(): boolean {
+  const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
+  return used > HEAP_SHARE_MAX * limit;
 }
 
 /** Throws {@link UsageError}. */
@@ -59,5 +67,6 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
     budget: Object.fromEntries(limits) as unknown as Budget,
     say: (line) => void process.stdout.write(`${line}\n`),
     now: () => performance.now(),
+    isHeapFull,
   });
 }

@@ -25,3 +25,34 @@ function copyOf(value: unknown): unknown {
   }
   return copy;
 }
+
+/** Lets `core` use the parts of `original` that it has not changed, which saves most of its memory. Neither may change afterwards. */
+export function shareUnchanged(core: CoreState, original: CoreState): void {
+  isSameAfterSharing(core, original);
+}
+
+function isSameAfterSharing(value: unknown, original: unknown): boolean {
+  if (value === original) return true;
+  if (typeof value !== 'object' || typeof original !== 'object' || value === null || original === null) return false;
+  if (value instanceof Set) return false;
+  if (value instanceof Map) return original instanceof Map && shareEntries(value, original);
+  const [fields, originals] = [value as Record<string, unknown>, original as Record<string, unknown>];
+  let same = Object.keys(fields).length === Object.keys(originals).length;
+  for (const name in fields) {
+    if (!(name in originals) || !isSameAfterSharing(fields[name], originals[name])) same = false;
+    else if (fields[name] !== originals[name]) fields[name] = originals[name];
+  }
+  return same;
+}
+
+/** The order of a map's keys is that of the core's effects, so it counts. */
+function shareEntries(map: Map<unknown, unknown>, original: ReadonlyMap<unknown, unknown>): boolean {
+  const keys = original.keys();
+  let same = map.size === original.size;
+  for (const [key, entry] of map) {
+    if (keys.next().value !== key) same = false;
+    if (isSameAfterSharing(entry, original.get(key))) map.set(key, original.get(key));
+    else same = false;
+  }
+  return same;
+}

@@ -31,6 +31,8 @@ export interface ExploreOptions {
   readonly say: (line: string) => void;
   /** Monotonic milliseconds. */
   readonly now: () => number;
+  /** The searches end early when this is true. */
+  readonly isHeapFull?: () => boolean;
 }
 
 export const BUDGET: Budget = {
@@ -139,6 +141,10 @@ function* goThrough(tasks: readonly Task[], options: ExploreOptions): Generator<
   for (let task = nextOf(tasks); task !== null; task = nextOf(tasks)) {
     const before = options.now();
     if (before - started >= options.seconds * 1000) return null;
+    if (options.isHeapFull?.() === true) {
+      options.say('stopped early: the heap is nearly full; raise it with NODE_OPTIONS=--max-old-space-size=MIB');
+      return null;
+    }
     if (before - told >= PROGRESS_EVERY) {
       told = before;
       for (const other of tasks) options.say(progressOf(other));

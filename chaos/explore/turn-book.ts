@@ -4,6 +4,7 @@
  *   (state, input) ─known?─▶ what it led to          few different states of one node make many worlds
  *           └─────────────▶ node-turn.ts, noted
  */
+import { shareUnchanged } from './copy-core.ts';
 import type { LocalState } from './local-state.ts';
 import type { NodeDisk } from './node-disk.ts';
 import { type Envelope, type Happening, type LocalInput, takeTurn } from './node-turn.ts';
@@ -66,6 +67,7 @@ export class TurnBook {
       sent: sent.length === 0 ? NONE : sent.map((envelope) => this.messages.numberOf(envelope)),
       happenings: happenings.length === 0 ? NONE : happenings,
     };
+    if (next !== state && this.locals.value(made.next) === next) shareUnchanged(next.core, state.core);
     turns.set(key, made);
     return made;
   }

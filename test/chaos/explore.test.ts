@@ -59,6 +59,14 @@ describe('the exploration of the core', () => {
     expect(lines).toHaveLength(SEARCHES + 1);
   });
 
+  it('stops with its results when the heap is nearly full', async () => {
+    const lines: string[] = [];
+    const say = (line: string) => void lines.push(line);
+    expect(await explore({ ...DEFAULTS, policies: ['quorum'], now: () => 0, isHeapFull: () => true, say })).toBe(0);
+    expect(lines[0]).toContain('stopped early');
+    expect(lines.at(-1)).toBe('nothing found');
+  });
+
   it('sees one state in schedules that differ in the names of the nodes', () => {
     const one = hashAfter([moveOf('timeout', 1), moveOf('deliver', 1, 2), moveOf('deliver', 2, 1)]);
     expect(hashAfter([moveOf('timeout', 3), moveOf('deliver', 3, 1), moveOf('deliver', 1, 3)])).toEqual(one);
