@@ -1,6 +1,7 @@
 /** Attempts, consumer priorities, message groups and expiry in the queue state machine. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { Returning } from '../../src/queue/engine/machine/returning.ts';
 import { emptyImage } from '../../src/cluster/metadata/index.ts';
 import { queueConfigsAboveLevel } from '../../src/cluster/metadata/queue-config.ts';
 import {
@@ -100,9 +101,23 @@ describe('many messages that become due together', () => {
     expect([rig.turn(1000), rig.turn(5000)]).toEqual([{}, { a: [0] }]);
   });
 
+  it('still shows a held message as the next, so that a poll waits for it', () => {
+    const rig = withDue(1);
+    rig.turn(1000);
+    expect(rig.machine.head(rig.machine.attach({ holder: 'b' }))).toMatchObject({ offset: 0 });
+  });
+
   it('holds nothing back if none is more urgent', () => {
     expect(withDue(5).turn(1000)).toEqual({ a: [0] });
   });
+});
+
+it('lists a message that keeps returning for free, beside a hundred that have failed once', () => {
+  const returning = new Returning();
+  returning.note({ first: 0, last: 99, attempts: 1, shutdowns: 0 }, 'failed');
+  for (let deploys = 0; deploys < 8; deploys += 1)
+    returning.note({ first: 100, last: 100, attempts: 1, shutdowns: 0 }, 'shutdown');
+  expect(returning.list()).toEqual([{ offset: 100, returns: 8, reason: 'shutdown' }]);
 });
 
 describe('attempts', () => {

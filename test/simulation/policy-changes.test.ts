@@ -142,9 +142,7 @@ it.each(['key', 'group'])('keeps the order from the moment at which it becomes %
     (id) => ({ key: `k${id % 3}`, priority: id < COUNT - 3 ? 2 : 1 }),
     async ({ rig, change }) => {
       const consumer = rig.queue.attach({ holder: 'worker' });
-      // Until their keys are known, the last three may be the most urgent.
-      expect(await change('queue.order', order, () => consumer.take(3))).toEqual([]);
-      expect(texts(await rig.cluster.wait(consumer.take(3)))).toEqual(['0', '1', '2']);
+      expect(texts(await change('queue.order', order, () => consumer.take(3)))).toEqual(['0', '1', '2']);
       const next = texts(await rig.cluster.wait(consumer.take(3)));
       expect(next).toEqual(order === 'key' ? [] : ['3', '4', '5']);
       await change('queue.order', 'none');

@@ -28,10 +28,10 @@ const ACK_ALL = {
 
 beforeAll(() => cluster.startAll(), 120_000);
 
-async function fill(queue: string, bodies: string, limit = '2'): Promise<void> {
+async function fill(queue: string, bodies: string, limit = '2', configs = {}): Promise<void> {
   const queues = cluster.node(1).node.queues.as({ principal: 'User:admin', host: '127.0.0.1' }, 'test');
   await cluster.wait(
-    queues.declare(queue, { configs: { 'queue.delivery.limit': limit, 'queue.dead.letter': 'bury' } }),
+    queues.declare(queue, { configs: { 'queue.delivery.limit': limit, 'queue.dead.letter': 'bury', ...configs } }),
   );
   for (const body of bodies)
     await cluster.wait(queues.publish(queue, { key: null, value: Buffer.from(body), headers: [] }));
@@ -112,6 +112,16 @@ it.each([
     wire.destroy();
   }
   expect(handled.join('')).toBe('abcdefghij');
+});
+
+it('keeps a message whose lock expires after the one that it waited behind is finished', async () => {
+  await fill('waited', 'ab', '1', { 'queue.lock.ms': '2000' });
+  const { wire, bodies } = await hold('amqp', 'waited');
+  wire.send(1, 'basic.ack', { deliveryTag: 1 });
+  await cluster.run(5000);
+  wire.destroy();
+  await cluster.run(3000);
+  expect([bodies, (await hold('amqp', 'waited')).bodies]).toEqual(['ab', 'b']);
 });
 
 it('an exclusive queue keeps a healthy message beside a poison one, and removes that once it is alone', async () => {

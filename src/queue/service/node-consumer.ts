@@ -504,7 +504,9 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.#noteRoom(waitingRoom);
     // Before the status, so that the leader sees the consumer wait without a break.
     if (pushes && free > 0 && active[0]?.isOpen === true) active[0].addCredit(free);
-    this.#report(waitingRoom > (pushes ? Math.min(room, grantedMax) : 0), phase === 'skipping');
+    // A lock may expire because its message waited behind one that is finished by then.
+    const hadOthers = this.#heldTogether > 1 && this.#options.independent !== true;
+    this.#report(waitingRoom > (pushes ? Math.min(room, grantedMax) : 0), phase === 'skipping', hadOthers);
     if (isIsolating && this.#room() > granted)
       this.#isolation.request(active, this.unacknowledged + granted === 0, Math.min(this.#room(), grantedMax));
     const isCongested = this.#underWay > this.#credit;

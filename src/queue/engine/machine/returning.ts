@@ -16,9 +16,12 @@ export interface ReturningMessage {
 }
 
 const MESSAGES_MAX = 100;
+const RECENT_MAX = 1000;
 
 export class Returning {
   readonly #byOffset = new Map<number, ReturningMessage>();
+  /** The latest of those that found no room, so that their next return counts as a second one. */
+  readonly #recent = new Map<number, number>();
   /** No listed message has fewer returns. */
   #least = 0;
 
@@ -26,8 +29,10 @@ export class Returning {
   note({ first, last, attempts, shutdowns }: Run, reason: ReturnReason): void {
     for (let offset = first; offset <= last; offset += 1) {
       const earlier = this.#byOffset.get(offset);
-      const returns = Math.max((earlier?.returns ?? 0) + 1, attempts + shutdowns);
+      const returns = Math.max((earlier?.returns ?? this.#recent.get(offset) ?? 0) + 1, attempts + shutdowns);
+      this.#recent.delete(offset);
       if (earlier !== undefined || this.#makeRoom(returns)) this.#byOffset.set(offset, { offset, returns, reason });
+      else this.#remember(offset, returns);
     }
   }
 
@@ -41,6 +46,11 @@ export class Returning {
   /** Those that have returned more than once. */
   list(): ReturningMessage[] {
     return [...this.#byOffset.values()].filter(({ returns }) => returns > 1);
+  }
+
+  #remember(offset: number, returns: number): void {
+    if (this.#recent.set(offset, returns).size > RECENT_MAX)
+      this.#recent.delete(this.#recent.keys().next().value ?? offset);
   }
 
   #makeRoom(returns: number): boolean {

@@ -408,10 +408,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   /** The message that would be delivered next, to `consumer` if one is given. It ignores filters and expiry. */
   head(consumer?: MachineConsumer): Head | null {
-    if (consumer !== undefined) {
-      const head = this.#isOutranked(consumer) ? null : this.#headFor(consumer);
-      return head !== null && this.#urgentFirst.holds(head) ? null : head;
-    }
+    if (consumer !== undefined) return this.#isOutranked(consumer) ? null : this.#headFor(consumer);
     const run = this.#room() > 0 ? this.#selection.ready() : null;
     return run && { priority: run.priority, offset: run.first, appendedAt: run.appendedAt, isSuspect: false };
   }

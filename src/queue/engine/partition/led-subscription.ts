@@ -7,6 +7,7 @@ import { eventTime, SMALL_WRITE_BYTES, WorkBudget } from '../../../../storage/in
 import type { Clock } from '../../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
@@ -96,6 +97,8 @@ function filterOf({ tagFilter, sqlFilter }: SubscriptionPolicy): HeaderTest | nu
 }
 
 const prefixOf = (holder: string): string => holder.slice(0, holder.indexOf('.') + 1);
+
+const URGENT_RETRY_MS = 10;
 
 export class LedSubscription implements Subscription {
   readonly stored: StoredSubscription;
@@ -705,6 +708,8 @@ export class LedSubscription implements Subscription {
       if (drains() !== drainsBefore) return [];
       if (this.#loading !== null) await this.#loading;
       else if (this.#machine.interrupted) await this.commit();
+      // An empty result would tell a poll that the queue is empty.
+      else if (this.#machine.awaitsUrgent) await sleep(this.#host.clock, URGENT_RETRY_MS);
       // Another consumer may have used the permits that this one waited for.
       else if (permits === null) return [];
     }
