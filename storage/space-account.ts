@@ -65,6 +65,8 @@ export class SpaceAccount {
   #chargedBefore = 0;
   /** Taken by the replacements that are being written. */
   #replacing = 0;
+  /** Admitted by {@link writeAbove}, and not yet written. A measurement would forget a charge for them. */
+  #writing = 0;
   #loan: { readonly borrower: object; until: number } | null = null;
   #loanRound = { until: -Infinity, bytes: 0 };
 
@@ -140,6 +142,19 @@ export class SpaceAccount {
   async requireAbove(work: WaitingWork, bytes: number, leftBytes: number): Promise<void> {
     await this.measure();
     this.#leave(work, 0, bytes, leftBytes);
+  }
+
+  /** Runs `write`, which adds up to `bytes`, if that leaves `leftBytes` beside the other such writes. */
+  async writeAbove(work: WaitingWork, bytes: number, leftBytes: number, write: () => Promise<void>): Promise<void> {
+    await this.measure();
+    this.#leave(work, 0, this.#writing + bytes, leftBytes);
+    this.#writing += bytes;
+    try {
+      await write();
+    } finally {
+      this.#writing -= bytes;
+      this.charge(bytes);
+    }
   }
 
   /**

@@ -52,7 +52,6 @@ export async function overwrite(
   bytes: Buffer,
   at: number,
 ): Promise<void> {
-  await takeSpace(target, segment, bytes.length, at);
   const { disk } = target.environment.ports;
   const writeDurably = async (): Promise<void> => {
     const file = await disk.open(segment.path, 'create');
@@ -65,29 +64,30 @@ export async function overwrite(
     await disk.syncDirectory(segment.directory);
   };
   let results: PromiseSettledResult<void>[] = [];
-  await target.holes.withoutHandle(segment, async () => {
-    if (target.holes.cuts === cuts) results = await Promise.allSettled([writeDurably()]);
-  });
+  await withSpace(target, segment, bytes.length, at, () =>
+    target.holes.withoutHandle(segment, async () => {
+      if (target.holes.cuts === cuts) results = await Promise.allSettled([writeDurably()]);
+    }),
+  );
   const [result] = results;
   if (result === undefined) throw new RepairAbandoned('the log was truncated or trimmed');
   if (result.status === 'rejected' && !isDamage(result.reason)) throw result.reason as Error;
 }
 
 /** Rejects with `SpaceRefused`. Consumers may need these batches to free the disk, so they can use half of the reserve. */
-async function takeSpace(
+async function withSpace(
   { environment, log }: RepairedLog,
   segment: Segment,
   bytes: number,
   at: number,
+  write: () => Promise<void>,
 ): Promise<void> {
   const { space, ports } = environment;
-  const leftBytes = space.reserveBytes / 2;
-  if (log.group !== METADATA_GROUP && space.freeBytes - bytes < leftBytes) {
-    const window = await FileWindow.open(ports, segment.path);
-    if (await window.use(() => isAllocated(window, at, at + bytes))) return;
-    await space.requireAbove('repair', bytes, leftBytes);
-  }
+  const window = await FileWindow.open(ports, segment.path);
+  if (await window.use(() => isAllocated(window, at, at + bytes))) return write();
+  if (log.group !== METADATA_GROUP) return space.writeAbove('repair', bytes, space.reserveBytes / 2, write);
   environment.charge(bytes);
+  return write();
 }
 
 /** False if the file is missing or truncated, or may be sparse there. */

@@ -55,3 +55,13 @@ it('reports the lack of space for the part of an unlisted hole that a peer has',
   await leave(copy, 50_000);
   await expect(copy.heal(copies)).rejects.toThrow(/at least 1100000 are needed/);
 });
+
+it('leaves half of the reserve, also if the disk has filled since it was measured', async () => {
+  const copies = await ListedCopy.many(2, BATCHES, { segmentBytesMax: 200_000 });
+  const [copy] = copies;
+  copy.limits = { freeBytesMin: 2_000_000 };
+  await copy.restart(() => removeAtRest(copy.disk, copy.segments.toSorted()[0]));
+  await leave(copy, 50_000_000);
+  copy.disk.capacityBytes = copy.disk.usedBytes() + 1_100_000;
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1200000 are needed/);
+});
