@@ -62,7 +62,7 @@ describe('what is deleted for good', () => {
   /** It leads alone, and has deleted all below `start`. */
   const trimmed = (start: number): Replica => {
     const found = replica(1, 10, [[1, 0]]);
-    const role = { kind: 'leader', proposal: null, progress: new Map() };
+    const role = { kind: 'leader', proposal: null, joining: null, progress: new Map() };
     const config = { policy: 'isr', self: { node: 1 } };
     const assignment = { isr: [1], replicas: [1], minInsyncReplicas: 1 };
     return { ...found, core: { ...found.core, role, config, assignment, durableStart: start } } as unknown as Replica;
