@@ -47,6 +47,16 @@ describe('restarted replicas', () => {
     expect(scene.partition('t').leader).toBe(2);
   });
 
+  it('elect a complete replica that is not eligible, if the complete eligible one has gone again', () => {
+    const { scene, restart, expire } = outage();
+    restart(3, [1, 100]);
+    scene.fence(3);
+    restart(2, [1, 50]);
+    restart(1, [1, 100]);
+    expire();
+    expect(scene.partition('t').leader).toBe(1);
+  });
+
   it('count an election that skips the wait as unclean', () => {
     const { scene, restart } = outage({ 'unclean.leader.election.enable': 'true' });
     restart(2, [1, 50]);

@@ -46,8 +46,9 @@ export function compareLogs(partition: Compared, live: readonly NodeId[]): Compa
   const safe = mostComplete(eligible.filter(isLive), outranks);
   if (safe === null) return null;
   const enough = eligible.length >= 2;
+  const isSettled = enough && !eligible.some((each) => outranks(each, safe));
   // A log that predates an unclean election may belong to the abandoned history.
-  const others = enough ? [] : reports.filter((each) => each !== safe && followedTerm(each) >= (uncleanTerm ?? 0));
+  const others = isSettled ? [] : reports.filter((each) => each !== safe && followedTerm(each) >= (uncleanTerm ?? 0));
   const proven = others.filter((other) => covers(other, safe) && stillCovers(partition, other, safe));
   const best = mostComplete([safe, ...proven.filter(isLive)], outranks) ?? safe;
   const beats = (other: LossyReplica): boolean => outranks(other, best);
