@@ -11,6 +11,7 @@ import { verifyLevel2Sample } from './level-2-sample.ts';
 import { verifyLevel3Sample, verifyStoppedMachine } from './level-3-sample.ts';
 import { verifyLevel4Sample } from './level-4-sample.ts';
 import { verifyClusterEvents, verifyLevel5Sample } from './level-5-sample.ts';
+import { verifyLevel6Sample } from './level-6-sample.ts';
 import { NODES, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -47,6 +48,7 @@ it.concurrent.each(readdirSync(folder))(
       if (featureLevel >= 4) await verifyLevel4Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 5)
         await Promise.all([verifyLevel5Sample(cluster, CURRENT_BUILD), verifyClusterEvents(cluster)]);
+      if (featureLevel >= 6) await verifyLevel6Sample(cluster, CURRENT_BUILD);
       // A large queue delivers nothing for minutes while its index is rebuilt.
       if (archive.includes('-clean'))
         for (const id of NODES) expect(cluster.nodes.node(id).log).not.toContain('rebuilding the queue index');

@@ -1,6 +1,7 @@
 /**
- * State that a healthy cluster or group does not leave: demotions, unchecked logs, a mirror's first copy, gaps, and an embedded log
- * that was upgraded, backed up and restored. Committed fixtures hold it, so its values must not change.
+ * State that a healthy cluster or group does not leave: demotions, unchecked logs, a mirror's first copy, gaps, a repair by
+ * Autopilot, a directory that another cluster has claimed, and an embedded log that was upgraded, backed up and restored.
+ * Committed fixtures hold it, so its values must not change.
  */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,7 +14,10 @@ import {
   encodeImage,
   encodeRecord,
 } from '../../../src/cluster/metadata/index.ts';
+import { openStoreIn } from '../../../src/log/directory.ts';
 import { openLog, restoreLog } from '../../../src/log/index.ts';
+import { DEFAULT_SIZES } from '../../../src/log/options.ts';
+import { realPorts } from '../../../src/log/real-ports.ts';
 import { freeBasePort } from '../free-ports.ts';
 
 export const FAULT_FIXTURES = 'test/fixtures/after-faults';
@@ -76,6 +80,42 @@ const LEVEL_5_ENDINGS = [
   { kind: 'topic-removed', topicId, nextIdBase: 200 },
 ];
 
+const change = {
+  kind: 'partition-changed',
+  topicId,
+  partition: 0,
+  replicas: null,
+  isr: null,
+  elr: null,
+  leadership: null,
+};
+const LEVEL_6_RECORDS = [
+  { kind: 'feature-level-set', level: 6, upgradedAt: 3000 },
+  {
+    kind: 'autopilot-set',
+    state: { initialMode: 'repair', wantedVoters: 5, promoted: [1], maintenance: [{ machine: 1, until: 4000 }] },
+  },
+  { kind: 'placement-set', topicId, placement: { wantedReplicas: 3, isDefault: true, pinned: [0] } },
+  {
+    kind: 'broker-registered',
+    node: 2,
+    incarnation: 'second',
+    directory: 'e',
+    kafka: address,
+    peer: address,
+    admin: address,
+    rack: null,
+  },
+  {
+    ...change,
+    version: 1,
+    replicas: [1, 2],
+    lossy: [{ node: 2, lastTerm: 1, end: 8, failed: true, wasEligible: true }],
+    reassignment: { original: [1], target: [1, 2], goal: 'copies' },
+  },
+];
+const LEVEL_6_IMAGE = applyRecords(LEVEL_5_IMAGE, LEVEL_6_RECORDS, LEVEL_5_IMAGE.end, 1);
+
 const machine = {
   minVersion: 1,
   version: 2,
@@ -88,12 +128,22 @@ async function memberIn(root: string, name: string) {
   return { id: 1, directory: join(root, name), voters: [`1@127.0.0.1:${await freeBasePort(1)}`] };
 }
 
+const openClaimedStore = (root: string) =>
+  openStoreIn(realPorts(), { directory: join(root, 'claimed'), id: 1 }, DEFAULT_SIZES, assert.fail);
+
 export async function writeFaultSample(root: string): Promise<void> {
   for (const [at, record] of RECORDS.entries()) writeFileSync(join(root, `record-${at}`), encodeRecord(record));
   writeFileSync(join(root, 'image'), encodeImage(IMAGE));
   for (const [at, record] of [...LEVEL_5_RECORDS, ...LEVEL_5_ENDINGS].entries())
     writeFileSync(join(root, `level-5-record-${at}`), encodeRecord(record));
   writeFileSync(join(root, 'level-5-image'), encodeImage(LEVEL_5_IMAGE));
+  for (const [at, record] of LEVEL_6_RECORDS.entries())
+    writeFileSync(join(root, `level-6-record-${at}`), encodeRecord(record));
+  writeFileSync(join(root, 'level-6-image'), encodeImage(LEVEL_6_IMAGE));
+  const claimed = await openClaimedStore(root);
+  await claimed.setFeatureLevel(6);
+  await claimed.setClaimedBy('earlier');
+  await claimed.close();
   const log = await openLog({ ...(await memberIn(root, 'upgraded')), machine });
   await log.submit('a');
   await log.upgrade();
@@ -115,12 +165,28 @@ function verifyLevel5Metadata(root: string): void {
   assert.deepEqual(image.topicsById.get(topicId).gaps, LEVEL_5_RECORDS.at(-1).gaps);
 }
 
+async function verifyLevel6State(root: string): Promise<void> {
+  for (const [at, record] of LEVEL_6_RECORDS.entries())
+    assert.deepEqual(decodeRecord(readFileSync(join(root, `level-6-record-${at}`))).record, record);
+  const { image } = decodeImage(readFileSync(join(root, 'level-6-image')));
+  const { placement, partitions } = image.topicsById.get(topicId);
+  const [, autopilot, placed, , changed] = LEVEL_6_RECORDS;
+  assert.deepEqual(
+    [image.autopilot, placement, partitions[0].lossy, partitions[0].reassignment],
+    [autopilot.state, placed.placement, changed.lossy, changed.reassignment],
+  );
+  const claimed = await openClaimedStore(root);
+  await claimed.close();
+  assert.equal(claimed.identity.claimedBy, 'earlier');
+}
+
 export async function verifyFaultSample(root: string): Promise<void> {
   for (const [at, record] of RECORDS.entries())
     assert.deepEqual(decodeRecord(readFileSync(join(root, `record-${at}`))).record, record);
   const { image } = decodeImage(readFileSync(join(root, 'image')));
   for (const key of ['brokers', 'mirrors', 'uncomparedElections']) assert.deepEqual(image[key], IMAGE[key]);
   if (existsSync(join(root, 'level-5-image'))) verifyLevel5Metadata(root);
+  if (existsSync(join(root, 'level-6-image'))) await verifyLevel6State(root);
   for (const name of ['upgraded', 'restored', 'new']) {
     const member = await memberIn(root, name);
     if (name === 'new') await restoreLog({ ...member, from: join(root, 'backup') });

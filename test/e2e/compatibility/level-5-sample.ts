@@ -13,20 +13,20 @@ import type { MixedCluster } from './mixed-cluster.ts';
 import { nextIn, openChannel, withBeanstalk, withClient } from './queue-sample.ts';
 
 type Step = (cluster: MixedCluster, cli: (line: string) => Promise<string>) => Promise<void>;
-type Part = Readonly<Record<'write' | 'verify', Step>>;
+export type Part = Readonly<Record<'write' | 'verify', Step>>;
 
 const LONG = '3650d';
 const WAIT = { wait: '80s' };
 const EXPIRES_MS = 480_000;
 
-const untilCount = (queue, state: string, count: number) =>
+export const untilCount = (queue, state: string, count: number) =>
   until(`${count} ${state} in ${queue.name}`, TIMEOUT_MS, async () => (await queue.counts())[state] === count);
 
-const attemptsIn = async (queue, state: string) =>
+export const attemptsIn = async (queue, state: string) =>
   (await queue.peek({ state })).map((job) => `${job.text()} ${job.attempts}`).sort();
 
 /** One at a time, because a suspect is delivered alone. */
-async function drain(queue, count: number): Promise<string[]> {
+export async function drain(queue, count: number): Promise<string[]> {
   const texts = [];
   while (texts.length < count) {
     const [job] = await queue.receive(WAIT);

@@ -8,6 +8,7 @@ import { verifyLevel2Sample } from './level-2-sample.ts';
 import { verifyRestoredLevel3Sample } from './level-3-sample.ts';
 import { verifyLevel4Sample } from './level-4-sample.ts';
 import { verifyLevel5Sample } from './level-5-sample.ts';
+import { verifyLevel6Sample } from './level-6-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -35,5 +36,6 @@ it.each(readdirSync(folder).filter((name) => name.endsWith('.tar.gz')))(
       await verifyRestoredLevel3Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 4) await verifyLevel4Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 5) await verifyLevel5Sample(cluster, CURRENT_BUILD);
+      if (featureLevel >= 6) await verifyLevel6Sample(cluster, CURRENT_BUILD);
     }),
 );

@@ -7,6 +7,7 @@ import { writeLevel2Sample } from './level-2-sample.ts';
 import { writeLevel3Sample } from './level-3-sample.ts';
 import { writeLevel4Sample } from './level-4-sample.ts';
 import { whileHolding, writeLevel5Sample } from './level-5-sample.ts';
+import { writeLevel6Sample, writeUncachedBacklog } from './level-6-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -20,12 +21,13 @@ await withMixedCluster(async (cluster) => {
   cluster.servesManagement = true;
   cluster.servesLevel4 = true;
   await cluster.startAll(build);
+  await writeUncachedBacklog(cluster, build);
   await writeSample(cluster.brokers);
   await writeLevel2Sample(cluster.brokers);
   await writeQueueSample(cluster, build);
   await writeLevel3Sample(cluster, build);
   await writeLevel4Sample(cluster, build);
-  await writeLevel5Sample(cluster, build);
+  await Promise.all([writeLevel5Sample(cluster, build), writeLevel6Sample(cluster, build)]);
   await whileHolding(cluster, async () => {
     await cluster.succeeding(build)(`backup create --to ${join(cluster.nodes.dataDir, 'repository')}`);
   });

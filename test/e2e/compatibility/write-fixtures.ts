@@ -1,5 +1,5 @@
 /**
- * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 5
+ * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 6
  * or later writes.
  */
 import assert from 'node:assert/strict';
@@ -10,6 +10,7 @@ import { writeLevel2Sample } from './level-2-sample.ts';
 import { sealQueue, writeLevel3Sample } from './level-3-sample.ts';
 import { writeLevel4Sample } from './level-4-sample.ts';
 import { whileHolding, writeLevel5Sample } from './level-5-sample.ts';
+import { writeLevel6Sample, writeUncachedBacklog } from './level-6-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -27,6 +28,7 @@ for (const [ending, signal] of [
     cluster.servesManagement = true;
     cluster.servesLevel4 = true;
     await cluster.startAll(build);
+    await writeUncachedBacklog(cluster, build);
     await writeSample(cluster.brokers);
     await cluster.healthy();
     const { featureLevel } = await cluster.status();
@@ -34,7 +36,7 @@ for (const [ending, signal] of [
     await writeQueueSample(cluster, build);
     await writeLevel3Sample(cluster, build);
     await writeLevel4Sample(cluster, build);
-    await writeLevel5Sample(cluster, build);
+    await Promise.all([writeLevel5Sample(cluster, build), writeLevel6Sample(cluster, build)]);
     await whileHolding(cluster, async () => {
       if (ending === 'killed') await sealQueue(cluster, build);
       for (const code of await cluster.nodes.stopNodes(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
