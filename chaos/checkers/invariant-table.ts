@@ -155,6 +155,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   L13: 'a leader sends a batch again only after a refusal or a reconnect',
   L14: 'a replica whose fault comes and goes does not leave and rejoin the ISR every time',
   L15: 'the preferred replica of a quorum partition can be elected after faults end',
+  L16: 'a distant replica catches up, and the cluster becomes healthy, while writes never pause',
   Y1: 'what should expire does, within its delay, and nothing expires early',
   Y2: 'steady use takes steady space',
   Y3: 'a client that was idle for weeks works at once and has lost nothing',

@@ -129,11 +129,11 @@ export class Budget {
 
   /** Its unsynced data may be lost now; counted as lost from now on. */
   mayLosePower(node: number): boolean {
-    return this.#isFlushed() || this.#count(this.#cluster.workersWith(node), () => false);
+    return this.isFlushed() || this.#count(this.#cluster.workersWith(node), () => false);
   }
 
   /** Every topic has all that it acknowledged on disk. */
-  #isFlushed(): boolean {
+  isFlushed(): boolean {
     if (this.#options.flush !== 'always') return false;
     const image = this.#image();
     if (image === null) return true;

@@ -8,6 +8,7 @@
  * The seed, the shape and the decisions are the whole run: done again they give the same hash.
  */
 import { seededRandom } from '../../raft/index.ts';
+import type { Random } from '../../raft/index.ts';
 import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
 import type { Ledger } from '../adapters/index.ts';
 import { BOUNDS, describeCluster, LastCopies, lookAtEnd, QueueStates } from '../checkers/index.ts';
@@ -28,8 +29,10 @@ import { leaveOut } from './left-out.ts';
 import { loseMetadata } from './lost-metadata.ts';
 import { Nemesis } from './nemesis.ts';
 import { isBeyond } from './profiles.ts';
+import { quietOutage } from './quiet-outage.ts';
 import { drawShape } from './shape.ts';
 import type { CampaignShape, ShapeOptions } from './shape.ts';
+import { unequalLinks } from './unequal-links.ts';
 import { restoreVoters } from './voter-faults.ts';
 
 export interface CampaignOptions extends ShapeOptions {
@@ -86,7 +89,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const seed = String(options.seed);
   const draw = seededRandom(seed).fork('campaign');
   const shape = drawShape(draw.fork('shape'), options);
-  const { adapters, voters } = shape;
+  const { voters } = shape;
   const stage = stageOf(seed, shape, options.record ?? false);
   options.onStage?.(stage);
   const { cluster, history, invariants } = stage;
@@ -123,7 +126,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
     if (declared === null) {
       await prepareEnd(stage, shape, schedule);
       await leaveOut(stage, shape, draw.fork('left out'));
-      recovery = await stage.end({ patience: shape.timeouts, ...(adapters && kafkaTopicsOnly(stage)) });
+      recovery = await stage.end(expectations(stage, shape), () => runEpilogues(stage, shape, budget, draw));
       if (mayLoseMetadata(shape) && draw.fork('loses metadata').below(4) === 0)
         await loseMetadata(stage, draw.fork('lost metadata'));
     } else loud = await endBeyond(stage, declared);
@@ -206,6 +209,10 @@ async function run(
   return adapters;
 }
 
+function expectations(stage: Stage, { timeouts, adapters }: CampaignShape): Expectations {
+  return { patience: timeouts, ...(adapters && kafkaTopicsOnly(stage)) };
+}
+
 /** The adapters' queues have had their own audit, and may be full or gone. */
 function kafkaTopicsOnly({ cluster, topics }: Stage): Expectations {
   const all = [...(cluster.image()?.topicsByName.keys() ?? [])];
@@ -223,6 +230,15 @@ async function finishSlowStarts({ cluster }: Stage, { decisions }: Schedule): Pr
   const slowed = decisions.flatMap((decision) => (decision.kind === 'slow-sync' ? [decision.node] : []));
   const started = (): boolean => slowed.every((node) => cluster.node(node) !== null);
   if (!started()) await cluster.world.run(started, { milliseconds: SLOW_SYNC_MS });
+}
+
+/** They follow the final checks, because their restarts would hide what the storms have left behind. */
+async function runEpilogues(stage: Stage, shape: CampaignShape, budget: Budget, draw: Random): Promise<void> {
+  const random = draw.fork('epilogues');
+  if (shape.nodes < 3 || shape.workers !== undefined || shape.adapters) return;
+  stage.pace = null;
+  if (shape.unequalLinks === true) await unequalLinks(stage, random.fork('unequal links'));
+  if (shape.quietOutage === true) await quietOutage(stage, random.fork('quiet outage'), budget.isFlushed());
 }
 
 function mayLoseMetadata({ profile, nodes, voters, faults }: CampaignShape): boolean {

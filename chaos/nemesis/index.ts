@@ -14,6 +14,8 @@ export { GRAPHS } from './partition-faults.ts';
 export { isBeyond, PROFILE_NAMES, PROFILES } from './profiles.ts';
 export type { ProfileName } from './profiles.ts';
 export { LEFT_OUT } from './left-out.ts';
+export { electQuietly, outageWithLateReplica } from './quiet-elections.ts';
+export type { QuietPlan } from './quiet-elections.ts';
 export { drawShape } from './shape.ts';
 export type { CampaignShape, FixedShape, ShapeOptions } from './shape.ts';
 export { shrinkRun } from './shrink-run.ts';

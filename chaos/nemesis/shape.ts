@@ -60,6 +60,13 @@ export interface CampaignShape {
   readonly upgradeAt?: number | null;
   /** Another feature level to start from. */
   readonly upgradeFrom?: number;
+  /**
+   * After the final checks: elections without a write, and an outage with a late replica. Needs three nodes, and
+   * neither workers nor adapters.
+   */
+  readonly quietOutage?: boolean;
+  /** After the final checks: a distant node under writes that never pause. Needs three nodes, and neither workers nor adapters. */
+  readonly unequalLinks?: boolean;
 }
 
 /** What is not to be drawn. */
@@ -251,11 +258,18 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
       }
     : null;
   const swarm = withCommitFaults(adapters, faultProfile, drawFaults(random.fork('faults'), PROFILES[faultProfile]));
+  const epilogues = drawEpilogues(random.fork('epilogues'), options, machines >= 3 && !hasAdapters);
+  // Level 7 ranks logs differently, and a cluster may stay below it for long.
+  const staysAtLevel6 = epilogues.quietOutage && !isUpgraded && !hasQueues && random.fork('level').below(2) === 0;
   return {
     profile,
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
     timeouts,
-    settings: [...drawSettings(random.fork('settings'), workload), ...timeoutSettings(timeouts)],
+    settings: [
+      ...drawSettings(random.fork('settings'), workload),
+      ...timeoutSettings(timeouts),
+      ...(staysAtLevel6 ? ['feature.level.initial=6'] : []),
+    ],
     faults: options.faults ?? (usesEngine ? withQueueFaults(random.fork('queue faults'), swarm) : swarm),
     pace: drawPace(random.fork('pace')),
     // A replay of a build that did not know it had none.
@@ -268,6 +282,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
         ? { ...drawSizes(random.fork('sizes')), ...(usesEngine && drawQueueSizes(random.fork('queue sizes'))) }
         : {},
     ...time,
+    ...epilogues,
     ...rest,
     nodes,
     ...(workers > 1 && { workers }),
@@ -290,6 +305,17 @@ function runsAdapters(random: Random, { profile = 'default', shape = {} }: Shape
   if (isFixed || hasQueues) return false;
   if (profile === 'machines') return random.below(4) === 0;
   return (profile === 'default' && random.below(2) === 0) || (profile === 'upgrade' && random.below(3) === 0);
+}
+
+/** Replays fix the storms, and who names the faults wants no others. */
+function drawEpilogues(
+  random: Random,
+  { profile = 'default', faults, shape = {} }: ShapeOptions,
+  isPossible: boolean,
+): Record<'quietOutage' | 'unequalLinks', boolean> {
+  const isFixed = [faults, shape.faults, shape.storms, shape.workers].some((part) => part !== undefined);
+  const kind = profile === 'default' && isPossible && !isFixed ? random.below(4) : null;
+  return { quietOutage: kind === 0 || kind === 1, unequalLinks: kind === 2 };
 }
 
 /** One Kafka producer and one consumer keep these seeds cheap. A queue reclaims only closed segments, so most are small. */

@@ -13,6 +13,8 @@ export function smallerShapes({
   timeouts,
   sizes = {},
   adapters,
+  quietOutage,
+  unequalLinks,
 }: CampaignShape): readonly ((shape: CampaignShape) => Partial<CampaignShape>)[] {
   const withoutWork = lessWork(workload).map((less) => (shape: CampaignShape) => ({
     workload: { ...shape.workload, ...less },
@@ -40,6 +42,8 @@ export function smallerShapes({
     sizes: Object.fromEntries(Object.entries(shape.sizes ?? {}).filter(([other]) => other !== name)),
   }));
   return [
+    ...(quietOutage === true ? [() => ({ quietOutage: false })] : []),
+    ...(unequalLinks === true ? [() => ({ unequalLinks: false })] : []),
     ...withLessAdapterWork,
     ...withoutWork,
     ...withLessQueueWork,

@@ -2,13 +2,16 @@
  * A model test of a whole cluster. fast-check generates client operations and faults, runs them on simulated nodes that also
  * join and die, and shrinks a failure to a short list of commands.
  *
- * The model is what clients know about one partition: once a value was acknowledged or read at an offset, it stays there. The test
+ * The model is what clients know about one partition: once a value was acknowledged or read at an offset, it stays there. Once
+ * faults have ended, the cluster becomes healthy even if its links are unequal and the writes never pause. The test
  * uses none of the chaos suite's checkers. `MODEL_RUNS` and `TEST_SEED` select a longer or a different search.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/cluster/test-cluster.ts';
+import { electQuietly, outageWithLateReplica } from '../../chaos/nemesis/index.ts';
+import type { QuietPlan } from '../../chaos/nemesis/index.ts';
 import { ClientError, Consumer, Producer } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 
@@ -21,6 +24,7 @@ const AUTOPILOT = ['initial=repair', 'dead.ms=1000', 'stable.ms=200', 'interval.
 /** Virtual time. A request may fail while faults are active, but must succeed after they are healed. */
 const FAULTY_TIMEOUT_MS = 4000;
 const HEALED_TIMEOUT_MS = 50_000;
+const HEALTHY_MS = 15_000;
 
 interface Model {
   /** Every value that was sent, acknowledged or not, in order. */
@@ -64,6 +68,15 @@ async function produce(model: Model, cluster: TestCluster) {
   model.committed[Number(delivery.offset)] = value;
 }
 
+/** Sends a record that must be acknowledged. The caller lets the time pass. */
+async function send(model: Model, producer: Producer) {
+  const value = `value-${model.sent.length}`;
+  model.sent.push(value);
+  const { offset } = await producer.send({ topic: TOPIC, partition: 0, key: null, value: Buffer.from(value) });
+  expect(model.committed[Number(offset)] ?? value, 'an offset is acknowledged for one record').toBe(value);
+  model.committed[Number(offset)] = value;
+}
+
 /** Reads from the start. The result may be only a prefix: a leader that was cut off has an old high watermark. */
 async function consume(model: Model, cluster: TestCluster) {
   const log: Record<number, string> = {};
@@ -89,22 +102,91 @@ async function heal(model: Model, cluster: TestCluster) {
   model.faulty = false;
 }
 
+function statusOf({ simulation }: TestCluster) {
+  const controller = simulation.node(simulation.controller())?.node;
+  return controller && new NodeView(controller, () => true).status();
+}
+
+/** Every replica that was not destroyed. */
+function isInSync(model: Model, { simulation }: TestCluster) {
+  const { leader, replicas, isr } = simulation.record(TOPIC, 0);
+  const isLed = simulation.replica(leader, TOPIC, 0)?.leading != null;
+  return isLed && replicas.every((node) => isr.includes(node) === model.nodes.includes(node));
+}
+
+const untilInSync = (model: Model, cluster: TestCluster) => cluster.until(() => isInSync(model, cluster));
+
 async function join(model: Model, cluster: TestCluster) {
   model.nodes.push(...model.spares.splice(0, 1));
   await heal(model, cluster);
 }
 
 /** Destroys a node and its disk, if the status says that the cluster survives that. */
-function destroy(model: Model, { simulation }: TestCluster, node: number) {
+function destroy(model: Model, cluster: TestCluster, node: number) {
+  const { simulation } = cluster;
   const controller = simulation.node(simulation.controller())?.node;
   if (model.faulty || controller === undefined || !model.nodes.includes(node)) return;
   const serving = [...controller.image().brokers.values()].filter(({ fenced }) => !fenced);
   // The status counts a failed node until its session ends.
   if (serving.some((each) => simulation.node(each.node)?.node.options.incarnation !== each.incarnation)) return;
-  if (new NodeView(controller, () => true).status().membership.toleratedFailures === 0) return;
+  if (statusOf(cluster).membership.toleratedFailures === 0) return;
   simulation.kill(node);
   simulation.machine(node).wipe();
   model.nodes = model.nodes.filter((each) => each !== node);
+}
+
+/** Elections that no write follows, and then an outage from which one replica returns late. */
+async function quietOutage(model: Model, cluster: TestCluster, plan: QuietPlan) {
+  await heal(model, cluster);
+  await untilInSync(model, cluster);
+  // The next leader must hear of its election while it is cut off from the last replica.
+  const { leader, replicas } = cluster.simulation.record(TOPIC, 0);
+  const last = replicas.findLast((node) => node !== leader);
+  if (last === cluster.controller()) {
+    await cluster.stop(last);
+    await heal(model, cluster);
+    await untilInSync(model, cluster);
+  }
+  const scene = { cluster: cluster.simulation, topic: TOPIC, patience: 1 };
+  const client = cluster.client({ requestTimeoutMs: 1000 });
+  const sends: Promise<void>[] = [];
+  const stale = await electQuietly(scene, plan, () => sends.push(send(model, new Producer(client, { acks: 'all' }))));
+  await cluster.until(Promise.all(sends));
+  client.close();
+  if (stale !== null) await outageWithLateReplica(scene, plan, stale, (node) => cluster.powerLoss(node));
+  await heal(model, cluster);
+}
+
+/** A follower is far from all other nodes, and restarts under writes that never pause for as long as a round trip to it. */
+async function distantRestart(model: Model, cluster: TestCluster, roundTripMs: number) {
+  await heal(model, cluster);
+  await untilInSync(model, cluster);
+  const far = cluster.isr(TOPIC, 0).find((node) => node !== cluster.leader(TOPIC, 0));
+  if (far === undefined) return;
+  for (const near of model.nodes) {
+    cluster.delay(near, far, roundTripMs * 0.75);
+    cluster.delay(far, near, roundTripMs * 0.25);
+  }
+  const client = cluster.client();
+  const producer = new Producer(client, { acks: 'all' });
+  const sends: Promise<void>[] = [];
+  async function writeUntil(what: string, holds: () => boolean) {
+    for (const end = cluster.now() + HEALTHY_MS; !holds(); await cluster.pass(roundTripMs / 4)) {
+      expect(cluster.now(), `${what} while the writes go on`).toBeLessThan(end);
+      sends.push(send(model, producer));
+    }
+  }
+  cluster.kill(far);
+  await writeUntil('the follower leaves the ISR', () => !cluster.isr(TOPIC, 0).includes(far) && sends.length > 8);
+  cluster.simulation.launch(far);
+  const isBack = () => cluster.simulation.isReady(far) && isInSync(model, cluster);
+  await writeUntil('the follower is in sync again', isBack);
+  // A destroyed node keeps the cluster degraded until it is decommissioned.
+  if (model.spares.length + model.nodes.length === FOUNDERS.length + SPARES.length)
+    await writeUntil('the cluster is healthy', () => statusOf(cluster)?.verdict === 'healthy');
+  await cluster.until(Promise.all(sends));
+  client.close();
+  await heal(model, cluster);
 }
 
 function command(
@@ -137,6 +219,9 @@ function fault(name: string, inject: (cluster: TestCluster, node: number) => voi
   });
 }
 
+const mostly = <T>(usual: T, ...rare: T[]) =>
+  fc.oneof({ weight: 3, arbitrary: fc.constant(usual) }, fc.constantFrom(...rare));
+
 const commands = fc.oneof(
   { weight: 4, arbitrary: fc.constant(command('produce', produce)) },
   fc.constant(command('consume', consume)),
@@ -149,17 +234,37 @@ const commands = fc.oneof(
   fault('powerLoss', (cluster, node) => cluster.powerLoss(node)),
   fc.constant(command('join', join)),
   onNodes('destroy', destroy),
+  fc
+    .record({
+      briefLeaderWrites: mostly(false, true),
+      elections: mostly(0, 1, 2),
+      late: mostly('leader', 'follower', 'stale'),
+    })
+    .map((plan) =>
+      command(`quietOutage(${JSON.stringify(plan)})`, (model, cluster) => quietOutage(model, cluster, plan)),
+    ),
+  fc
+    .integer({ min: 20, max: 200 })
+    .map((ms) => command(`distantRestart(${ms})`, (model, cluster) => distantRestart(model, cluster, ms))),
 );
 
 it.each(['isr', 'quorum'])('a topic with replication=%s behaves as one append-only log', async (replication) => {
   const seeds = fc.noShrink(fc.nat());
+  // Elections rank logs differently from feature level 7 on.
+  const levels = fc.constantFrom(7, 6);
   const property = fc.asyncProperty(
     seeds,
+    levels,
     fc.commands([commands], { maxCommands: 20, size: 'max' }),
-    async (seed, steps) => {
+    async (seed, level, steps) => {
       const model: Model = { sent: [], committed: {}, faulty: false, nodes: [...FOUNDERS], spares: [...SPARES] };
       const cluster = new TestCluster(
-        new SimCluster({ nodes: FOUNDERS.length + SPARES.length, voters: FOUNDERS.length, seed, settings: AUTOPILOT }),
+        new SimCluster({
+          nodes: FOUNDERS.length + SPARES.length,
+          voters: FOUNDERS.length,
+          seed,
+          settings: [...AUTOPILOT, `feature.level.initial=${level}`],
+        }),
       );
       await heal(model, cluster);
       await cluster.createTopic(TOPIC, 1, { replication });
