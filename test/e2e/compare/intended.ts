@@ -13,7 +13,18 @@ export interface IntendedChange {
   readonly appliesTo: (program: Program) => boolean;
 }
 
-export const INTENDED_CHANGES: readonly IntendedChange[] = [];
+export const INTENDED_CHANGES: readonly IntendedChange[] = [
+  {
+    upgradeNote: 'A close or a crash no longer dead-letters a message that had company',
+    measures: ['handlersAtOnce', 'waitMs', 'doneMs'],
+    // Only a worker can say that a deploy has interrupted its jobs.
+    appliesTo: (program) =>
+      program.kind === 'queue' &&
+      (program.failures === 'crash' ||
+        program.lifecycle === 'killed' ||
+        (program.lifecycle === 'deployed' && program.protocol !== 'worker' && program.jobMs > program.periodMs)),
+  },
+];
 
 export const upgradeNotesOf = (build: string): string => readFileSync(join(build, 'docs/operate/upgrades.md'), 'utf8');
 

@@ -25,6 +25,12 @@ it.each([
   expect(judge(runs(name, before), runs(name, after)).map(({ measure }) => measure)).toEqual(isWorse ? [name] : []);
 });
 
+it('allows more time to a build that has kept far more jobs, but no more errors', () => {
+  const of = (kept, doneMs, errors) => [{ measures: { doneMs, errors }, kept, notes: [] }];
+  expect(judge(of(100, 3000, 0), of(120, 9000, 1))).toMatchObject([{ measure: 'errors' }, { measure: 'doneMs' }]);
+  expect(judge(of(100, 3000, 0), of(300, 9000, 1))).toMatchObject([{ measure: 'errors' }]);
+});
+
 it('names the first step whose result differs, unless the baseline disagrees with itself', () => {
   const of = (...texts) => texts.map((text) => ({ measures: {}, results: [...text], notes: [] }));
   expect(judge(of('abc', 'abc'), of('axc', 'ax'))).toEqual([{ measure: 'results', text: 'step 1: "b" -> "x"' }]);

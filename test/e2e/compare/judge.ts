@@ -34,8 +34,21 @@ export const MEASURES = {
 export type MeasureName = keyof typeof MEASURES;
 export type Measures = Readonly<Partial<Record<MeasureName, number>>>;
 
+/** They say nothing against a build that has kept far more jobs than its baseline. */
+const GROWING_WITH_WORK: readonly MeasureName[] = [
+  'repeats',
+  'passedOver',
+  'outOfOrder',
+  'placesLost',
+  'waitMs',
+  'doneMs',
+];
+const MORE_WORK = 1.5;
+
 export interface Observation {
   readonly measures: Measures;
+  /** The jobs that were neither refused nor removed. */
+  readonly kept?: number;
   /** For programs whose results do not depend on scheduling: the result of each step. */
   readonly results?: readonly unknown[];
   readonly notes: readonly string[];
@@ -68,7 +81,11 @@ function differentResults(baseline: readonly Observation[], build: readonly Obse
 }
 
 export function judge(baseline: readonly Observation[], build: readonly Observation[]): Finding[] {
+  const hasMoreWork = isMost(build, ({ kept = 0 }) =>
+    baseline.every((each) => kept > MORE_WORK * (each.kept ?? Infinity)),
+  );
   const findings = (Object.keys(MEASURES) as MeasureName[]).flatMap((measure): Finding[] => {
+    if (hasMoreWork && GROWING_WITH_WORK.includes(measure)) return [];
     const [before, after] = [baseline, build].map((runs) => runs.flatMap(({ measures }) => measures[measure] ?? []));
     if (
       before.length === 0 ||

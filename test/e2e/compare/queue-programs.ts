@@ -218,3 +218,14 @@ export function timeLimitOf(program: QueueProgram): number {
   const restartingMs = lifecycle === 'deployed' || lifecycle === 'killed' ? periodMs * restarts : 0;
   return 45_000 + 3 * (workMs + recyclingMs) + restartingMs;
 }
+
+/** Without an order, handlers that run at once finish in any order, and running them one at a time would count as better. */
+export function keepsKeyOrder({ order, concurrency, consumers }: QueueProgram): boolean {
+  return (order !== null && order !== 'group') || (concurrency === 1 && (order === 'group' || consumers === 1));
+}
+
+/** Jobs that arrive together go to whoever asks first, unless there are more than all consumers can hold. */
+export function sharesWork({ traffic, protocol, jobs, consumers, concurrency, prefetch }: QueueProgram): boolean {
+  const held = concurrency * (prefetch ?? (['amqp', 'stomp', 'openwire'].includes(protocol) ? Infinity : 1));
+  return traffic === 'trickle' || Math.min(jobs, OBSERVED_JOBS) >= 2 * consumers * held;
+}

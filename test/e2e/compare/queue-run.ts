@@ -6,7 +6,7 @@ import type { Application } from './consumer.ts';
 import type { Observation } from './judge.ts';
 import { lockMsOf, nativeLink, QUEUE, WIRE_LINKS } from './links.ts';
 import type { Link } from './links.ts';
-import { OBSERVED_JOBS, RESTART_MS, timeLimitOf } from './queue-programs.ts';
+import { keepsKeyOrder, OBSERVED_JOBS, RESTART_MS, sharesWork, timeLimitOf } from './queue-programs.ts';
 import type { QueueProgram } from './queue-programs.ts';
 import { Site } from './site.ts';
 import type { Product } from './site.ts';
@@ -124,9 +124,12 @@ async function play(site: Site, program: QueueProgram): Promise<Observation> {
     waiting = ready + delayed + acquired;
   } while (waiting > 0 && tally.open > 0 && !hasEnough() && site.now() < limit);
   if (jobs.every(({ starts }) => starts === 0)) throw new Error(`no job has started: ${[...tally.notes].join('; ')}`);
-  const measures = tally.measures(waiting);
+  const measures = { ...tally.measures(waiting) };
+  if (!keepsKeyOrder(program)) delete measures.outOfOrder;
+  if (!sharesWork(program)) delete measures.idleConsumers;
   const { status, reasons } = await site.status();
-  return { measures: { ...measures, status }, notes: [tally.shares(), ...reasons, ...tally.notes] };
+  const kept = jobs.length - (measures.refused ?? 0) - (measures.removed ?? 0);
+  return { measures: { ...measures, status }, kept, notes: [tally.shares(), ...reasons, ...tally.notes] };
 }
 
 export async function runQueueProgram(product: Product, program: QueueProgram, seed: number): Promise<Observation> {
