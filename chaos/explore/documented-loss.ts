@@ -1,10 +1,9 @@
 /**
  * The only losses that the explorer tolerates: "Rollbacks that lose records" in docs/reference/durability.md.
  *
- * The rollback must have erased a committed record. Then either a second node lacks it too, and those two went on without the third
+ * The rollback must have erased a committed record. Then either the group went on without every node that has it,
  * for a documented reason, or the controller could not rank the logs below feature level 7.
  */
-import type { NodeId } from '../../raft/index.ts';
 import { present } from '../../raft/index.ts';
 import { isLive, type MetadataImage } from '../../src/cluster/metadata/index.ts';
 import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
@@ -29,15 +28,16 @@ interface Loss {
   readonly record: Committed;
   readonly rolledBack: LocalState;
   readonly lagging: LocalState;
-  readonly holder: NodeId;
 }
 
 /** Why the move was allowed to lose a record; null if it was not. */
 export function documentedLoss(outcome: Outcome): DocumentedLoss | null {
-  const { ghost, nodes, controller, move } = outcome;
-  const loss = lossOf(ghost, nodes);
-  if (controller === null) return loss === null ? null : quorumReason(loss);
-  if (loss !== null && hasWaitExpired(loss, controller.image, move)) return 'wait expired';
+  const { ghost, nodes, controller } = outcome;
+  if (controller === null) {
+    const loss = lossOf(ghost, nodes);
+    return loss === null ? null : quorumReason(loss);
+  }
+  if (hasWaitExpired(outcome, controller.image)) return 'wait expired';
   return isUnranked(outcome, controller.image) ? 'logs unranked' : null;
 }
 
@@ -58,14 +58,19 @@ function lossOf({ rolledBack: erased, committed }: Ghost, nodes: readonly LocalS
     others.find(({ node }) => node !== erased.node),
     'the lagging node',
   );
-  return { record, rolledBack, lagging, holder: holder.node };
+  return { record, rolledBack, lagging };
 }
 
-/** The expiry of the wait elected a leader and marked it as uncompared, while the holder was fenced. */
-function hasWaitExpired({ holder }: Loss, image: MetadataImage, { kind }: Move): boolean {
+/** The expiry of the wait elected a leader and marked it as uncompared, while every node with an erased record was fenced. */
+function hasWaitExpired({ ghost: { rolledBack, committed }, nodes, move }: Outcome, image: MetadataImage): boolean {
   const { uncomparedTerm, leaderTerm } = partitionOf(image);
-  const expired = (kind === 'expire' || kind === 'long-outage') && uncomparedTerm === leaderTerm;
-  return expired && !isLive(image.brokers.get(holder));
+  const expired = (move.kind === 'expire' || move.kind === 'long-outage') && uncomparedTerm === leaderTerm;
+  if (!expired || rolledBack === null) return false;
+  const count = heldBy(rolledBack, committed);
+  const holders = nodes.filter(({ disk }) => heldBy(disk, committed) >= count);
+  return (
+    holders.length > 0 && holders.every(({ node }) => node !== rolledBack.node && !isLive(image.brokers.get(node)))
+  );
 }
 
 /**

@@ -168,6 +168,17 @@ describe.each(DEFAULTS.levels)('the exploration of ISR elections at level %i', (
     expect(outcome).toBe(level < 7 ? 'logs unranked' : true);
   });
 
+  it('tolerates the loss when both other replicas stay away', () => {
+    const { outcome } = play('isr', `${COMMITTED}, stop 3, rollback 2, stop 1, start 2, expire`, level);
+    expect(outcome).toBe('wait expired');
+  });
+
+  it('elects a complete replica outside the ELR over a rolled-back one', () => {
+    const schedule = 'propose 1, exchange 1 3, stop 2, start 2, rollback 1, exchange 2 3, stop 3, start 3';
+    // Its matched term shows that the absent replica has no more, so there is no wait.
+    expect(partitionAfter(`${schedule}, ${level < 7 ? 'long-outage' : 'outage'} 3 2`).leader).toBe(2);
+  });
+
   it('tolerates no loss without the rollback, the expiry or the absence of the last copy', () => {
     const { ghost, nodes, controller } = play('isr', `${THIRD_LAGS}, rollback 2, start 2, start 3, expire`, level);
     const lost = { move: moveOf('expire', 1), nodesBefore: nodes, nodes, ghost, controller };
