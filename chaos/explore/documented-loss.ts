@@ -61,16 +61,16 @@ function lossOf({ rolledBack: erased, committed }: Ghost, nodes: readonly LocalS
   return { record, rolledBack, lagging };
 }
 
-/** The expiry of the wait elected a leader and marked it as uncompared, while every node with an erased record was fenced. */
+/** The expiry of the wait elected a leader and marked it as uncompared, and it could not compare any node with an erased record. */
 function hasWaitExpired({ ghost: { rolledBack, committed }, nodes, move }: Outcome, image: MetadataImage): boolean {
-  const { uncomparedTerm, leaderTerm } = partitionOf(image);
+  const { uncomparedTerm, leaderTerm, isr, elr, lossy } = partitionOf(image);
   const expired = (move.kind === 'expire' || move.kind === 'long-outage') && uncomparedTerm === leaderTerm;
   if (!expired || rolledBack === null) return false;
   const count = heldBy(rolledBack, committed);
   const holders = nodes.filter(({ disk }) => heldBy(disk, committed) >= count);
-  return (
-    holders.length > 0 && holders.every(({ node }) => node !== rolledBack.node && !isLive(image.brokers.get(node)))
-  );
+  const known = [...isr, ...elr, ...lossy.map(({ node }) => node)];
+  const isUncompared = ({ node }: LocalState): boolean => !isLive(image.brokers.get(node)) || !known.includes(node);
+  return holders.length > 0 && holders.every((holder) => holder.node !== rolledBack.node && isUncompared(holder));
 }
 
 /**
