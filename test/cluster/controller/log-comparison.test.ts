@@ -57,6 +57,15 @@ describe('restarted replicas', () => {
     expect(scene.partition('t').leader).toBe(1);
   });
 
+  it('wait for the complete eligible replica, if another covers only the rolled-back one', () => {
+    const { scene, restart } = outage();
+    restart(3, [1, 100]);
+    scene.fence(3);
+    restart(2, null);
+    restart(1, [2, 5]);
+    expect(scene.partition('t').leader).toBeNull();
+  });
+
   it('count an election that skips the wait as unclean', () => {
     const { scene, restart } = outage({ 'unclean.leader.election.enable': 'true' });
     restart(2, [1, 50]);

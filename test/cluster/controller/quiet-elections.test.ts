@@ -109,6 +109,16 @@ describe('at level 7, a disk that was rolled back to its time as a brief leader'
   });
 });
 
+it('a brief leader does not win beside a ranked eligible log that has gone again', () => {
+  const { scene, restart, afterWait } = history(7, { flush: 'os' });
+  scene.fence(1, 3);
+  restart(1, { ...FOLLOWED, end: 5, lossy: true });
+  scene.fence(1);
+  restart(3, { ...FOLLOWED, end: 4, isShortened: true, lossy: true });
+  restart(2, ledBriefly(9));
+  expect(afterWait().leader).toBe(3);
+});
+
 it('a log that has lost records does not win by its matched term', () => {
   const { scene, restart, afterWait } = history(7);
   scene.fence(1, 3);

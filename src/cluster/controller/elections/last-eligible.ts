@@ -47,7 +47,8 @@ function coversEligible(lossy: readonly LossyReplica[], report: LossyReplica, ot
   if (other.wasEligible !== true || other.failed) return false;
   if (covers(report, other)) return true;
   const isLongest = lossy.every(({ wasEligible, end }) => wasEligible !== true || report.end >= end);
-  return !isRanked(other) && report.lastTerm >= other.lastTerm && isLongest;
+  const hasRanked = lossy.some((each) => each.wasEligible === true && each.end > 0 && isRanked(each));
+  return !hasRanked && report.lastTerm >= other.lastTerm && isLongest;
 }
 
 /** Whether electing `best` could discard synced records that another replica still has. */

@@ -46,10 +46,12 @@ export function compareLogs(partition: Compared, live: readonly NodeId[]): Compa
   const safe = mostComplete(eligible.filter(isLive), outranks);
   if (safe === null) return null;
   const enough = eligible.length >= 2;
-  const isSettled = enough && !eligible.some((each) => outranks(each, safe));
+  // An absent one may be more complete, and is then the one to cover.
+  const top = mostComplete([safe, ...eligible], outranks) ?? safe;
+  const isSettled = enough && top === safe;
   // A log that predates an unclean election may belong to the abandoned history.
   const others = isSettled ? [] : reports.filter((each) => each !== safe && followedTerm(each) >= (uncleanTerm ?? 0));
-  const proven = others.filter((other) => covers(other, safe) && stillCovers(partition, other, safe));
+  const proven = others.filter((other) => covers(other, top) && stillCovers(partition, other, top));
   const best = mostComplete([safe, ...proven.filter(isLive)], outranks) ?? safe;
   const beats = (other: LossyReplica): boolean => outranks(other, best);
   const unreported = replicas.filter((node) => !hasRestarted(partition, node) || isBlocked(partition, node));
