@@ -96,9 +96,9 @@ describe('many messages that become due together', () => {
     expect([rig.turn(1000), rig.turn(), rig.turn()]).toEqual([{}, {}, { a: [4500] }]);
   });
 
-  it('holds others back for at most five seconds', () => {
+  it('holds others back for at most 2.5 seconds', () => {
     const rig = withDue(1);
-    expect([rig.turn(1000), rig.turn(5000)]).toEqual([{}, { a: [0] }]);
+    expect([rig.turn(1000), rig.turn(2500)]).toEqual([{}, { a: [0] }]);
   });
 
   it('still shows a held message as the next, so that a poll waits for it', () => {

@@ -8,7 +8,8 @@ import type { Run } from './run.ts';
 import type { Selection } from './selection.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 
-const HOLD_MS = 5000;
+/** A poll gives up after three seconds, and would then report an empty queue. */
+const HOLD_MS = 2500;
 
 export class UrgentFirst {
   readonly #state: Transitions['state'];
