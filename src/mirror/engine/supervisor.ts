@@ -177,7 +177,7 @@ export class Supervisor {
       .filter((address) => address.length <= MIRROR_LIMITS.textLength && !settings.bootstrap.includes(address))
       .sort()
       .slice(0, MIRROR_LIMITS.listItems);
-    const isKnown = addresses.every((address) => settings.knownBrokers?.includes(address) === true);
+    const isKnown = addresses.join() === (settings.knownBrokers ?? []).join();
     return isKnown ? [] : [{ kind: 'source-brokers', version, addresses }];
   }
 

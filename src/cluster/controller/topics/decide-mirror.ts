@@ -172,10 +172,15 @@ function headerRecord(
   return { kind: 'mirror-set', name, header: { version: image.end, phase, settings } };
 }
 
-/** It keeps the version, so that the running copies go on. */
+/** It keeps the version, so that the running copies go on. Former addresses are dropped, since another cluster may get them. */
 function withKnownBrokers({ name, version, phase, settings }: Mirror, addresses: readonly string[]): MetadataRecord {
-  const knownBrokers = [...new Set([...addresses, ...(settings.knownBrokers ?? [])])].slice(0, MIRROR_LIMITS.listItems);
-  return { kind: 'mirror-set', name, header: { version, phase, settings: { ...settings, knownBrokers } } };
+  const { knownBrokers: _former, ...rest } = settings;
+  const knownBrokers = addresses.slice(0, MIRROR_LIMITS.listItems);
+  return {
+    kind: 'mirror-set',
+    name,
+    header: { version, phase, settings: knownBrokers.length > 0 ? { ...rest, knownBrokers } : rest },
+  };
 }
 
 function update(image: MetadataImage, mirror: Mirror, settings: MirrorSettings): Records | Refusal {
