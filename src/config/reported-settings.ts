@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { crc32c } from '../../storage/batch/index.ts';
 import type { Guard, ReportedSettings } from '../cluster/metadata/index.ts';
-import { parseSuperUsers, SASL_MECHANISMS } from '../security/index.ts';
+import { ANONYMOUS, parseSuperUsers, SASL_MECHANISMS } from '../security/index.ts';
 import { adminRequiresLogin } from './admin-access.ts';
 import { itemsOf } from './listeners.ts';
 import type { ListenerConfig } from './listeners.ts';
@@ -57,8 +57,9 @@ function bounded(value: string): string {
 
 function guardsOf({ listeners, security }: NodeConfig): readonly Guard[] {
   const guards: Guard[] = adminRequiresLogin(listeners) ? ['logins'] : [];
-  if (security.authorizer) guards.push('acls');
-  if (security.authorizer && !security.allowIfNoAcl) guards.push('deny-by-default');
+  const enforcesAcls = security.authorizer && !security.superUsers.includes(ANONYMOUS);
+  if (enforcesAcls) guards.push('acls');
+  if (enforcesAcls && !security.allowIfNoAcl) guards.push('deny-by-default');
   return guards;
 }
 

@@ -18,6 +18,11 @@ it('leaves out defaults, addresses and secrets', () => {
   });
 });
 
+it('does not count ACLs that anonymous clients bypass', () => {
+  expect(report('authorizer=true').guards).toContain('acls');
+  expect(report('authorizer=true', 'super.users=User:ANONYMOUS').guards).toEqual([]);
+});
+
 it('reports a retention that is set to its default', () => {
   expect(report('log.retention.ms=7d').retention).toEqual({ 'log.retention.ms': '604800000' });
 });

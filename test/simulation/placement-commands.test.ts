@@ -292,6 +292,7 @@ it('reports no success from a list of topics that ACLs have filtered', async () 
   cluster.machine(4).pause();
   expect(await cluster.wait(moves.alter([{ topic: 'hidden', partition: 0, target: [4] }]))).toEqual([]);
   expect(await run(listMoves, { wait: true })).toContain('cannot list every move');
+  expect(await run(listMoves, { throttle: 1e9 })).toMatchObject({ throttle: 1e9 });
   expect(await run(drainNode, 3, { cancel: true })).toContain('cannot cancel the drain');
   cluster.machine(4).resume();
   await cluster.until(() => cluster.record('hidden', 0).replicas.join() === '4', 30_000, 'the move');

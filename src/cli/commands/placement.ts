@@ -6,7 +6,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, bytesText, counted, table } from '../output.ts';
-import { refuseHidden, refuseUncounted } from '../placement/hidden.ts';
+import { forbiddenTopic, refuseHidden, refuseUncounted } from '../placement/hidden.ts';
 import { nameOf, readLayout, readPlacement } from '../placement/layout.ts';
 import type { Layout, PartitionName, PlacedPartition, Placement } from '../placement/layout.ts';
 import {
@@ -79,10 +79,14 @@ async function confirmPlacement({ access }: CliContext, target: Target, intent?:
 export async function listMoves(context: CliContext, options: Options): Promise<void> {
   const placement = await readPlacement(context.access);
   const unlisted = placement.unlisted.filter((each) => each.ongoing !== null);
-  await refuseHidden(context, 'cannot list every move', unlisted);
+  // The throttle is for the whole cluster, so it does not depend on the list.
+  if (options.throttle === undefined || options.cancel === true || options.wait === true)
+    await refuseHidden(context, 'cannot list every move', unlisted);
+  else if ((await forbiddenTopic(context, unlisted)) !== null)
+    context.note('warning: ACLs hide some moves from this user');
   const ongoing = ongoingIn(placement);
   if (options.cancel === true) return cancelAndShow(context, ongoing, options);
-  const rate = ongoing.length > 0 || options.throttle === 0 ? options.throttle : undefined;
+  const rate = ongoing.length + unlisted.length > 0 || options.throttle === 0 ? options.throttle : undefined;
   if (rate !== undefined) await setThrottle(context, rate);
   else if (options.throttle !== undefined)
     context.note(
