@@ -33,18 +33,18 @@ const autopilot: Part = {
   },
 };
 
-async function interruptByShutdown(queue): Promise<void> {
+async function interruptByShutdown(queue, ignoresSignal = false): Promise<void> {
   let isRunning = false;
   const worker = queue.work((job) => {
     isRunning = true;
-    return once(job.signal, 'abort');
+    return ignoresSignal ? new Promise(() => undefined) : once(job.signal, 'abort');
   });
   await until('the job runs', TIMEOUT_MS, () => isRunning);
   await worker.stop({ timeout: 0 });
   await untilCount(queue, 'acquired', 0);
 }
 
-/** The job has used its free shutdowns, so the next one uses its only attempt. */
+/** The job has used its free shutdowns, so the next one that it ignores uses its only attempt. */
 const shutdowns: Part = {
   write: (cluster) =>
     withClient(cluster, async (client) => {
@@ -56,7 +56,7 @@ const shutdowns: Part = {
     withClient(cluster, async (client) => {
       const queue = await client.queue('shut-down');
       assert.deepEqual(await attemptsIn(queue, 'ready'), ['job 0']);
-      await interruptByShutdown(queue);
+      await interruptByShutdown(queue, true);
       await untilCount(queue, 'buried', 1);
     }),
 };
