@@ -52,13 +52,19 @@ export function compareLogs(partition: Compared, live: readonly NodeId[]): Compa
   // A log that predates an unclean election may belong to the abandoned history.
   const others = isSettled ? [] : reports.filter((each) => each !== safe && followedTerm(each) >= (uncleanTerm ?? 0));
   const proven = others.filter((other) => covers(other, top) && stillCovers(partition, other, top));
-  const best = mostComplete([safe, ...proven.filter(isLive)], outranks) ?? safe;
+  // Covering only the live one does not end the wait, but it is enough to lead once the wait has expired.
+  const candidates = proven.some(isLive)
+    ? proven
+    : others.filter((other) => covers(other, safe) && stillCovers(partition, other, safe));
+  const best = mostComplete([safe, ...candidates.filter(isLive)], outranks) ?? safe;
+  const coversTop = top === safe || proven.includes(best);
   const beats = (other: LossyReplica): boolean => outranks(other, best);
   const unreported = replicas.filter((node) => !hasRestarted(partition, node) || isBlocked(partition, node));
   return {
     leader: best.node,
-    complete: ![...eligible, ...proven].some(beats) && (enough || unreported.every((node) => live.includes(node))),
-    confirmed: ![...eligible, ...others].some(beats) && (enough || unreported.length === 0),
+    complete:
+      coversTop && ![...eligible, ...proven].some(beats) && (enough || unreported.every((node) => live.includes(node))),
+    confirmed: coversTop && ![...eligible, ...others].some(beats) && (enough || unreported.length === 0),
   };
 }
 
