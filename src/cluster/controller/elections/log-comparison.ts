@@ -51,11 +51,11 @@ export function compareLogs(partition: Compared, live: readonly NodeId[]): Compa
   const isSettled = enough && top === safe;
   // A log that predates an unclean election may belong to the abandoned history.
   const others = isSettled ? [] : reports.filter((each) => each !== safe && followedTerm(each) >= (uncleanTerm ?? 0));
-  const proven = others.filter((other) => covers(other, top) && stillCovers(partition, other, top));
+  const covering = (log: LossyReplica): LossyReplica[] =>
+    others.filter((other) => covers(other, log) && stillCovers(partition, other, log));
+  const proven = covering(top);
   // Covering only the live one does not end the wait, but it is enough to lead once the wait has expired.
-  const candidates = proven.some(isLive)
-    ? proven
-    : others.filter((other) => covers(other, safe) && stillCovers(partition, other, safe));
+  const candidates = proven.some(isLive) ? proven : covering(safe);
   const best = mostComplete([safe, ...candidates.filter(isLive)], outranks) ?? safe;
   const coversTop = top === safe || proven.includes(best);
   const beats = (other: LossyReplica): boolean => outranks(other, best);
