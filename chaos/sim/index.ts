@@ -6,6 +6,7 @@ export { Machine } from './machine.ts';
 export type { Exit } from './machine.ts';
 export { SimNetwork } from './sim-network.ts';
 export type { LinkTroubles, NetworkLinks } from './network-links.ts';
+export type { Bottleneck, LinkShape } from './bottleneck.ts';
 export type { CutKind } from './sim-pipe.ts';
 export { SimDisk } from './sim-disk.ts';
 export type { DiskWatch } from './sim-disk.ts';

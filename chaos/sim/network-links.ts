@@ -2,8 +2,9 @@
  * The links between machines: one per ordered pair, so that whatever happens to one can be one-way.
  *
  * A link is open or blocked, has a latency, and troubles. Streams are TCP: what meets a blocked link is
- * not lost but comes after the heal.
+ * not lost but comes after the heal. A link's shape, which is its distance and bandwidth, is no fault and outlasts a heal.
  */
+import type { Bottleneck } from './bottleneck.ts';
 import type { Latency } from './disk-faults.ts';
 
 /** What can be wrong with one direction. */
@@ -38,6 +39,10 @@ export interface Link {
   blocked: boolean;
   latency: Latency;
   troubles: LinkTroubles;
+  /** The latency that a heal restores; null: the default. */
+  lastingLatency: Latency | null;
+  /** Null unless the link has a shape. Several links can share one. */
+  bottleneck: Bottleneck | null;
 }
 
 /** Of a link that nobody has touched. */
@@ -68,7 +73,15 @@ export class NetworkLinks {
     const key = from * 4096 + to;
     let link = this.#links.get(key);
     if (link === undefined) {
-      link = { from, to, blocked: false, latency: this.defaultLatency, troubles: NO_TROUBLES };
+      link = {
+        from,
+        to,
+        blocked: false,
+        latency: this.defaultLatency,
+        troubles: NO_TROUBLES,
+        lastingLatency: null,
+        bottleneck: null,
+      };
       this.#links.set(key, link);
     }
     return link;
@@ -96,17 +109,27 @@ export class NetworkLinks {
     this.#onOpen(link);
   }
 
+  /** Gives one direction its lasting latency and its bandwidth. */
+  shape(from: number, to: number, latency: Latency, bottleneck: Bottleneck): void {
+    if (from === to) return;
+    const link = this.link(from, to);
+    link.latency = latency;
+    link.lastingLatency = latency;
+    link.bottleneck = bottleneck;
+    this.#onOpen(link);
+  }
+
   get isHealed(): boolean {
-    const isUsual = ({ latency, troubles }: Link): boolean =>
-      latency === this.defaultLatency &&
+    const isUsual = ({ latency, lastingLatency, troubles }: Link): boolean =>
+      latency === (lastingLatency ?? this.defaultLatency) &&
       (troubles === NO_TROUBLES || JSON.stringify(troubles) === JSON.stringify(NO_TROUBLES));
     return this.blockedCount === 0 && this.all().every(isUsual);
   }
 
-  /** Every link is again as it was at the beginning. */
+  /** Every link is again as it was at the beginning, but for its shape. */
   heal(): void {
     for (const link of this.all()) {
-      link.latency = this.defaultLatency;
+      link.latency = link.lastingLatency ?? this.defaultLatency;
       const isTroubled = link.troubles !== NO_TROUBLES;
       link.troubles = NO_TROUBLES;
       if (link.blocked) this.setBlocked(link.from, link.to, false);

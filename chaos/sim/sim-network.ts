@@ -12,6 +12,8 @@ import type { Random } from '../../raft/index.ts';
 import { ListenError } from '../../src/platform/ports/index.ts';
 import type { CloseReason, Connection, ConnectionHandler, Listener, Network } from '../../src/platform/ports/index.ts';
 import { countEvent } from '../activity.ts';
+import { Bottleneck } from './bottleneck.ts';
+import type { LinkShape } from './bottleneck.ts';
 import { drawLatency } from './disk-faults.ts';
 import { never } from './life.ts';
 import type { SimEvent } from './event-queue.ts';
@@ -42,6 +44,8 @@ const CONNECT_TIMEOUT = 10_000;
 /** First wait before a lost connection request is sent again; doubles. */
 const RETRY_FIRST = 1_000;
 const FIRST_FREE_PORT = 30_000;
+/** Of each direction of a shaped link, as a share of its round trip. */
+const JITTER = 0.005;
 
 export class SimNetwork {
   readonly links: NetworkLinks;
@@ -108,7 +112,7 @@ export class SimNetwork {
     this.links.setBlocked(from.index, to.index, false);
   }
 
-  /** Every link is again as it was at the beginning. Connections that are broken stay so. */
+  /** Every link is again as it was at the beginning, but for its shape. Connections that are broken stay so. */
   heal(): void {
     this.#isolated.clear();
     this.links.heal();
@@ -174,6 +178,26 @@ export class SimNetwork {
     latency: { readonly least: number; readonly tail: number },
   ): void {
     this.links.link(from.index, to.index).latency = latency;
+  }
+
+  /**
+   * Puts one link between two sets of machines, for good. All connections between the sets share its bandwidth, in each direction.
+   * Returns the direction from `left` to `right`, and the way back.
+   */
+  shape(
+    left: readonly NetworkMachine[],
+    right: readonly NetworkMachine[],
+    shape: LinkShape,
+  ): readonly [Bottleneck, Bottleneck] {
+    const [forth, back] = [new Bottleneck(this.#scheduler, shape), new Bottleneck(this.#scheduler, shape)];
+    const latency = { least: shape.roundTripMs / 2, tail: shape.roundTripMs * JITTER };
+    for (const one of left) {
+      for (const other of right) {
+        this.links.shape(one.index, other.index, latency, forth);
+        this.links.shape(other.index, one.index, latency, back);
+      }
+    }
+    return [forth, back];
   }
 
   /** Streams that waited for a machine go on: it has come back. */
@@ -271,7 +295,8 @@ export class SimNetwork {
 
   /** A packet without a stream: arrives after the latency, or is lost. */
   #travel(from: number, to: number, owner: Life | null, arrive: () => void): void {
-    const delay = drawLatency(this.links.link(from, to).latency, this.#chance);
+    const { latency, bottleneck } = this.links.link(from, to);
+    const delay = drawLatency(latency, this.#chance) + (bottleneck?.backlogMs ?? 0);
     this.#scheduler.schedule(owner, 'net-connect', delay, () => {
       if (!this.links.link(from, to).blocked) arrive();
     });

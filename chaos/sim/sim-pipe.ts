@@ -6,9 +6,13 @@
  * The wire is first in, first out, with at most one event under way for its head: bytes keep their order
  * whatever the delays. Deliveries are cut and joined at seeded places, because TCP keeps no boundaries. A
  * blocked link or an absent reader stops the wire; `wake` sets it going again.
+ *
+ * On a link with a shape the window is the socket's buffer. Bytes wait in it for their turn at the link's bottleneck, and stay in it
+ * until their acknowledgement has come back.
  */
 import { assert } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
+import type { Bottleneck, Flow } from './bottleneck.ts';
 import { drawLatency } from './disk-faults.ts';
 import type { Life } from './life.ts';
 import type { Link } from './network-links.ts';
@@ -16,7 +20,7 @@ import type { Scheduler } from './scheduler.ts';
 import type { SimEvent } from './event-queue.ts';
 import { fingerprint, sameBytes } from './trace.ts';
 
-/** Bytes that the kernels and the cable hold in one direction. */
+/** Bytes that the kernels and the cable hold in one direction of a link without a shape. */
 const WINDOW_BYTES = 256 * 1024;
 const SEGMENT_BYTES = 64 * 1024;
 /** A drip comes so often in a second. */
@@ -74,11 +78,16 @@ export interface PipeParts {
   readonly onMoved: () => void;
 }
 
-export class Pipe {
+export class Pipe implements Flow {
   queuedBytes = 0;
   readonly #parts: PipeParts;
   #queue: Write[] = [];
   #wire: Segment[] = [];
+  /** In the socket's buffer, before the bottleneck; null is the end of the stream. Counted in `#wireBytes`. */
+  #unsent: (Buffer | null)[] = [];
+  /** Acknowledgements on their way back over a link with a shape. Their bytes are counted in `#wireBytes`. */
+  #acks: { readonly at: number; readonly bytes: number }[] = [];
+  #awaitsAck = false;
   #wireBytes = 0;
   #lastAt = 0;
   #armed: SimEvent | null = null;
@@ -101,12 +110,17 @@ export class Pipe {
   }
 
   get isWireEmpty(): boolean {
-    return this.#wire.length === 0;
+    return this.#wire.length === 0 && this.#unsent.length === 0;
   }
 
   /** Bytes that the kernel would take now. */
   get room(): number {
-    return Math.max(0, WINDOW_BYTES - this.#wireBytes);
+    const { link, scheduler } = this.#parts;
+    for (let ack = this.#acks[0]; ack !== undefined && ack.at <= scheduler.now; ack = this.#acks[0]) {
+      this.#wireBytes -= ack.bytes;
+      this.#acks.shift();
+    }
+    return Math.max(0, (link.bottleneck?.socketBytes ?? WINDOW_BYTES) - this.#wireBytes);
   }
 
   cutAfter(bytes: number, how: CutKind): void {
@@ -128,7 +142,7 @@ export class Pipe {
     scheduler.trace.add('net-send', scheduler.now, link.from, id, fingerprint(data));
     this.#parts.onSend(data);
     const { length } = data;
-    if (length <= SEGMENT_BYTES && this.#queue.length === 0 && this.#wireBytes < WINDOW_BYTES) {
+    if (length <= SEGMENT_BYTES && this.#queue.length === 0 && this.room > 0) {
       this.#put(data);
       return true;
     }
@@ -156,6 +170,8 @@ export class Pipe {
   /** Drops everything, on the wire too. */
   cut(): void {
     this.#wire = [];
+    this.#unsent = [];
+    this.#acks = [];
     this.#wireBytes = 0;
     this.#unacknowledged = 0;
     this.#disarm();
@@ -169,11 +185,27 @@ export class Pipe {
     }
     this.#disarm();
     this.#arm(true);
+    if (this.#unsent.length > 0) this.#parts.link.bottleneck?.offer(this);
     this.#pump();
   }
 
+  sendPacket(via: Bottleneck, bytesMax: number): boolean {
+    const { link } = this.#parts;
+    if (link.blocked || link.bottleneck !== via) return false;
+    let left = bytesMax;
+    for (let data = this.#unsent[0]; data !== undefined && left > 0; data = this.#unsent[0]) {
+      const part = data?.subarray(0, left) ?? null;
+      const length = part?.length ?? 0;
+      if (data !== null && length < data.length) this.#unsent[0] = data.subarray(length);
+      else this.#unsent.shift();
+      left -= length;
+      this.#depart(part, via.enqueue(length));
+    }
+    return this.#unsent.length > 0;
+  }
+
   #pump(): void {
-    while (this.#wireBytes < WINDOW_BYTES) {
+    while (this.room > 0) {
       const write = this.#queue[0];
       if (write === undefined) break;
       const { data, buffers, written } = write;
@@ -191,17 +223,37 @@ export class Pipe {
       this.#end = 'sent';
       this.#put(null);
     }
+    if (this.#queue.length > 0) this.#pumpAtNextAck();
     this.#parts.onMoved();
+  }
+
+  /** Only a writer that waits needs an event for an acknowledgement. */
+  #pumpAtNextAck(): void {
+    const [ack] = this.#acks;
+    if (ack === undefined || this.#awaitsAck) return;
+    const { scheduler } = this.#parts;
+    this.#awaitsAck = true;
+    scheduler.schedule(null, 'net-send', Math.max(0, ack.at - scheduler.now), () => {
+      this.#awaitsAck = false;
+      this.#pump();
+    });
   }
 
   /** `data` is given away. */
   #put(data: Buffer | null): void {
     if (data !== null && data.length === 0) return;
-    const { scheduler, chance, link } = this.#parts;
-    const delay = drawLatency(link.latency, chance) + link.troubles.spread * this.#share;
-    this.#lastAt = Math.max(this.#lastAt, scheduler.now + delay);
-    this.#wire.push({ at: this.#lastAt, data });
+    const { scheduler, link } = this.#parts;
     if (data !== null) this.#wireBytes += data.length;
+    if (link.bottleneck === null) return this.#depart(data, scheduler.now);
+    this.#unsent.push(data);
+    link.bottleneck.offer(this);
+  }
+
+  #depart(data: Buffer | null, at: number): void {
+    const { chance, link } = this.#parts;
+    const delay = drawLatency(link.latency, chance) + link.troubles.spread * this.#share;
+    this.#lastAt = Math.max(this.#lastAt, at + delay);
+    this.#wire.push({ at: this.#lastAt, data });
     if (this.#armed === null) this.#arm(false);
   }
 
@@ -242,7 +294,8 @@ export class Pipe {
     }
     const chunk = this.#atMost(this.#allowed(), this.#cutOrJoin(head, head.data));
     if (back.blocked) this.#unacknowledged += chunk.length;
-    else this.#wireBytes -= chunk.length;
+    else if (link.bottleneck === null) this.#wireBytes -= chunk.length;
+    else this.#acks.push({ at: scheduler.now + back.latency.least, bytes: chunk.length });
     scheduler.trace.add('net-deliver', scheduler.now, link.to, id, chunk.length);
     if (flipOneIn > 0 && chance.below(flipOneIn) === 0) {
       const index = chance.below(chunk.length);
