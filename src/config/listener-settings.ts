@@ -75,6 +75,7 @@ export const LISTENER_SETTINGS = {
   'peer.tls': {
     kind: choice(['off', 'allow', 'prefer', 'require']),
     default: 'off',
+    compared: 'access',
     doc: 'Mutual TLS between nodes. allow and prefer still accept plaintext, for a migration by rolling restarts.',
   },
   'peer.ssl.names': {
@@ -88,11 +89,13 @@ export const LISTENER_SETTINGS = {
   'admin.tls': {
     kind: choice(['false', 'allow', 'true']),
     default: 'false',
+    compared: 'access',
     doc: 'Serve HTTPS on the admin port. allow serves both HTTP and HTTPS.',
   },
   'admin.ssl.client.auth': {
     kind: choice(CLIENT_AUTH_MODES),
     default: 'none',
+    compared: 'access',
     doc: 'Whether the admin port asks for a client certificate.',
   },
 } as const satisfies Readonly<Record<string, Setting>>;

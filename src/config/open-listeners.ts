@@ -11,8 +11,12 @@ export function isLoopback(host: string): boolean {
   return LOOPBACK.test(host);
 }
 
-function isOpen({ host, tls }: PortConfig): boolean {
-  return !isLoopback(host) && (tls?.clientAuth !== 'required' || tls.acceptsPlaintext === true);
+export function requiresCertificate({ tls }: PortConfig): boolean {
+  return tls?.clientAuth === 'required' && tls.acceptsPlaintext !== true;
+}
+
+function isOpen(port: PortConfig): boolean {
+  return !isLoopback(port.host) && !requiresCertificate(port);
 }
 
 /** One finding, with its fix, for each port on which passwords or tokens can cross the network unencrypted. */

@@ -116,6 +116,8 @@ export const PROTOCOLS = {
       'rocketmq.credentials.file': {
         kind: { kind: 'text', allowed: 'a path' },
         default: null,
+        compared: 'access',
+        isPath: true,
         doc: 'File with lines of accessKey=secretKey. If set, RocketMQ clients must sign their requests.',
       },
       'rocketmq.max.message.bytes': {
@@ -205,6 +207,7 @@ function settingsOf(name: ProtocolName): readonly (readonly [string, Setting])[]
     [`${name}.tls`]: {
       kind: { kind: 'choice', choices: ['false', 'true', 'mutual'] },
       default: parent === null ? 'false' : null,
+      compared: 'access',
       doc: `Use TLS on the ${title} port. mutual also requires a client certificate.${inherited}`,
     },
     ...settings,

@@ -3,10 +3,11 @@ import { Buffer } from 'node:buffer';
 import { crc32c } from '../../storage/batch/index.ts';
 import type { Guard, ReportedSettings } from '../cluster/metadata/index.ts';
 import { ANONYMOUS, parseSuperUsers, SASL_MECHANISMS } from '../security/index.ts';
-import { adminRequiresLogin } from './admin-access.ts';
+import { anonymousAccess, kafkaRequiresLogins } from './anonymous-access.ts';
 import { itemsOf } from './listeners.ts';
-import type { ListenerConfig } from './listeners.ts';
+import type { ListenerConfig, ProtocolConfig } from './listeners.ts';
 import type { NodeConfig } from './node-config.ts';
+import { followedProtocol, PROTOCOL_SETTINGS } from './protocols.ts';
 import type { Setting } from './setting.ts';
 import { SETTINGS } from './settings.ts';
 import type { SettingKey } from './settings.ts';
@@ -34,12 +35,28 @@ function listenerValues(listeners: readonly ListenerConfig[]): Normalized {
   };
 }
 
+const tlsMode = ({ tls }: ProtocolConfig): string =>
+  tls === null ? 'false' : tls.clientAuth === 'required' ? 'mutual' : 'true';
+
+/** The settings of a protocol that is not served have no effect, and neither has a TLS mode that it would inherit anyway. */
+function protocolValues(protocols: readonly ProtocolConfig[]): Normalized {
+  const values: Record<string, string | null> = Object.fromEntries(
+    Object.keys(PROTOCOL_SETTINGS).map((key) => [key, null]),
+  );
+  for (const port of protocols) {
+    const parent = protocols.find(({ name }) => name === followedProtocol(port.name));
+    const isInherited = tlsMode(port) === (parent === undefined ? 'false' : tlsMode(parent));
+    Object.assign(values, port.settings, { [`${port.name}.tls`]: isInherited ? null : tlsMode(port) });
+  }
+  return { ...values, protocols: joined(protocols.map(({ name }) => name)) };
+}
+
 function normalized({ listeners, protocols, security, rackAwareReads }: NodeConfig): Normalized {
   const usual = joined(SASL_MECHANISMS.filter((name) => name !== 'OAUTHBEARER'));
   const mechanisms = joined(security.mechanisms);
   return {
     ...listenerValues(listeners),
-    protocols: joined(protocols.map(({ name }) => name)),
+    ...protocolValues(protocols),
     'sasl.enabled.mechanisms': mechanisms === usual ? null : mechanisms,
     'replica.selector.class': rackAwareReads ? 'rack-aware' : null,
   };
@@ -55,8 +72,9 @@ function bounded(value: string): string {
   return `${value.slice(0, VALUE_LENGTH_MAX)}… (shortened, checksum ${crc32c(Buffer.from(value)).toString(16)})`;
 }
 
-function guardsOf({ listeners, security }: NodeConfig): readonly Guard[] {
-  const guards: Guard[] = adminRequiresLogin(listeners) ? ['logins'] : [];
+function guardsOf(config: NodeConfig): readonly Guard[] {
+  const { security } = config;
+  const guards: Guard[] = kafkaRequiresLogins(config) ? ['logins'] : [];
   const enforcesAcls = security.authorizer && !security.superUsers.includes(ANONYMOUS);
   if (enforcesAcls) guards.push('acls');
   if (enforcesAcls && !security.allowIfNoAcl) guards.push('deny-by-default');
@@ -68,11 +86,11 @@ export function reportedSettings(config: NodeConfig): ReportedSettings {
   const values: Record<string, string> = {};
   const retention: Record<string, string> = {};
   for (const { key, value, place } of config.settings) {
-    const { compared, default: unset }: Setting = SETTINGS[key];
+    const { compared, default: unset, isPath }: Setting = SETTINGS[key];
     if (compared === 'retention' && place !== 'default' && value !== null) retention[key] = value;
     if (compared === undefined || compared === 'retention') continue;
     const text = key in special ? (special[key] ?? null) : sorted(key, value);
-    if (text !== null && text !== unset) values[key] = bounded(text);
+    if (text !== null && text !== unset) values[key] = isPath === true ? 'PATH' : bounded(text);
   }
-  return { values, retention, guards: guardsOf(config) };
+  return { values, retention, guards: guardsOf(config), anonymous: anonymousAccess(config) };
 }

@@ -15,6 +15,7 @@ export const SECURITY_SETTINGS = {
   'admin.api': {
     kind: { kind: 'choice', choices: ['full', 'read-only', 'off'] },
     default: 'full',
+    compared: 'access',
     doc: 'What the web console and the HTTP API on the admin port may do.',
   },
   authorizer: { kind: { kind: 'flag' }, default: 'false', compared: 'access', doc: 'Enforce ACLs.' },

@@ -6,11 +6,12 @@ import {
   clusterConfigDefinition,
   describeOtherSettings,
   differingKeys,
-  GUARDS,
+  findOpening,
+  openingFix,
   reportingNodes,
   settingsEdit,
 } from '../cluster/metadata/index.ts';
-import type { Guard, MetadataImage, ReportingNode } from '../cluster/metadata/index.ts';
+import type { MetadataImage, ReportingNode } from '../cluster/metadata/index.ts';
 import { RETENTION_KEYS, retentionAmong, retentionWithout } from './retention.ts';
 import type { Setting } from './setting.ts';
 import { SETTINGS } from './settings.ts';
@@ -40,15 +41,15 @@ export function settingWarnings(image: MetadataImage): readonly SettingWarning[]
 
 function openings(image: MetadataImage, nodes: readonly ReportingNode[]): readonly SettingWarning[] {
   return nodes.flatMap(({ node, settings }) => {
-    for (const guard of Object.keys(GUARDS) as Guard[]) {
-      const model = settings.guards.includes(guard)
-        ? undefined
-        : nodes.find((each) => each.settings.guards.includes(guard));
-      if (model === undefined) continue;
+    for (const model of nodes) {
+      const opening = findOpening(settings, [model.settings]);
+      if (opening === null) continue;
       const { values } = model.settings;
-      const keys = differingKeys(image, settings.values, [values]).filter(governsAccess);
-      const message = `the cluster is open: node ${node} ${GUARDS[guard]}, unlike node ${model.node}`;
-      return { nodes: [node], message, fix: `in its settings, ${settingsEdit(keys, values)}, then restart it` };
+      const keys = differingKeys(image, settings.values, [values]).filter(
+        (key) => governsAccess(key) || key === 'protocols',
+      );
+      const message = `the cluster is open: node ${node} ${opening.fault}, unlike node ${model.node}`;
+      return { nodes: [node], message, fix: `${openingFix(opening, settingsEdit(keys, values))}, then restart it` };
     }
     return [];
   });

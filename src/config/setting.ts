@@ -24,6 +24,8 @@ export interface Setting {
   readonly doc: string;
   /** Nodes compare it. Of `retention`, the longest applies; the others must agree. */
   readonly compared?: 'retention' | 'access' | 'data';
+  /** Nodes compare only whether it is set. */
+  readonly isPath?: true;
   /** The value is never shown. */
   readonly secret?: true;
 }
@@ -54,8 +56,9 @@ export function describeAllowed(kind: SettingKind): string {
   }
 }
 
-export function describeMeaning({ doc, compared }: Setting): string {
+export function describeMeaning({ doc, compared, isPath }: Setting): string {
   if (compared === undefined) return doc;
+  if (isPath === true) return `${doc} Set it on all nodes or none.`;
   return `${doc} ${compared === 'retention' ? 'The longest among the nodes applies.' : 'Must agree between nodes.'}`;
 }
 

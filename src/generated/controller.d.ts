@@ -398,6 +398,9 @@ export namespace flotilla {
             /** ReportedSettings guards. */
             guards: string[];
 
+            /** ReportedSettings anonymous. */
+            anonymous: flotilla.controller.Setting.$Properties[];
+
             /**
              * Encodes the specified ReportedSettings message. Does not implicitly {@link flotilla.controller.ReportedSettings.verify|verify} messages.
              * @param message ReportedSettings message or plain object to encode
@@ -430,6 +433,9 @@ export namespace flotilla {
 
                 /** ReportedSettings guards */
                 guards?: (string[]|null);
+
+                /** ReportedSettings anonymous */
+                anonymous?: (flotilla.controller.Setting.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

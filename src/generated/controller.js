@@ -568,6 +568,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.values = [];
                 this.retention = [];
                 this.guards = [];
+                this.anonymous = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -576,6 +577,7 @@ export const flotilla = $root.flotilla = (() => {
             ReportedSettings.prototype.values = $util.emptyArray;
             ReportedSettings.prototype.retention = $util.emptyArray;
             ReportedSettings.prototype.guards = $util.emptyArray;
+            ReportedSettings.prototype.anonymous = $util.emptyArray;
             ReportedSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -592,6 +594,9 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.guards != null && message.guards.length)
                     for (let i = 0; i < message.guards.length; ++i)
                         writer.uint32(/* id 3, wireType 2 =*/26).string(message.guards[i]);
+                if (message.anonymous != null && message.anonymous.length)
+                    for (let i = 0; i < message.anonymous.length; ++i)
+                        $root.flotilla.controller.Setting.encode(message.anonymous[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -646,6 +651,14 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.guards && message.guards.length))
                                 message.guards = [];
                             message.guards.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.anonymous && message.anonymous.length))
+                                message.anonymous = [];
+                            message.anonymous.push($root.flotilla.controller.Setting.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

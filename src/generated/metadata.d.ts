@@ -846,6 +846,9 @@ export namespace flotilla {
             /** NodeSettings differs. */
             differs: string[];
 
+            /** NodeSettings anonymous. */
+            anonymous: flotilla.metadata.Config.$Properties[];
+
             /**
              * Encodes the specified NodeSettings message. Does not implicitly {@link flotilla.metadata.NodeSettings.verify|verify} messages.
              * @param message NodeSettings message or plain object to encode
@@ -884,6 +887,9 @@ export namespace flotilla {
 
                 /** NodeSettings differs */
                 differs?: (string[]|null);
+
+                /** NodeSettings anonymous */
+                anonymous?: (flotilla.metadata.Config.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1204,6 +1204,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.guards = [];
                 this.follows = [];
                 this.differs = [];
+                this.anonymous = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1214,6 +1215,7 @@ export const flotilla = $root.flotilla = (() => {
             NodeSettings.prototype.guards = $util.emptyArray;
             NodeSettings.prototype.follows = $util.emptyArray;
             NodeSettings.prototype.differs = $util.emptyArray;
+            NodeSettings.prototype.anonymous = $util.emptyArray;
             NodeSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1236,6 +1238,9 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.differs != null && message.differs.length)
                     for (let i = 0; i < message.differs.length; ++i)
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.differs[i]);
+                if (message.anonymous != null && message.anonymous.length)
+                    for (let i = 0; i < message.anonymous.length; ++i)
+                        $root.flotilla.metadata.Config.encode(message.anonymous[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1306,6 +1311,14 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.differs && message.differs.length))
                                 message.differs = [];
                             message.differs.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.anonymous && message.anonymous.length))
+                                message.anonymous = [];
+                            message.anonymous.push($root.flotilla.metadata.Config.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

@@ -143,6 +143,7 @@ it.each([
     /does not require logins.*add authorizer=true and security.protocol=SASL_PLAINTEXT and super.users=User:admin/,
   ],
   [4, [...SECURED, 'allow.everyone.if.no.acl.found=true'], /remove allow.everyone.if.no.acl.found/],
+  [4, [...SECURED, 'protocols=beanstalk', 'beanstalk.principal=User:admin'], /on the beanstalk port/],
   [3, LOGINS, /does not enforce ACLs/],
 ])('a secured cluster refuses the new or emptied node %i with %j', async (node, settings, reason) => {
   const rig = await found(SECURED);
@@ -186,6 +187,8 @@ it('a member may restart with other security settings, and the cluster warns tha
   expect(rig.warnings()).toMatch(
     /super.users must agree, but node 2 differs from nodes 1 and 3, so the cluster is open/,
   );
+  await rig.start(2, [...SECURED, 'protocols=beanstalk', 'beanstalk.principal=User:admin']);
+  expect(rig.warnings()).toMatch(/is open: node 2 admits .* beanstalk port.*remove beanstalk.principal and protocols/);
   await rig.start(2, SECURED);
   expect(rig.warnings()).toBe('');
 });

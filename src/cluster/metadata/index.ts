@@ -40,18 +40,17 @@ export {
   agreeingNodes,
   describeOtherSettings,
   differingKeys,
-  GUARDS,
   hasOtherSettings,
   OTHER_SETTINGS,
   readReportedSettings,
   reportingNodes,
   settingsEdit,
-  sharedGuards,
-  whyInsecure,
   writeReportedSettings,
 } from './node-settings.ts';
 export type { ReportingNode } from './node-settings.ts';
-export type { Guard, NodeSettings, ReportedSettings } from './node-settings-types.ts';
+export { ACCESS_LEVELS } from './node-settings-types.ts';
+export type { AccessLevel, Guard, NodeSettings, PortAccess, ReportedSettings } from './node-settings-types.ts';
+export { findOpening, openingFix, sharedGuards, whyInsecure } from './insecure-nodes.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
 export { checkingNodes, commitIsrSize, isUncheckedIsr, uncheckedFlag } from './unchecked-leader.ts';

@@ -1,14 +1,8 @@
 /** What the metadata knows of each node's own settings. Feature level 7. See docs/internals/node-settings.md. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from './image.ts';
+import { ACCESS_LEVELS, GUARDS } from './node-settings-types.ts';
 import type { Guard, NodeSettings, ReportedSettings, SettingValues as Values } from './node-settings-types.ts';
-
-/** How a node protects the cluster, and what it does if it lacks that protection. */
-export const GUARDS: Readonly<Record<Guard, string>> = {
-  logins: 'does not require logins',
-  acls: 'does not enforce ACLs',
-  'deny-by-default': 'allows everything on resources without ACLs',
-};
 
 /** A read-only broker config that only a node with other settings has. It names them. */
 export const OTHER_SETTINGS = 'flotilla.differing.settings';
@@ -72,28 +66,6 @@ export function describeOtherSettings(
   };
 }
 
-/** The guards that every registered node has. */
-export function sharedGuards(image: Brokers): readonly Guard[] {
-  const [first, ...others] = reportingNodes(image);
-  return (
-    first?.settings.guards.filter((guard) => others.every(({ settings }) => settings.guards.includes(guard))) ?? []
-  );
-}
-
-/** Why a node with this data directory must not join. A member may restart with any settings. */
-export function whyInsecure(
-  image: Pick<MetadataImage, 'brokers' | 'clusterConfigs'>,
-  { node, directory }: { readonly node: NodeId; readonly directory: string },
-  { guards, values }: ReportedSettings,
-): string | null {
-  if (image.brokers.get(node)?.directory === directory) return null;
-  const missing = sharedGuards(image).find((guard) => !guards.includes(guard));
-  if (missing === undefined) return null;
-  const model = agreeingNodes(image)[0]?.settings.values ?? {};
-  const edit = settingsEdit(differingKeys(image, values, [model]), model);
-  return `node ${node} would open a secured cluster, because it ${GUARDS[missing]}; in its settings, ${edit}`;
-}
-
 interface Entry {
   readonly key?: string | null;
   readonly value?: string | null;
@@ -103,6 +75,7 @@ interface ReportMessage {
   readonly values?: Entry[] | null;
   readonly retention?: Entry[] | null;
   readonly guards?: string[] | null;
+  readonly anonymous?: Entry[] | null;
 }
 
 interface SettingsMessage extends ReportMessage {
@@ -114,15 +87,23 @@ const writeValues = (values: Values): Entry[] => Object.entries(values).map(([ke
 const readValues = (entries: readonly Entry[] | null | undefined): Values =>
   Object.fromEntries((entries ?? []).map(({ key, value }) => [key ?? '', value ?? '']));
 
-export function writeReportedSettings({ values, retention, guards }: ReportedSettings): ReportMessage {
-  return { values: writeValues(values), retention: writeValues(retention), guards: [...guards] };
+export function writeReportedSettings({ values, retention, guards, anonymous }: ReportedSettings): ReportMessage {
+  return {
+    values: writeValues(values),
+    retention: writeValues(retention),
+    guards: [...guards],
+    anonymous: writeValues(anonymous),
+  };
 }
 
-export function readReportedSettings({ values, retention, guards }: ReportMessage): ReportedSettings {
+export function readReportedSettings({ values, retention, guards, anonymous }: ReportMessage): ReportedSettings {
   return {
     values: readValues(values),
     retention: readValues(retention),
     guards: (guards ?? []).filter((guard): guard is Guard => Object.hasOwn(GUARDS, guard)),
+    anonymous: Object.fromEntries(
+      (anonymous ?? []).map(({ key, value }) => [key ?? '', ACCESS_LEVELS.find((level) => level === value) ?? 'full']),
+    ),
   };
 }
 

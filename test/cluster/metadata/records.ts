@@ -88,6 +88,7 @@ export const EVERY_RECORD: readonly MetadataRecord[] = [
       values: { flush: 'os' },
       retention: { 'log.retention.ms': '-1' },
       guards: ['acls'],
+      anonymous: { kafka: 'acls', peer: 'none' },
       follows: ['log.retention.bytes'],
       differs: ['flush'],
     },
