@@ -24,6 +24,8 @@ export interface ClientOptions {
   readonly clientId: string;
   /** For SASL listeners. TLS is a property of the network port. */
   readonly sasl?: SaslLogin | undefined;
+  /** Each new connection asks for the cluster id. An address with another one counts as unreachable. */
+  readonly clusterId?: string | undefined;
   /** Milliseconds for one answer of one node; default 10,000. */
   readonly requestTimeoutMs?: number;
   /** Milliseconds for one connection; default 3,000. */

@@ -412,6 +412,7 @@ export class KafkaClient {
       address,
       clientId: this.#options.clientId,
       sasl: this.#options.sasl,
+      clusterId: this.#options.clusterId,
       connectTimeoutMs: this.#connectTimeoutMs,
       extraWaitMs: () => (this.#waitsUntil ?? -Infinity) - this.ports.clock.now(),
       ...(this.#options.versionEnds === undefined ? {} : { versionEnds: this.#options.versionEnds }),

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { GroupMembership, TransactionalProducer } from '../../src/client/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
-import { MirrorRig } from './mirror-rig.ts';
+import { MirrorRig, Side } from './mirror-rig.ts';
 
 async function openTransaction({ source }: MirrorRig, value: string): Promise<TransactionalProducer> {
   const producer = new TransactionalProducer(source.client, { transactionalId: 'x' });
@@ -109,6 +109,28 @@ it('finds its source through another broker when the one that it was created wit
   await rig.wait(target.cluster.stop(1));
   await target.cluster.startAll();
   await source.write('t', ['a']);
+  await rig.promote();
+  expect(await target.read('t')).toEqual(['0:a']);
+});
+
+it('leaves an address that now belongs to another cluster, and goes on with the other brokers', async () => {
+  const rig = await MirrorRig.start({ nodes: 3 });
+  const { target } = rig;
+  const { cluster } = rig.source;
+  const source = new Side(cluster, cluster.client('writer', { bootstrap: [{ host: 'node2', port: 9092 }] }));
+  await source.topic('t');
+  await rig.create({ bootstrap: ['node1:9092'] });
+  await rig.caughtUp();
+  await rig.run(1500);
+  await rig.wait(cluster.stop(1));
+  await source.write('t', ['a']);
+  await rig.wait(target.cluster.stop(1));
+  cluster.machine(1).wipe();
+  cluster.configure(1, ['peer.port=9193', 'voters=1@node1:9193']);
+  cluster.launch(1);
+  await cluster.until(() => cluster.isReady(1), 30_000, 'the other cluster');
+  expect(cluster.node(1).node.image().clusterId).not.toBe(cluster.node(2).node.image().clusterId);
+  await target.cluster.startAll();
   await rig.promote();
   expect(await target.read('t')).toEqual(['0:a']);
 });

@@ -65,6 +65,8 @@ export async function openSource(
         ...(settings.knownBrokers ?? []).flatMap((address) => parseAddress(address) ?? []),
       ],
       clientId: `flotilla-mirror-${name}`,
+      // Empty while `create` or `update` learns it.
+      clusterId: settings.sourceClusterId || undefined,
       sasl:
         sasl !== null && mechanism !== undefined
           ? (secret?.login(mechanism, sasl.user) ?? passwordLogin(ports.crypto, mechanism, sasl.user, sasl.password))
@@ -96,7 +98,7 @@ async function networkOf(ports: Ports, { tls, sasl }: MirrorSettings, secret: Mi
   }
 }
 
-/** Refreshes the metadata of these topics, or of all. Rejects if the addresses now lead to another cluster. */
+/** Refreshes the metadata of these topics, or of all. Rejects if a proxy now leads an open connection to another cluster. */
 export async function refreshSource({ client, settings }: Source, topics: readonly string[] | null): Promise<void> {
   const { clusterId } = await client.refresh(topics);
   if (clusterId !== settings.sourceClusterId)
