@@ -7,6 +7,7 @@
 import { offset } from '../raft/index.ts';
 import type { LogPosition, Offset, Term } from '../raft/index.ts';
 import type { Lineage } from './segment/batch-lineage.ts';
+import type { Span } from './spans.ts';
 
 export interface OffsetRange {
   readonly base: Offset;
@@ -76,8 +77,6 @@ export interface Sighting extends ReportedBatch {
   readonly isIntact: boolean;
   /** The last byte before it at which a hole mark begins or ends, in its hole. */
   readonly markEdge?: number | undefined;
-  /** How many batches it stands for, if several: see `unproven/merged-runs.ts`. It is never sent. */
-  readonly merged?: number;
 }
 
 /** The offsets and bytes of a hole in its file. */
@@ -95,9 +94,12 @@ export interface BatchReport {
   readonly listed: readonly ReportedBatch[];
   /** Where its list names none, with their neighbours in the file. */
   readonly found: readonly Sighting[];
+  /** Only release 0.6.0 reads it. Without it, that release would ignore `found`. */
   readonly hole?: SearchedHole;
   /** Its list names every batch that it had in this hole. */
   readonly hasAllEntries?: boolean;
+  /** Its file is evidently another log's, so `found` disputes nothing. Release 0.6.0 neither sends nor reads it. */
+  readonly isForeign?: boolean;
 }
 
 /** Called with the bytes that were read. False stops the work. */
@@ -128,14 +130,24 @@ export type CopyResponse =
 /** Another replica's {@link LogIntegrity.copy}. Null: it could not be asked. */
 export type Donor = (request: CopyRequest) => Promise<CopyResponse | null>;
 
+/** What an operator's acceptance would do with the intact batches that no list proves. */
+export interface UnprovenOffer {
+  /** The offsets that it would restore. */
+  readonly ranges: readonly Span[];
+  /** The files that it would refuse, because they are evidently another log's. */
+  readonly foreignFiles: readonly string[];
+}
+
 /** The methods reject with `LogFailed` if the log is offline or closed, or its disk refuses the work. */
 export interface LogIntegrity {
   /** The known holes between log start and log end, ascending. */
   readonly holes: readonly Hole[];
   /** The first hole reaches below the log start, which may therefore lie inside a damaged batch. */
   readonly startsInHole: boolean;
-  /** A hole has intact batches whose list entries are lost. No repair has used or refuted them yet. */
+  /** A hole has intact batches whose list entries are lost, and which may be the last copy. */
   readonly hasUnproven: boolean;
+  /** As of the last repair. */
+  readonly offer: UnprovenOffer;
   /**
    * Reads the range from the disk, bypassing caches, and updates {@link holes}. Stops within one batch of `bytesMax`.
    * Its memory does not depend on the range.
@@ -147,13 +159,16 @@ export interface LogIntegrity {
   repair(donors: readonly Donor[]): Promise<void>;
   /** From format 6, gives a batch list to each older segment that is intact, if all donors answer and none contradicts it. */
   listSegments(donors: readonly Donor[], pace: ListingPace): Promise<void>;
-  /** Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss. */
+  /**
+   * Shrinks the holes by searching them for intact batches. A payload can imitate a batch, so this is the last step before a loss.
+   * `mayGuess` is an operator's permission for the next repair to restore the {@link offer}.
+   */
   narrow(mayGuess?: boolean): Promise<void>;
   /**
    * Recovers the intact batches inside the holes without a donor. Only for an accepted loss: it rewrites the segment,
-   * which a saved copy of the file then no longer matches.
+   * which a saved copy of the file then no longer matches. Without `mayGuess`, it takes only those that a list proves.
    */
-  salvage(): Promise<void>;
+  salvage(mayGuess?: boolean): Promise<void>;
   /**
    * Durably replaces the range, damaged or not, by `batches`, which must cover it exactly and have the log's terms. Empty batches are
    * split where segments meet. The old bytes go to the quarantine, and states saved above the range's base are dropped.
@@ -167,12 +182,9 @@ export interface HoleSearchLimits {
   readonly sectionBytes: number;
   /** For each segment. The other sections are read again when they are needed. */
   readonly keptHeaders: number;
-  /** About this many of each replica are compared together. */
-  readonly partHeaders: number;
 }
 
 export const HOLE_SEARCH_LIMITS: HoleSearchLimits = {
   sectionBytes: 256 << 10,
   keptHeaders: 1 << 15,
-  partHeaders: 1 << 14,
 };

@@ -32,6 +32,6 @@ export { sameReplicas } from './whole-logs.ts';
 export { QueueStates } from './queue-states.ts';
 export { votesRegained } from './endings.ts';
 export { LastCopies } from './last-copies.ts';
-export type { LedgerBatch, PartitionLedger, RecordLedger } from './record-ledger.ts';
+export type { LedgerBatch, LedgerRecord, PartitionLedger, RecordLedger } from './record-ledger.ts';
 export { copiesInFile, copiesInLog, copiesOnDisk, LOGS, recordsOf, segmentsOf } from './stored-copies.ts';
 export type { StoredCopy } from './stored-copies.ts';

@@ -1,7 +1,7 @@
 /**
  * The topics in which every copy of a batch may be damaged, their writers, and the operator who accepts the loss.
  *
- * D14: the loss is exactly the batches that had no good copy. A consumer gets all other records, and no offset is used twice.
+ * D14: the loss has only batches that had no provable copy. A consumer gets all other records, and no offset is used twice.
  */
 import { readControlBatch } from '../../storage/batch/index.ts';
 import { checked } from '../activity.ts';
@@ -11,6 +11,7 @@ import { History, RecordWriter, violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { holesOf } from './markers.ts';
 import type { Reach } from './markers.ts';
+import { unprovable } from './unprovable.ts';
 
 export const GAP_TOPICS = { 'gap-isr': {}, 'gap-quorum': { replication: 'quorum' } } as const;
 
@@ -53,11 +54,14 @@ export class Gaps {
     if (record === null) return;
     const records = partition.committed.flatMap((batch) => batch.records);
     const doomed = this.#copies.withoutCopy(partition, records);
+    if (doomed.length === 0) return;
+    const waiting = (await unprovable(cluster, partition)).filter((each) => !doomed.includes(each));
     // Such a hole must not hold up a move, unless it has a change of voters, which a new replica must not miss.
+    // A move also waits if it would remove the last copy of a batch that no list proves.
     const hasVoters = doomed.some(
       ({ batch }) => batch.header.control && readControlBatch(batch.bytes)?.[0]?.type === 'voters',
     );
-    if (record.reassignment !== undefined && !hasVoters) return;
+    if (record.reassignment !== undefined && !hasVoters && waiting.length === 0) return;
     const reporter = record.replicas.find((node) =>
       holesOf(cluster.replica(node, topic, index)).some(({ base, end }) =>
         doomed.some(({ offset }) => base <= offset && offset < end),
@@ -66,7 +70,7 @@ export class Gaps {
     const node = reporter === undefined ? undefined : cluster.node(record.leader ?? reporter)?.node;
     if (node === undefined || !cluster.numbers().every((number) => cluster.isReady(number))) return;
     // Retention may take a first segment that has nothing but a gap.
-    const firstKept = records.find((each) => !each.isReleased && !doomed.includes(each));
+    const firstKept = records.find((each) => !each.isReleased && !doomed.includes(each) && !waiting.includes(each));
     this.#stage.history.starts.ask(topic, index, firstKept?.offset ?? Infinity);
     // A replica that cannot be asked, such as one that has yet to retry a denied file, may have a copy.
     const outcome = await cluster.wait(node.losses.accept(topic, index, { unasked: [] }), 120_000);
@@ -76,10 +80,10 @@ export class Gaps {
     for (const { firstOffset: from, endOffset: to } of outcome.accepted.gaps) {
       checked('D14');
       for (const lost of records.filter(({ offset, isReleased }) => from <= offset && offset < to && !isReleased)) {
-        if (!doomed.includes(lost))
+        if (!doomed.includes(lost) && !waiting.includes(lost))
           violated(
             'D14',
-            `the gap [${from},${to}) of ${partition.name} includes ${lost.offset}, which had a good copy`,
+            `the gap [${from},${to}) of ${partition.name} includes ${lost.offset}, which had a provable copy`,
           );
         lost.isReleased = true;
         this.#lost.add(`${topic}@${lost.offset}`);

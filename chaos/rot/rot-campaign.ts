@@ -69,7 +69,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     if (shape.faults.some((fault) => fault in METADATA_DAMAGE))
       await metadataBecomesWhole(cluster, BOUNDS.inSync + 2 * shape.scrubMs);
     await acceptLosses(stage, BOUNDS.controller);
-    await replicasBecomeWhole(cluster, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
+    await replicasBecomeWhole(stage, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
     const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));
     await stage.end({ patience: shape.timeouts, topics }, gaps?.audit.bind(gaps));
   } catch (error) {

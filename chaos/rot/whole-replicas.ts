@@ -1,11 +1,16 @@
-/** D13: after the faults, the segments of every replica hold a good copy of every record that is owed, although nobody reads them. */
+/**
+ * D13: after the faults, the segments of every replica hold a good copy of every record that is owed, although nobody reads them.
+ * That needs an operator only for the records that no list proves.
+ */
 import { checked } from '../activity.ts';
 import { copiesInLog, recordsOf } from '../checkers/index.ts';
 import type { PartitionLedger, RecordLedger } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/index.ts';
+import type { Stage } from '../workload/index.ts';
 import type { Gaps } from './gaps.ts';
 import { holesOf } from './markers.ts';
+import { recoverUnprovable } from './unprovable.ts';
 
 const POLL_MS = 500;
 
@@ -46,12 +51,14 @@ function describeCopies(cluster: SimCluster, partition: PartitionLedger): string
 }
 
 export async function replicasBecomeWhole(
-  cluster: SimCluster,
+  stage: Stage,
   ledger: RecordLedger,
   gaps: Gaps | null,
   milliseconds: number,
 ): Promise<void> {
-  const deadline = cluster.world.now() + milliseconds;
+  const { cluster } = stage;
+  const recovered = new Set<PartitionLedger>();
+  let deadline = cluster.world.now() + milliseconds;
   const counts = new Map(ledger.partitions().map((partition) => [partition, partition.committed.length]));
   const damageOf = (partition: PartitionLedger): string | null =>
     findDamage(cluster, partition, counts.get(partition) ?? 0);
@@ -59,6 +66,10 @@ export async function replicasBecomeWhole(
   for (;;) {
     const damaged = ledger.partitions().find((partition) => damageOf(partition) !== null);
     if (damaged === undefined) return;
+    if (cluster.world.now() > deadline && !recovered.has(damaged) && (await recoverUnprovable(stage, damaged))) {
+      recovered.add(damaged);
+      deadline = cluster.world.now() + milliseconds;
+    }
     if (cluster.world.now() > deadline) {
       const refusal = gaps?.refusal ? `; partition recover was refused for ${gaps.refusal}` : '';
       violated(

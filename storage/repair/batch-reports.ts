@@ -14,6 +14,7 @@ import type {
 } from '../log-integrity.ts';
 import { scanSegmentBytes } from '../segment/batch-scan.ts';
 import { segmentFor } from '../segment/segment-read.ts';
+import { isForeignFile } from '../unproven/foreign-file.ts';
 import { reportOf } from './batch-table.ts';
 import { donate, firstTermOf } from './donations.ts';
 import { describeHole, near, overlapping, searchForRequest } from './hole-search.ts';
@@ -54,10 +55,11 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   const isUnknown = ({ from }: Sighting): boolean =>
     unknown.some(({ previous, to }) => previous.to <= from && from < to);
   const found = (await search?.near({ base: request.base, end }))?.filter(isUnknown) ?? [];
-  // An empty report would let the other replica guess.
+  const isForeign = found.length > 0 && (await isForeignFile(target, segment));
+  // An empty report would hide a batch that disputes the other replica's.
   if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
   const hasAllEntries = unknown.length === 0 && !segment.isDoubted;
-  const report = { base: request.base, end, isServed: false, listed, found, hasAllEntries };
+  const report = { base: request.base, end, isServed: false, listed, found, hasAllEntries, isForeign };
   return limited(hole === undefined ? report : { ...report, hole: describeHole(segment, hole) });
 }
 

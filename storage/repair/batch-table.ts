@@ -3,7 +3,7 @@ import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ReportedBatch } from '../log-integrity.ts';
 import { isDistinctive, isOriginal } from '../segment/batch-header.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
-import { compareLineages, lineageOf } from '../segment/batch-lineage.ts';
+import { areOfOtherLineage, lineageOf } from '../segment/batch-lineage.ts';
 
 /** A producer can write any number of identical batches. */
 const TWINS_MAX = 16;
@@ -23,7 +23,7 @@ export function reportOf(header: BatchHeader): ReportedBatch {
 }
 
 /** Compaction changes a batch's CRC, but never its offsets. Empty batches can be split, and so conflict with nothing. */
-export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean {
+function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean {
   if (one.end <= other.base || other.end <= one.base) return false;
   if (one.isOriginal && other.isOriginal) return one.base !== other.base || one.crc !== other.crc;
   const areWhole = (one.isOriginal || one.isDistinctive) && (other.isOriginal || other.isDistinctive);
@@ -32,7 +32,7 @@ export function areInConflict(one: ReportedBatch, other: ReportedBatch): boolean
 
 /** Whether both have records, and neither can be a compacted version of the other. */
 function differInLineage(one: ReportedBatch, other: ReportedBatch): boolean {
-  return one.isDistinctive && other.isDistinctive && compareLineages(one.lineage, other.lineage) === 'different';
+  return one.isDistinctive && other.isDistinctive && areOfOtherLineage(one.lineage, other.lineage);
 }
 
 /** Batches by their offsets and by their CRC. */

@@ -1,5 +1,4 @@
 /** The `LogIntegrity` of a log on disk: which kind of repair is tried when. */
-import type { BatchList } from '../batch-list/batch-list.ts';
 import { DiskError } from '../disk.ts';
 import type {
   CopyRequest,
@@ -10,6 +9,7 @@ import type {
   LogIntegrity,
   OffsetRange,
   Sighting,
+  UnprovenOffer,
   Verified,
 } from '../log-integrity.ts';
 import { failureOf, LogClosed, LogFailed } from '../log/log-failed.ts';
@@ -23,7 +23,11 @@ import { SpaceRefused } from '../space-account.ts';
 import { BuriedBatches } from '../unlisted/buried-batches.ts';
 import { listSegments } from '../unlisted/first-list.ts';
 import { fillUnlisted } from '../unlisted/unlisted-fill.ts';
+import { AcceptedBatches } from '../unproven/accepted-batches.ts';
+import { isForeignFile } from '../unproven/foreign-file.ts';
+import { hasBatch } from '../unproven/runs.ts';
 import { findUnproven } from '../unproven/unproven-batches.ts';
+import type { UnprovenBatches } from '../unproven/unproven-batches.ts';
 import { AttemptDonors } from './attempt-donors.ts';
 import { reportBatches } from './batch-reports.ts';
 import { donate, Donations } from './donations.ts';
@@ -44,7 +48,7 @@ import { replaceRange } from './replace-range.ts';
 import { surveyWhole } from './segment-rewrite.ts';
 import { hasLastCopies, surveyStrayHomes } from './stray-batches.ts';
 
-/** Attempts before a guess. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
+/** Attempts before the last resort. Meanwhile the other replicas narrow and fill their own holes, which usually makes it needless. */
 export const ATTEMPTS_BEFORE_GUESS = 3;
 /** Without a list: attempts after which no proof of a doubtful batch is expected. Until then, it holds up the rest of its segment. */
 const ATTEMPTS_FOR_PROOF = 12;
@@ -56,13 +60,13 @@ export class DiskIntegrity implements LogIntegrity {
   readonly #changes = new InTurn();
   /** The attempts in a row that exhausted every donor, and how many damaged offsets the last one left. */
   #failures = { count: 0, offsets: 0 };
-  /** The next attempt may be the last before a loss. */
+  /** An operator is accepting a loss, so the next attempt may use what no list proves. */
   #isLossNear = false;
   /** As of the last attempt. */
-  readonly #hasUnproven = new WeakMap<Segment, boolean>();
-  /** The segments whose unproven batches this attempt has judged, by their base, and whether some wait for an operator. */
-  readonly #judged = new Map<number, boolean>();
-  /** Which unproven batches this attempt has refuted. */
+  readonly #unproven = new WeakMap<Segment, UnprovenBatches>();
+  /** The bases of the segments whose unproven batches this attempt has decided. Only those may be rewritten with holes. */
+  readonly #decided = new Set<number>();
+  /** Which unproven batches this attempt has ruled out. */
   #refuted = new WeakMap<Segment, (batch: Sighting) => boolean>();
   /** The segments that this attempt leaves as they are. */
   readonly #spared = new Set<Segment>();
@@ -88,7 +92,12 @@ export class DiskIntegrity implements LogIntegrity {
   get hasUnproven(): boolean {
     const hasRemains = ({ kind, from, to }: SegmentHole): boolean => kind === 'mark' && to - from > BATCH_HEADER_BYTES;
     const mayHave = ({ list, holes }: Segment): boolean => list !== null && (list.isDamaged || holes.some(hasRemains));
-    return this.#damagedSegments().some((each) => this.#hasUnproven.get(each) ?? mayHave(each));
+    return this.#damagedSegments().some((each) => this.#unproven.get(each)?.mayHaveLastCopy ?? mayHave(each));
+  }
+
+  get offer(): UnprovenOffer {
+    const all = this.#damagedSegments().flatMap((each) => this.#unproven.get(each) ?? []);
+    return { ranges: all.flatMap((each) => each.ranges), foreignFiles: all.flatMap((each) => each.foreignFiles) };
   }
 
   verify(range: OffsetRange, bytesMax: number): Promise<Verified> {
@@ -122,10 +131,11 @@ export class DiskIntegrity implements LogIntegrity {
     });
   }
 
-  salvage(): Promise<void> {
+  salvage(mayGuess = true): Promise<void> {
     const work = async (): Promise<void> => {
       for (const { base, list } of this.#damagedSegments())
-        await (list === null ? this.#useBuried(base, []) : this.#useLastCopies(base, [], true));
+        if (list !== null) await this.#useLastCopies(base, [], mayGuess);
+        else if (mayGuess) await this.#useBuried(base, []);
     };
     return this.#changes.run(() => this.#guarded(work));
   }
@@ -164,7 +174,7 @@ export class DiskIntegrity implements LogIntegrity {
 
   async #repair(given: readonly Donor[]): Promise<void> {
     const { log } = this.#target;
-    this.#judged.clear();
+    this.#decided.clear();
     this.#refuted = new WeakMap();
     const asked = new AttemptDonors(this.#target, given);
     const donors = asked.all;
@@ -190,8 +200,8 @@ export class DiskIntegrity implements LogIntegrity {
       await this.#narrow();
       await this.#fillUnlisted(donors);
       this.#throwIfRefused();
-      for (const { base } of this.#damagedSegments())
-        await this.#useLastCopies(base, donors, this.#isLossNear, mayGuess());
+      for (const { base } of this.#damagedSegments()) await this.#useLastCopies(base, donors, this.#isLossNear);
+      if (mayGuess()) await this.#refuteForeignFiles();
       await this.#fillPartly(donors, 'partial');
       // A donor's unproven batches may have a tombstone.
       if (log.set.hasGaps && mayGuess() && (this.#isLossNear || !asked.hasUnproven))
@@ -199,10 +209,7 @@ export class DiskIntegrity implements LogIntegrity {
     }
     this.#failures = { count: asked.areExhausted ? failures + 1 : 0, offsets: this.#damagedOffsets() };
     for (const segment of this.#damagedSegments())
-      this.#hasUnproven.set(
-        segment,
-        this.#judged.get(segment.base) ?? (await hasCandidate(this.#target, segment, isUnproven)),
-      );
+      this.#unproven.set(segment, await findUnproven(this.#target, segment, given));
     for (const segment of damaged)
       if (segment.isIndexPartial && segment.holes.length === 0 && !segment.removed && log.unusable() === null)
         await rebuildIndex(log.set.ports, segment, log.set.shape.indexIntervalBytes);
@@ -258,37 +265,35 @@ export class DiskIntegrity implements LogIntegrity {
     }
   }
 
-  /** Rewrites a listed segment with the batches that could not be written in place, and as a last resort with the unproven ones. */
-  async #useLastCopies(base: number, donors: readonly Donor[], isLossNear: boolean, mayGuess = true): Promise<void> {
+  /** Rewrites a listed segment with the batches that could not be written in place, and for an operator with the unproven ones. */
+  async #useLastCopies(base: number, donors: readonly Donor[], isAccepted: boolean): Promise<void> {
     const target = this.#target;
-    const rewrite = async (
-      find: (segment: Segment, list: BatchList) => PieceSource | Promise<PieceSource>,
-      isFinal: boolean,
-    ): Promise<boolean> => {
-      const segment = this.#damagedSegments().find((each) => each.base === base);
-      if (segment?.list == null || this.#spared.has(segment)) return false;
-      const { holes, list } = segment;
-      const fill = (source: PieceSource): Promise<void> =>
-        new RewritingFill(target, segment, source, 'partial').run(holes, () => isFinal, this.#refuted.get(segment));
-      return unlessAbandoned(Promise.resolve(find(segment, list)).then(fill));
-    };
-    const listed = ({ path }: Segment, list: BatchList): PieceSource => new ListedCopies(target, path, list, donors);
-    // A rewrite drops the entries of the holes that stay, so these are used first.
-    await rewrite(listed, false);
-    const left = this.#damagedSegments().find((each) => each.base === base);
-    if (!mayGuess || left === undefined) return;
-    if (!(await hasCandidate(target, left, isUnproven))) return;
-    const asked = isLossNear ? donors : donors.map(mustAnswer);
-    let hasWaiting = false;
-    const unproven = async (segment: Segment, list: BatchList): Promise<PieceSource> => {
-      const source = await findUnproven(target, segment, asked, isLossNear);
-      // Only then does the quarantine get a copy of them.
-      if (list.isDamaged) this.#refuted.set(segment, source.isRefuted);
-      ({ hasWaiting } = source);
-      return source;
-    };
-    if (await rewrite(unproven, true)) this.#judged.set(base, hasWaiting);
-    if (isLossNear || this.#judged.has(base)) await rewrite(listed, true);
+    const segment = this.#damagedSegments().find((each) => each.base === base);
+    if (segment?.list == null || this.#spared.has(segment)) return;
+    const { holes, list, path } = segment;
+    const listed = new ListedCopies(target, path, list, donors);
+    const fill = (source: PieceSource, isFinal: boolean): Promise<boolean> =>
+      unlessAbandoned(
+        new RewritingFill(target, segment, source, 'partial').run(holes, () => isFinal, this.#refuted.get(segment)),
+      );
+    if (isAccepted) this.#decided.add(base);
+    if (!isAccepted || !(await hasCandidate(target, segment, isUnproven))) return void (await fill(listed, isAccepted));
+    const unproven = await findUnproven(target, segment, donors);
+    // Only then does the quarantine get a copy of them.
+    if (list.isDamaged) this.#refuted.set(segment, (batch) => !hasBatch(unproven.runs, batch));
+    const isRewritten = await fill(new AcceptedBatches(target, path, listed, unproven), true);
+    const offsets = unproven.ranges.map((range) => `${range.base}-${range.end - 1}`).join();
+    if (isRewritten && offsets !== '')
+      target.environment.warn('an operator has restored batches that no batch list proves', { path, offsets });
+  }
+
+  /** Another log's file does not hold up the copies of its segment's batches. The rewrite quarantines it. */
+  async #refuteForeignFiles(): Promise<void> {
+    for (const segment of this.#damagedSegments()) {
+      if (segment.list?.isDamaged !== true || !(await isForeignFile(this.#target, segment))) continue;
+      this.#decided.add(segment.base);
+      this.#refuted.set(segment, () => true);
+    }
   }
 
   /** One donor after the other, so that a copy which fits the hole is preferred to one that does not. */
@@ -351,7 +356,7 @@ export class DiskIntegrity implements LogIntegrity {
       await unlessAbandoned(
         new RewritingFill(this.#target, segment, source, effort, fallback).run(
           searched,
-          (each) => this.#isLossNear || this.#judged.has(each.base),
+          (each) => this.#decided.has(each.base),
           this.#refuted.get(segment),
         ),
       );

@@ -19,7 +19,6 @@ export type Extent = Pick<Sighting, 'base' | 'end' | 'from' | 'to'>;
 
 interface Section extends Extent {
   readonly start: SectionStart;
-  readonly count: number;
   /** Null: not in memory. */
   readonly found: readonly Sighting[] | null;
 }
@@ -60,8 +59,7 @@ async function search(target: RepairedLog, segment: Segment): Promise<HoleSearch
         const end = found.reduce((most, each) => Math.max(most, each.end), 0);
         total += found.length;
         const kept = total <= keptHeaders ? found : null;
-        if (found.length > 0)
-          sections.push({ base, end, from: start.from, to: next.from, start, count: found.length, found: kept });
+        if (found.length > 0) sections.push({ base, end, from: start.from, to: next.from, start, found: kept });
         start = next;
       }
     });
@@ -134,18 +132,9 @@ export class HoleSearch {
 
   /** The end of the part of `range` that one request reads. */
   requestEnd(range: OffsetRange): Offset {
-    return this.#endAfter(range, ({ found }) => (found === null ? 1 / REQUEST_SECTIONS : 0));
-  }
-
-  /** The end of the part of `range` whose headers are compared together. */
-  partEnd(range: OffsetRange): Offset {
-    return this.#endAfter(range, ({ count }) => count / this.#target.environment.holeSearch.partHeaders);
-  }
-
-  #endAfter(range: OffsetRange, shareOf: (section: Section) => number): Offset {
-    let sum = 0;
-    const sections = this.#sections.filter(overlapping(range)).sort((left, right) => left.end - right.end);
-    return offset(Math.min(range.end, sections.find((each) => (sum += shareOf(each)) >= 1)?.end ?? range.end));
+    const sections = this.#sections.filter((each) => each.found === null && overlapping(range)(each));
+    const last = sections.sort((left, right) => left.end - right.end)[REQUEST_SECTIONS - 1];
+    return offset(Math.min(range.end, last?.end ?? range.end));
   }
 }
 
@@ -187,12 +176,6 @@ function haveSameBytes(left: readonly SegmentHole[], right: readonly SegmentHole
   return (
     left.length === right.length && left.every(({ from, to }, at) => from === right[at]?.from && to === right[at].to)
   );
-}
-
-/** Those that lie in one hole. */
-export function foundIn(found: readonly Sighting[], segment: Segment, { from, to }: SegmentHole): readonly Sighting[] {
-  const indexAt = (position: number): number => firstAbove(found.length, (at) => found[at]?.from ?? 0, position - 1);
-  return found.slice(indexAt(from), to === segment.bytes ? found.length : indexAt(to));
 }
 
 /** Which edges of the hole are those of a batch. */

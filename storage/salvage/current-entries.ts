@@ -1,6 +1,6 @@
 /**
  * The entries that describe a segment as it is now. No checkpoint says so: a list may be from the other side of a truncation or a
- * compaction, or another log's. It holds up to the last batch that matches it, and beyond unless the rest was rewritten.
+ * compaction. It holds up to the last batch that matches it, and beyond unless the rest was rewritten.
  */
 import { offset, term } from '../../raft/index.ts';
 import { listFault } from '../batch-list/list-cursor.ts';
@@ -8,7 +8,7 @@ import { firstAbove } from '../batch-list/list-entries.ts';
 import type { ListEntry } from '../batch-list/list-entries.ts';
 import { listPath } from '../batch-list/list-file.ts';
 import { stampBatch } from '../batch/index.ts';
-import { checksum, isDistinctive, UNCOVERED_BYTES } from '../segment/batch-header.ts';
+import { checksum, isDistinctive, isOriginal, UNCOVERED_BYTES } from '../segment/batch-header.ts';
 import type { FileWindow, ReadPorts } from '../segment/file-window.ts';
 import { headerAt } from '../segment/header-search.ts';
 import { CLEANED_SUFFIX } from '../segment/segment-name.ts';
@@ -17,12 +17,19 @@ import { unlistedBatches } from './unlisted-batches.ts';
 import type { FoundSegment } from './unlisted-batches.ts';
 import { validEntries } from './valid-entries.ts';
 
-/** Ascending. Damaged entries and holes leave bytes uncovered. */
+export interface CurrentEntries {
+  /** Ascending. Damaged entries and holes leave bytes uncovered. */
+  readonly entries: readonly ListEntry[];
+  /** The file and the list belong to different logs. */
+  readonly isForeign: boolean;
+}
+
+/** Reads the segment's list, or the one that an unfinished compaction has left if that fits better. */
 export async function currentEntries(
   ports: ReadPorts,
   directory: string,
   segment: FoundSegment,
-): Promise<readonly ListEntry[]> {
+): Promise<CurrentEntries> {
   const read = async (suffix: string): Promise<readonly [readonly ListEntry[], readonly ListEntry[]]> => {
     const all = validEntries(segment.base, await readRemains(ports, `${listPath(directory, segment.base)}${suffix}`));
     return [all, await matching(segment.file, all)];
@@ -31,7 +38,25 @@ export async function currentEntries(
   const [named, cleaned] = [await read(''), await read(CLEANED_SUFFIX)];
   const [entries, matches] = cleaned[1].length > named[1].length ? cleaned : named;
   const last = matches.at(-1);
-  return (await isRewritten(segment, entries, last)) ? entries.filter(({ to }) => to <= (last?.to ?? 0)) : entries;
+  if (last === undefined && (await isForeign(segment, entries))) return { entries, isForeign: true };
+  const isOutdated = await isRewritten(segment, entries, last);
+  return { entries: isOutdated ? entries.filter(({ to }) => to <= (last?.to ?? 0)) : entries, isForeign: false };
+}
+
+/** The file has none of the listed batches, but another one with a listed offset and term. No truncation or compaction does that. */
+async function isForeign(segment: FoundSegment, entries: readonly ListEntry[]): Promise<boolean> {
+  if (entries.length === 0) return false;
+  const crcs = new Set(entries.map(({ crc }) => crc));
+  let differs = false;
+  for await (const { header } of unlistedBatches(segment, { position: 0, from: segment.base, to: Infinity })) {
+    if (!isDistinctive(header)) continue;
+    if (crcs.has(header.crc)) return false;
+    const entry = entries[firstAbove(entries.length, (at) => entries[at]?.end ?? 0, header.base)];
+    // The list may date from after a compaction that has shrunk this batch.
+    const isShrunk = entry?.base === header.base && entry.end === header.end && entry.bytes < header.bytes;
+    differs ||= entry?.term === header.term && entry.base <= header.base && isOriginal(header) && !isShrunk;
+  }
+  return differs;
 }
 
 async function matching(file: FileWindow, entries: readonly ListEntry[]): Promise<readonly ListEntry[]> {

@@ -1,7 +1,7 @@
 /** Reads the logs of a data directory without its key-value store, and changes nothing in it. Rejects with the disk's error. */
 import { present } from '../../raft/index.ts';
 import type { GroupId, Offset, SnapshotMeta } from '../../raft/index.ts';
-import { holeMark } from '../batch/index.ts';
+import { holeMark, isHoleMark } from '../batch/index.ts';
 import { logsPath } from '../data/data-directory.ts';
 import { decodeSnapshot } from '../data/snapshot-files.ts';
 import type { Disk } from '../disk.ts';
@@ -12,12 +12,18 @@ import type { ReadPorts } from '../segment/file-window.ts';
 import { segmentBaseOf } from '../segment/segment-name.ts';
 import { positionOf } from '../segment/segment-run.ts';
 import { RELATIVE_MAX } from '../segment/segment.ts';
+import type { Span } from '../spans.ts';
 import { readJournalBatches, readRemains } from './journal-batches.ts';
 import type { JournaledLog } from './journal-batches.ts';
 import { segmentBatches } from './segment-batches.ts';
-import type { IntactBatch } from './segment-batches.ts';
+import type { IntactBatch, SegmentListener } from './segment-batches.ts';
 
 const BUFFER_BYTES = 1 << 20;
+
+interface DoubtListener extends Pick<SegmentListener, 'onForeign'> {
+  /** Gets each batch that neither a list nor the journal proves, with the compaction gap before it. */
+  readonly onUnproven?: (range: Span) => void;
+}
 
 /** Holds the journal in memory, and no file open. */
 export class DamagedDirectory {
@@ -53,21 +59,29 @@ export class DamagedDirectory {
   }
 
   /** The batches of the segments and the journal, ascending, with hole marks for the offsets that are known to be missing. */
-  async *batches(group: GroupId, log: string, onSkipped: (bytes: number) => void): AsyncGenerator<StoredBatch> {
+  async *batches(
+    group: GroupId,
+    log: string,
+    onSkipped: (bytes: number) => void,
+    { onUnproven, onForeign }: DoubtListener = {},
+  ): AsyncGenerator<StoredBatch> {
     const bases = await this.#bases(log);
     const path = `${this.#logs}/${log}`;
     const journal = this.#journal.get(group);
     const lostEnds = new Map<number, number>();
-    const stored = segmentBatches(this.#ports, path, bases, onSkipped, (lost) => lostEnds.set(lost.term, lost.end));
-    const storedTerm = (): Promise<number> => lastTerm(segmentBatches(this.#ports, path, bases, () => undefined));
+    const read = (listener: SegmentListener): AsyncIterable<IntactBatch> =>
+      segmentBatches(this.#ports, path, bases, listener);
+    const stored = read({ onSkipped, onForeign, onLost: (lost) => lostEnds.set(lost.term, lost.end) });
+    const storedTerm = (): Promise<number> => lastTerm(read({ onSkipped: () => undefined }));
     let end: number | undefined = bases[0];
     let [term, timestamp] = [0, -1];
-    for await (const { header, bytes, from } of withJournal(stored, journal?.batches ?? [], storedTerm)) {
+    for await (const { header, bytes, from, isProven } of withJournal(stored, journal?.batches ?? [], storedTerm)) {
       end ??= header.base;
       if (header.base < end || header.term < term) continue;
       term = header.term;
       // Only a gap that compaction left is too wide for a batch.
       if (from > end && header.base - end <= RELATIVE_MAX) yield hole(end, header.base, term, header.maxTimestamp);
+      if (!isProven && !isHoleMark(bytes)) onUnproven?.({ base: Math.max(from, end), end: header.end });
       yield { position: positionOf(header), bytes };
       [end, timestamp] = [header.end, header.maxTimestamp];
     }
@@ -108,21 +122,23 @@ async function* withJournal(
 ): AsyncGenerator<IntactBatch> {
   const journaled = (bytes: Buffer): IntactBatch => {
     const header = readBatchHeader(bytes, 0);
-    return { header, bytes, from: header.base };
+    return { header, bytes, from: header.base, isProven: true };
   };
   let isNewer: boolean | undefined;
   const journalWins = async (): Promise<boolean> =>
     (isNewer ??= journaled(present(journal.at(-1), 'a batch')).header.term >= (await storedTerm()));
   let at = 0;
   for await (const batch of stored) {
+    let isJournaled = false;
     for (let bytes = journal[at]; bytes !== undefined; bytes = journal[(at += 1)]) {
       const other = journaled(bytes);
       if (other.header.base > batch.header.base) break;
+      isJournaled ||= bytes.equals(batch.bytes);
       const { end, term } = other.header;
       const conflicts = end > batch.header.base ? term !== batch.header.term : term > batch.header.term;
       if (end <= batch.from || (conflicts && (await journalWins()))) yield other;
     }
-    yield batch;
+    yield isJournaled ? { ...batch, isProven: true } : batch;
   }
   for (const bytes of journal.slice(at)) yield journaled(bytes);
 }

@@ -20,24 +20,30 @@ export interface IntactBatch {
   readonly bytes: Buffer;
   /** No record is missing between this offset and the batch. */
   readonly from: number;
+  /** A list or the journal has it. */
+  readonly isProven?: true;
 }
 
 interface Candidate extends IntactBatch {
-  readonly isProven?: true;
   /** According to an entry that cannot be checked. */
   readonly listedEnd?: number | undefined;
 }
 
-/**
- * @param onSkipped gets the number of bytes that are left out
- * @param onLost gets the entries whose batches are missing
- */
+export interface SegmentListener {
+  /** Gets the number of bytes that are left out. */
+  readonly onSkipped: (bytes: number) => void;
+  /** Gets the entries whose batches are missing. */
+  readonly onLost?: (entry: ListEntry) => void;
+  /** Gets the files that are left out, because their list is another log's or they are. */
+  readonly onForeign?: ((path: string) => void) | undefined;
+}
+
+/** Ascending. Rejects with the disk's error. */
 export async function* segmentBatches(
   ports: ReadPorts,
   directory: string,
   bases: readonly Offset[],
-  onSkipped: (bytes: number) => void,
-  onLost?: (entry: ListEntry) => void,
+  listener: SegmentListener,
 ): AsyncGenerator<IntactBatch> {
   let [term, hasGaps, isAfterSkipped] = [0, false, false];
   const ahead: Candidate[] = [];
@@ -61,7 +67,7 @@ export async function* segmentBatches(
       const found = present(ahead.shift(), 'a batch');
       const batch = isAfterSkipped ? { ...found, from: found.header.base } : found;
       isAfterSkipped = !fits(batch);
-      if (isAfterSkipped) onSkipped(batch.bytes.length);
+      if (isAfterSkipped) listener.onSkipped(batch.bytes.length);
       else {
         term = batch.header.term;
         hasGaps ||= batch.header.base > batch.from;
@@ -69,14 +75,16 @@ export async function* segmentBatches(
       }
     }
   }
-  for (const [at, base] of bases.entries())
-    for await (const batch of fileBatches(ports, directory, base, onSkipped, (entry) => {
-      if (entry.end <= (bases[at + 1] ?? Infinity)) onLost?.(entry);
-    })) {
+  for (const [at, base] of bases.entries()) {
+    const onLost = (entry: ListEntry): void => {
+      if (entry.end <= (bases[at + 1] ?? Infinity)) listener.onLost?.(entry);
+    };
+    for await (const batch of fileBatches(ports, directory, base, { ...listener, onLost })) {
       ahead.push(batch);
       // With one, a term that has risen looks like a next one that has fallen.
       yield* judge(2);
     }
+  }
   yield* judge(0);
 }
 
@@ -84,21 +92,28 @@ async function* fileBatches(
   ports: ReadPorts,
   directory: string,
   base: Offset,
-  onSkipped: (bytes: number) => void,
-  onLost: (entry: ListEntry) => void,
+  { onSkipped, onLost, onForeign }: SegmentListener,
 ): AsyncGenerator<Candidate> {
-  const file = await FileWindow.open(ports, `${directory}/${segmentFileName(base, 'log')}`);
+  const path = `${directory}/${segmentFileName(base, 'log')}`;
+  const file = await FileWindow.open(ports, path);
   try {
     const segment = { file, base, ends: await uncheckedEnds(ports, directory, base) };
+    const { entries, isForeign } = await currentEntries(ports, directory, segment);
+    if (isForeign) {
+      onForeign?.(path);
+      onSkipped(file.size);
+      for (const entry of entries) onLost?.(entry);
+      return;
+    }
     let position = 0;
     let from: number = base;
-    for (const entry of await currentEntries(ports, directory, segment)) {
+    for (const entry of entries) {
       const { previous } = entry;
       if (position < previous.to) yield* unlistedBatches(segment, { position, from, to: previous.to }, onSkipped);
       const bytes = await listedBytes(file, entry);
       if (bytes === null) {
         onSkipped(Math.max(0, Math.min(entry.to, file.size) - previous.to));
-        onLost(entry);
+        onLost?.(entry);
       } else yield { header: readBatchHeader(bytes, 0), bytes, from: previous.end, isProven: true };
       [position, from] = [entry.to, entry.end];
     }

@@ -6,7 +6,7 @@ export interface Lineage {
   readonly baseSequence: number;
   /** Null once a delete horizon has replaced it. */
   readonly baseTimestamp: number | null;
-  /** Of the records that are left. */
+  /** Of the records that are left. Only release 0.6.0 reads it. */
   readonly maxTimestamp: number;
 }
 
@@ -14,18 +14,9 @@ export function lineageOf({ attributes, baseSequence, baseTimestamp, maxTimestam
   return { baseSequence, baseTimestamp: (attributes & DELETE_HORIZON_BIT) === 0 ? baseTimestamp : null, maxTimestamp };
 }
 
-/** `unlike`: their timestamps do not overlap. That is no proof: they can be in any order, and a horizon leaves only the largest. */
-export function compareLineages(
-  one: Lineage | null,
-  other: Lineage | null,
-): 'unknown' | 'alike' | 'unlike' | 'different' {
-  if (one === null || other === null) return 'unknown';
-  if (one.baseSequence !== other.baseSequence) return 'different';
-  if (one.baseTimestamp !== null && other.baseTimestamp !== null)
-    return one.baseTimestamp === other.baseTimestamp ? 'alike' : 'different';
-  return earliestOf(one) <= other.maxTimestamp && earliestOf(other) <= one.maxTimestamp ? 'alike' : 'unlike';
-}
-
-function earliestOf({ baseTimestamp, maxTimestamp }: Lineage): number {
-  return Math.min(baseTimestamp ?? Infinity, maxTimestamp);
+/** Timestamps that do not overlap prove nothing: they can be in any order, and a horizon leaves only the largest. */
+export function areOfOtherLineage(one: Lineage | null, other: Lineage | null): boolean {
+  if (one === null || other === null) return false;
+  if (one.baseSequence !== other.baseSequence) return true;
+  return one.baseTimestamp !== null && other.baseTimestamp !== null && one.baseTimestamp !== other.baseTimestamp;
 }

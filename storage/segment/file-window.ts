@@ -10,7 +10,7 @@ import { scanBatch } from './batch-scan.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import { isDamage, orDamage } from './damage.ts';
 
-export const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 512;
 const COPY_BYTES = 4 * 1024 * 1024;
 
 export interface ReadPorts {

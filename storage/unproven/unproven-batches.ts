@@ -1,218 +1,139 @@
 /**
- * The last resort where no replica has a list or can rebuild one: makes a new list from the intact batches in a segment's holes.
- * The alternative is to give them up.
+ * The rule for intact batches that no list proves. Only an operator restores them. See docs/internals/repair.md.
+ *
+ * Such a batch is offered if it lies in order, no list contradicts it, and no replica has another one in its place.
+ * Nothing is offered from a file that is evidently another log's.
  */
-import { offset } from '../../raft/index.ts';
-import { firstAbove } from '../batch-list/list-entries.ts';
-import { emptyBatch } from '../batch/index.ts';
-import type { Donor, OffsetRange, ReportedBatch, Sighting } from '../log-integrity.ts';
-import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
-import type { Piece, PieceSource } from '../repair/donations.ts';
-import { isListed, isNewerThanMark, isUnproven, searchHoles } from '../repair/hole-search.ts';
-import { RepairAbandoned } from '../repair/repaired-log.ts';
+import type { Donor, OffsetRange, Sighting, UnprovenOffer } from '../log-integrity.ts';
+import { askForReports } from '../repair/batch-reports.ts';
+import type { RangeReport } from '../repair/batch-reports.ts';
+import { BatchTable } from '../repair/batch-table.ts';
+import { describeHole, isNewerThanMark, isUnproven, overlapping, searchHoles } from '../repair/hole-search.ts';
+import type { HoleSearch } from '../repair/hole-search.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import { restoredFrom } from '../repair/segment-rewrite.ts';
-import type { OwnBatch } from '../repair/segment-rewrite.ts';
-import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
-import { misnamed, termBefore } from '../segment/batch-place.ts';
-import { FileWindow } from '../segment/file-window.ts';
 import type { Segment } from '../segment/segment.ts';
-import { WorkBudget } from '../work-budget.ts';
 import { without } from '../spans.ts';
 import type { Span } from '../spans.ts';
-import { gatherEvidence } from './evidence.ts';
-import { judgeHeaders } from './header-verdicts.ts';
-import type { Gap } from './header-verdicts.ts';
-import { digestWith } from './merged-runs.ts';
+import { isForeignFile } from './foreign-file.ts';
+import { addBatch, bytesOf, continues, hasBatch, inOrder } from './runs.ts';
+import type { Run } from './runs.ts';
 
-const NEW_DAMAGE = 'the segment has new damage';
-
-export interface UnprovenSource extends PieceSource {
-  /** No later attempt may use such a batch, although the rewrite removes the evidence against it. */
-  readonly isRefuted: (batch: Sighting) => boolean;
-  /** The holes that stay have batches that wait for an operator. */
-  readonly hasWaiting: boolean;
+/** Of one segment. Valid until its holes change. */
+export interface UnprovenBatches extends UnprovenOffer {
+  /** Ascending. Their batches are offered, except for the disputed ones. */
+  readonly runs: readonly Run[];
+  /** The batches in whose place another replica has a different one, by their first byte. */
+  readonly disputed: ReadonlyMap<number, Span>;
+  /** Some may be the last copy: no list contradicts them, and no replica serves their offsets. */
+  readonly mayHaveLastCopy: boolean;
 }
 
-/**
- * The source is valid until the holes of the segment change. Unless a loss is near, a dispute abandons the repair,
- * because a rewrite would destroy the evidence.
- */
+const NO_UNPROVEN: UnprovenBatches = {
+  runs: [],
+  disputed: new Map(),
+  mayHaveLastCopy: false,
+  ranges: [],
+  foreignFiles: [],
+};
+
+/** What the other replicas say of this one's batches, which are named by their first byte. */
+interface Comparison {
+  readonly contradicted: Set<number>;
+  readonly disputed: Map<number, Span>;
+  readonly served: Span[];
+}
+
+/** Changes nothing. A donor that does not answer contradicts no batch, and serves none. */
 export async function findUnproven(
   target: RepairedLog,
   segment: Segment,
   donors: readonly Donor[],
-  isLossNear: boolean,
-): Promise<UnprovenSource> {
-  const { log } = target;
+): Promise<UnprovenBatches> {
+  if (segment.list === null) return NO_UNPROVEN;
+  if (await isForeignFile(target, segment)) return { ...NO_UNPROVEN, foreignFiles: [segment.path] };
   const search = await searchHoles(target, segment);
-  const evidence = await gatherEvidence(target, segment, search, donors);
-  const { own, served } = evidence;
-  const candidates = await search.candidatesAmong(own);
-  const judged = await WorkBudget.of(target.environment.clock).run(judgeHeaders(evidence));
-  const { listed } = judged.own;
-  // The list rules these out, however well they fit.
-  const restored = await restoredFrom(target, segment);
-  const newer = new Set(candidates.filter((each) => isNewerThanMark(each, restored)).map(({ batch }) => batch));
-  const confirmed = judged.own.confirmed.filter((batch) => !newer.has(batch));
-  const unconfirmed = judged.own.unconfirmed.filter((batch) => !newer.has(batch));
-  const disputed = judged.own.disputed.filter((batch) => !newer.has(batch));
-  const refuted = evidence.isForeign ? own.filter(({ isIntact }) => isIntact) : judged.own.refuted;
-  const isSuspect = disputed.length + refuted.length === 0 && isDisprovedByHash(segment, own, log.facts.logStart);
-  if (isSuspect && !isLossNear) throw new RepairAbandoned('an intact batch contradicts the hash of the list');
-  const open = new Set(candidates.filter(isUnproven).map(({ batch }) => batch.from));
-  // What a replica serves needs no trust.
+  if (!(await search.hasCandidate(isUnproven))) return NO_UNPROVEN;
+  const { hasGaps } = target.log.set;
+  const { contradicted, disputed, served } = await compare(target, search, donors);
   const unserved = without(served);
-  const isOpen = ({ from }: Sighting): boolean => open.has(from);
-  const isNeeded = (batch: Sighting): boolean => isOpen(batch) && unserved(batch).length > 0;
-  const doubtful = new Set(disputed.concat(unconfirmed));
-  const withoutCopy = without([...served, ...judged.standing]);
-  const outsideConfirmed = without(judged.gaps.filter(({ isConfirmed }) => isConfirmed));
-  const unknown = (gap: Gap): readonly Span[] => withoutCopy(gap).flatMap(outsideConfirmed);
-  const isGapInDoubt = (gap: Gap): boolean =>
-    gap.shownBy.some((batch) => doubtful.has(batch)) && unknown(gap).some(({ end }) => end > log.facts.logStart);
-  const trusted = isSuspect ? [] : confirmed.concat(isLossNear ? unconfirmed : []);
-  // A compacted log keeps its own version of a batch, which shows what it has dropped. A peer's version may revive that.
-  const ownVersions = log.set.hasGaps && !isSuspect ? confirmed.filter((each) => isOpen(each) && !isNeeded(each)) : [];
-  const kept = await withoutCompactedAway(target, segment, ownVersions, evidence.listed);
-  // Batches that have only moved would lose their entries in a hole mark.
-  const moved = new Set(
-    candidates.filter((each) => isListed(each) || each.batch.merged !== undefined).map(({ batch }) => batch),
-  );
-  const used = [
-    ...listed.filter((batch) => isOpen(batch) || moved.has(batch)),
-    ...trusted.filter(isNeeded),
-    ...kept,
-  ].sort((left, right) => left.base - right.base || left.from - right.from);
-  const waiting = isLossNear ? [] : [...doubtful].filter(isNeeded);
-  // In a compacted log, a later fill could not align the batches that a hole mark keeps.
-  const mayWaitInMark = (): boolean =>
-    !log.set.hasGaps && !judged.hasDispute && areInPlace(segment, used.concat(waiting));
-  if ((waiting.length > 0 && !mayWaitInMark()) || (!isLossNear && judged.gaps.some(isGapInDoubt)))
-    throw new RepairAbandoned('nothing confirms an intact batch');
-  const sure = new Set([...listed, ...trusted]);
-  // A misplaced block may touch the edge of a hole, so a gap there replaces no batch that some replica has.
-  const gaps = judged.gaps
-    .filter(({ shownBy }) => shownBy.every((batch) => sure.has(batch)))
-    .flatMap((gap) => (gap.isConfirmed && gap.shownBy.length === 2 ? gap : withoutCopy(gap)));
-  const outsideGaps = without(gaps);
-  const unused = isSuspect ? confirmed.concat(unconfirmed) : refuted.concat(disputed.filter(isNeeded));
-  const unrefuted = without(unused.map(({ from, to }) => ({ base: from, end: to })));
-  return {
-    compactedEnd: offset(0),
-    isOwn: true,
-    hasWaiting: waiting.length > 0,
-    isRefuted: ({ from, to }) => unrefuted({ base: from, end: to }).length === 0,
-    read: (range) => read(target, segment, used, outsideGaps, range),
-  };
-}
-
-/**
- * Leaves out the batches that no list has any version of, because nothing would show that one is another log's.
- * Tombstones and markers stay, which this log's earlier records may still need.
- */
-async function withoutCompactedAway(
-  { log, environment }: RepairedLog,
-  segment: Segment,
-  entries: readonly Sighting[],
-  listed: readonly ReportedBatch[],
-): Promise<readonly Sighting[]> {
-  if (entries.length === 0) return [];
-  const unlisted = without(listed.filter(({ bytes }) => bytes > BATCH_HEADER_BYTES));
-  const isInGap = (entry: Span): boolean =>
-    unlisted(entry).some(({ base, end }) => base === entry.base && end === entry.end);
-  const dropped = new Set(entries.filter(isInGap));
-  const budget = WorkBudget.of(environment.clock);
-  const window = await FileWindow.open(log.set.ports, segment.path);
-  await window.use(async () => {
-    for (const entry of dropped)
-      for await (const { bytes } of readEntry(window, entry, log))
-        if (dropped.has(entry) && (await budget.run(hasTombstoneOrMarker(bytes)))) dropped.delete(entry);
-  });
-  return entries.filter((entry) => !dropped.has(entry));
-}
-
-/** Whether they lie in order, each in the hole that has its offsets. Only then does a hole mark keep those that are not used. */
-function areInPlace({ holes }: Segment, batches: readonly Sighting[]): boolean {
-  return batches
-    .toSorted((left, right) => left.base - right.base)
-    .every(({ base, from, to }, at, all) => {
-      const hole = holes[firstAbove(holes.length, (index) => holes[index]?.end ?? 0, base)];
-      return (
-        hole !== undefined &&
-        hole.kind !== 'foreign' &&
-        Math.max(hole.from, all[at - 1]?.to ?? 0) <= from &&
-        to <= hole.to
-      );
-    });
-}
-
-async function* read(
-  { log }: RepairedLog,
-  segment: Segment,
-  batches: readonly Sighting[],
-  outsideGaps: (span: Span) => readonly Span[],
-  range: OffsetRange,
-): AsyncGenerator<Piece> {
-  const { set, facts } = log;
-  const hole = segment.holes.find(({ base, end }) => base === range.base && end === range.end);
-  if (hole === undefined) throw new RepairAbandoned('the holes have changed');
-  let previous = { to: hole.from, end: hole.base as number };
-  const missingBefore = (next: Pick<Sighting, 'from' | 'base'>): readonly Piece[] => {
-    const within = { from: previous.to, to: next.from };
-    const isInOrder =
-      hole.kind === 'bytes' && hole.from <= within.from && within.from <= within.to && within.to <= hole.to;
-    return outsideGaps({ base: Math.max(previous.end, facts.logStart), end: next.base }).flatMap(
-      ({ base, end }): Piece[] => {
-        const missing = { base: offset(base), end: offset(end), bytes: null, ...(isInOrder && { within }) };
-        if (end === next.base) return [missing];
-        // A hole reaches to the next batch, and would swallow the gap.
-        const padding = { base: missing.end, end: offset(end + 1) };
-        return [missing, { ...padding, bytes: emptyBatch(padding, termBefore(facts, padding.end), -1) }];
-      },
+  const restored = await restoredFrom(target, segment);
+  const found: Run[] = [];
+  let mayHaveLastCopy = false;
+  for await (const headers of search.sections()) {
+    const candidates = (await search.candidatesAmong(headers)).filter(
+      (each) => isUnproven(each) && !isNewerThanMark(each, restored) && !contradicted.has(each.batch.from),
     );
-  };
-  const window = await FileWindow.open(set.ports, segment.path);
-  try {
-    for (const batch of batches) {
-      if (batch.base < previous.end || batch.end > range.end || batch.end <= facts.logStart) continue;
-      yield* missingBefore(batch);
-      yield* readEntry(window, batch, log);
-      previous = batch;
-    }
-    yield* missingBefore({ from: hole.to, base: hole.end });
-  } finally {
-    await window.close();
+    const possible = new Set(candidates.map(({ batch }) => batch));
+    mayHaveLastCopy ||= candidates.some(({ batch }) => unserved(batch).length > 0);
+    for (const batch of headers)
+      if (possible.has(batch)) addBatch(found, batch, hasGaps);
+      else if (continues(found.at(-1), batch) && passesEndOfHole(segment, batch)) found.pop();
+  }
+  const ordered = inOrder(found, hasGaps);
+  const runs = disputed.size === 0 && contradictsHash(segment, ordered) ? [] : ordered;
+  // In a compacted log, what another replica serves may be another version.
+  const ranges = joined(runs).flatMap(without([...disputed.values(), ...(hasGaps ? [] : served)]));
+  return { runs, disputed, mayHaveLastCopy, ranges, foreignFiles: [] };
+}
+
+/** The offsets of the runs, with the compaction gaps between those that touch. */
+function joined(runs: readonly Run[]): readonly Span[] {
+  const spans: Span[] = [];
+  for (const [at, { base, end, from }] of runs.entries())
+    spans.push({ base: runs[at - 1]?.to === from ? (spans.pop()?.base ?? base) : base, end });
+  return spans;
+}
+
+async function compare(target: RepairedLog, search: HoleSearch, donors: readonly Donor[]): Promise<Comparison> {
+  const result: Comparison = { contradicted: new Set(), disputed: new Map(), served: [] };
+  for (const donor of donors)
+    for (const hole of search.holes)
+      for await (const report of reportsOn(target, donor, hole)) {
+        const { base, end, isServed } = report;
+        if (isServed) result.served.push({ base, end });
+        const listed = new BatchTable(report.listed);
+        const rivals = new BatchTable(
+          intactInOrder(report.isForeign === true ? [] : report.found, target.log.set.hasGaps),
+        );
+        for (const batch of (await search.near(report)).filter(overlapping(report))) {
+          if (!batch.isIntact) continue;
+          if (listed.conflictsWith(batch).length > 0) result.contradicted.add(batch.from);
+          else if (!listed.has(batch) && rivals.conflictsWith(batch).length > 0) result.disputed.set(batch.from, batch);
+        }
+      }
+  return result;
+}
+
+/** One at a time, because a hole can have millions of batches. */
+async function* reportsOn(target: RepairedLog, donor: Donor, { base, end }: OffsetRange): AsyncGenerator<RangeReport> {
+  for (let from = base; from < end;) {
+    const [report] = (await askForReports(target, donor, { base: from, end }, false, () => true)) ?? [];
+    if (report === undefined) return;
+    yield report;
+    from = report.end;
   }
 }
 
-/** One batch, or a merged run. If that has changed, it may reject only at its end. */
-async function* readEntry(
-  window: FileWindow,
-  entry: Sighting,
-  { set, facts }: RepairedLog['log'],
-): AsyncGenerator<OwnBatch> {
-  for (let { from, base: least } = entry, digest = 0; from < entry.to;) {
-    const header = await window.batchAt(from, entry.to);
-    if (typeof header === 'string' || misnamed(header, facts) !== null) throw new RepairAbandoned(NEW_DAMAGE);
-    const { base, end, bytes } = header;
-    const isFirst = from === entry.from;
-    digest = isFirst ? header.crc : digestWith(digest, header);
-    const isInPlace = end <= entry.end && (base === least || (base > least && set.hasGaps && !isFirst));
-    if (!isInPlace || (from + bytes === entry.to && digest !== entry.crc)) throw new RepairAbandoned(NEW_DAMAGE);
-    yield { base: offset(base), end: offset(end), bytes: Buffer.from(window.view(from, bytes)) };
-    [from, least] = [from + bytes, end];
-  }
+function intactInOrder(found: readonly Sighting[], hasGaps: boolean): readonly Sighting[] {
+  const intact = found.filter(({ isIntact }) => isIntact);
+  const runs: Run[] = [];
+  for (const batch of intact) addBatch(runs, batch, hasGaps);
+  const ordered = inOrder(runs, hasGaps);
+  return intact.filter((batch) => hasBatch(ordered, batch));
+}
+
+/** The end of a hole is recorded outside the file. A run that passes it is out of order with the rest of the log. */
+function passesEndOfHole(segment: Segment, batch: Sighting): boolean {
+  const hole = segment.holes.findLast(({ from }) => from <= batch.from);
+  // The number of offsets in a damaged header may be wrong.
+  const last = batch.isIntact ? batch.end - 1 : batch.base;
+  return hole !== undefined && describeHole(segment, hole).endsExactly && last >= hole.end;
 }
 
 /** The holes look undamaged, yet the list could not be rebuilt from them. So some batch is wrong, and nothing shows which. */
-function isDisprovedByHash({ list, holes }: Segment, found: readonly Sighting[], logStart: number): boolean {
-  const bytesOf = (ranges: readonly { readonly from: number; readonly to: number }[]): number =>
-    ranges.reduce((sum, { from, to }) => sum + to - from, 0);
-  return (
-    list?.isDamaged === true &&
-    bytesOf(found) === bytesOf(holes) &&
-    // Below the log start, a rotted term looks undamaged too.
-    found.every(({ isIntact, base, end }, at) => isIntact && end > logStart && base >= (found[at - 1]?.end ?? 0))
-  );
+function contradictsHash({ list, holes }: Segment, runs: readonly Run[]): boolean {
+  const total = (ranges: readonly Pick<Run, 'from' | 'to'>[]): number =>
+    ranges.reduce((sum, each) => sum + bytesOf(each), 0);
+  return list?.isDamaged === true && total(runs) === total(holes);
 }

@@ -186,7 +186,10 @@ describe('partition recover', () => {
     const { context, output } = rig({ leader: 3, failed: [] });
     const loss = { topic: 'orders', partition: 0, node: 3, leader: 3, logEnd: 9, damage: null, aside: [], unasked: [] };
     context.access.post = async (_admin, path) => {
-      if (path.endsWith('assess-loss')) return { ...loss, lost: { from: 2, to: 5 }, mayRestore: true };
+      const unproven = [{ node: 2, firstOffset: 2, endOffset: 5 }];
+      const foreignFiles = [{ node: 1, path: '/data/0.log' }];
+      if (path.endsWith('assess-loss'))
+        return { ...loss, lost: { from: 2, to: 5 }, mayRestore: true, unproven, foreignFiles };
       throw new CliError(65, 'node 3 leads it: there is no loss to accept');
     };
     await recoverPartition(context, 'orders', 0, yes);
@@ -195,7 +198,9 @@ describe('partition recover', () => {
     expect(output()).toMatch(/none in this run\nunconfirmed +2 to 4: restored, or given up by another recovery/);
     expect(output()).not.toContain('may be restored');
     await expect(recoverPartition({ ...context, format: 'table' }, 'orders', 0, {})).rejects.toThrow('discards');
-    expect(output()).toContain('may be restored');
+    expect(output()).toMatch(
+      /may be restored.*\ncannot be proved +2 to 4 on node 2\nanother log's +\/data\/0.log on node 1/,
+    );
   });
 
   it('is refused while a leader has lost nothing', async () => {

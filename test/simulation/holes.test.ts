@@ -253,11 +253,14 @@ it('an assessment says that intact batches without a list may be restored', () =
     await cluster.startAll();
     await cluster.run(3000);
     const recover = (options) => cluster.wait(cluster.node(1).node.losses.accept('t', 0, options));
-    expect((await recover({ isDryRun: true })).accepted).toMatchObject({ mayRestore: true });
+    expect((await recover({ isDryRun: true })).accepted).toMatchObject({
+      mayRestore: true,
+      unproven: [{ node: 1, firstOffset: 1, endOffset: TEXTS.length }],
+    });
     expect((await recover({})).accepted.lost).toEqual({ from: 0, to: 1 });
   }));
 
-it('a batch that needs the operator holds up neither the rest of its segment nor a move', () =>
+it('a move waits for the operator, who restores the batches that no list proves', () =>
   tell({ ...UNCACHED, ...CLUSTER }, async (stage) => {
     const { cluster } = stage;
     const { write, has } = hands(stage);
@@ -276,10 +279,10 @@ it('a batch that needs the operator holds up neither the rest of its segment nor
     await cluster.wait(
       new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target: [3, 4] }]),
     );
-    await cluster.until(() => cluster.record('t', 0).replicas.length === 2, 60_000, 'the move ends');
-    // Another term follows the move, and a recovery across two terms is refused.
-    await cluster.run(1000);
+    await cluster.run(10_000);
+    expect([cluster.record('t', 0).replicas.length, has(4, '<first>')]).toEqual([3, false]);
     const { accepted } = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
+    await cluster.until(() => cluster.record('t', 0).replicas.length === 2, 60_000, 'the move ends');
     await cluster.run(10_000);
     expect([accepted.lost, has(4, '<first>')]).toEqual([{ from: 1, to: 2 }, true]);
   }));

@@ -1,5 +1,6 @@
 /** A hole that nobody can fill: retention and erasure pass it, and what cannot go on says why. */
 import { describe, expect, it, vi } from 'vitest';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/index.ts';
 import { Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { HEADERS } from '../../src/message/index.ts';
 import { IndexStore } from '../../src/queue/engine/index-store/index.ts';
@@ -99,6 +100,21 @@ it.each(['its index', 'a new subscription'])("lets a fanout's retention pass a h
     expect(await letters(subscription)).toBe('d');
   }),
 );
+
+it("lets a fanout's retention pass batches that no list proves, and restores none of them", () =>
+  withMessages('fanout', {}, {}, async ({ stage, cluster, at, partition, expire }) => {
+    await cluster.wait(cluster.stop(1));
+    const { disk, log } = cluster.machine(1);
+    const { path, position } = storedBatches(stage, 1, 'q').find(({ baseOffset }) => baseOffset === at.b);
+    removeAtRest(disk, path.replace(/log$/, 'batches'));
+    overwriteAtRest(disk, path, position, Buffer.alloc(40));
+    await startAgain(stage, 'q');
+    partition().queueHooks.onRewritten();
+    await cluster.run(5000);
+    expect(partition().replica.log.integrity.hasUnproven).toBe(true);
+    await expire();
+    expect(log.lines.filter((line) => line.includes('no batch list proves'))).toEqual([]);
+  }));
 
 it('gives up no expired hole of a fanout while a replica is away', () =>
   withClient(UNCACHED, async ({ stage, cluster, client, run }) => {

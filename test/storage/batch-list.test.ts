@@ -7,7 +7,7 @@ import { emptyPrefix, extended, LIST_ENTRY_BYTES, unknownEntry } from '../../sto
 import { findLostEntries } from '../../storage/batch-list/list-search.ts';
 import type { DiskLog } from '../../storage/log/disk-log.ts';
 import { keyed, records } from './keyed-batches.ts';
-import { Copy, healAll, hex, ListedCopy } from './repair-rig.ts';
+import { Copy, healAll, hex, ListedCopy, recoverAll } from './repair-rig.ts';
 import { change, makeBatch } from './store-rig.ts';
 
 const PAIRS = ['first=1', 'b=1', 'c=1', 'only=1', 'd=1', 'e=1', 'a=2', 'b=2', 'c=2', 'd=2', 'e=2', 'f=1', 'g=1'];
@@ -205,13 +205,13 @@ describe.each([PLAIN, COMPACTED])('a last copy whose list is beyond repair (comp
     for (const each of [copy, peer]) expect([each.holes, await each.contents(1)]).toEqual([[], hex(BATCHES.slice(1))]);
   });
 
-  it('stays as it is without one, until every replica has answered several times', async () => {
+  it('stays as it is without one, until an operator accepts it', async () => {
     const [copy, peer] = await damaged();
     await peer.restart(() => (zeroList(peer), overwrite(peer, 0), overwrite(peer, 4)));
     const before = bytesOf(copy, copy.segments[0]);
-    await copy.heal([peer]);
-    expect([copy.log.integrity.hasUnproven, bytesOf(copy, copy.segments[0])]).toEqual([true, before]);
     await healAll([peer, copy]);
+    expect([copy.log.integrity.hasUnproven, bytesOf(copy, copy.segments[0])]).toEqual([true, before]);
+    await recoverAll([peer, copy]);
     for (const each of [copy, peer]) expect([each.holes, await each.contents(1)]).toEqual([[], hex(BATCHES.slice(1))]);
   });
 });
@@ -226,7 +226,7 @@ it('unproven batches that a peer serves do not wait for a batch that nobody has'
   expect([copy.holes, copy.log.integrity.hasUnproven]).toEqual([[[4, 5]], false]);
 });
 
-it('a compaction gap that only the lost entries recorded is recovered', async () => {
+it('a compaction gap that only the lost entries recorded is recovered by an operator', async () => {
   const all = [
     keyed(0, 'a=1', 'x=1'),
     keyed(2, 'b=1'),
@@ -247,27 +247,9 @@ it('a compaction gap that only the lost entries recorded is recovered', async ()
     ),
   );
   await peer.restart(() => peer.flip(all[1]));
-  await healAll([copy, peer]);
+  await recoverAll([copy, peer]);
   expect([copy.holes, peer.holes]).toEqual([[], []]);
   expect(await records(peer, peer.log)).toEqual(expect.arrayContaining(expected));
-});
-
-it('such a gap is not swallowed by the hole before it', async () => {
-  const all = [
-    keyed(0, 'a=1', 'x=1'),
-    keyed(2, 'c=1', 'x=2'),
-    keyed(4, 'b=1', 'x=3'),
-    keyed(6, 'd=1', 'x=4'),
-    keyed(8, 'b=2', 'x=5'),
-    keyed(10, 'e=1'),
-  ];
-  const segmentBytesMax = Buffer.concat(all.slice(0, 5).map(({ bytes }) => bytes)).length;
-  const [copy, peer] = await ListedCopy.many(2, all, { ...COMPACTED, segmentBytesMax });
-  await compact(copy);
-  await copy.restart(() => (zeroList(copy), overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(70))));
-  await peer.restart(() => (peer.flip(all[2]), peer.flip(all[3])));
-  await healAll([copy, peer]);
-  expect([copy.holes, peer.holes]).toEqual([[], []]);
 });
 
 it('a last copy is not overwritten where a misdirected write has put it', async () => {

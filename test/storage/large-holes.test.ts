@@ -1,16 +1,16 @@
-/** Holes with more batches than a search keeps in memory, or than are compared together. */
+/** Holes with more batches than a search keeps in memory. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { stretchesOf } from '../../storage/repair/segment-rewrite.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed, records } from './keyed-batches.ts';
-import { healAll, hex, ListedCopy } from './repair-rig.ts';
+import { hex, ListedCopy, recoverAll } from './repair-rig.ts';
 
 const BATCHES = Array.from({ length: 1500 }, (_, at) => keyed(at, `k${at % 3 === 2 ? '' : at}=${'v'.repeat(at % 7)}v`));
 
 class LimitedCopy extends ListedCopy {
-  static override limits = { holeSearch: { sectionBytes: 2048, keptHeaders: 100, partHeaders: 320 } };
+  static override limits = { holeSearch: { sectionBytes: 2048, keptHeaders: 100 } };
 }
 
 function destroy(copy, ...offsets: number[]) {
@@ -31,7 +31,7 @@ it('a lone replica without its list loses only the destroyed batches', async () 
   expect(await copy.contents(1215)).toEqual(hex(BATCHES.slice(1215)));
 });
 
-it.each([0, 1, 3])('three replicas without lists, %i of them compacted, repair each other', async (compacted) => {
+it.each([0, 1, 3])('three replicas without lists, %i of them compacted, are recovered', async (compacted) => {
   const segmentBytesMax = BATCHES.slice(0, -1).reduce((sum, { bytes }) => sum + bytes.length, 0);
   const copies = await LimitedCopy.many(3, BATCHES, { segmentBytesMax, compact: compacted > 0 });
   const live = async (copy) => (await records(copy, copy.log)).filter((each) => !each.includes(':k='));
@@ -40,7 +40,7 @@ it.each([0, 1, 3])('three replicas without lists, %i of them compacted, repair e
     if (at < compacted) await copy.run(copy.log.compact(1e4, copy.log.logEnd, []));
     await destroy(copy, 0, 300 + 300 * at);
   }
-  await healAll(copies);
+  await recoverAll(copies);
   for (const copy of copies) {
     expect(copy.holes).toEqual([[0, 1]]);
     await copy.persist(copy.log, { logStart: 1 });
@@ -50,8 +50,7 @@ it.each([0, 1, 3])('three replicas without lists, %i of them compacted, repair e
 
 const place = fc.nat(590);
 const accident = fc.record({
-  // With a foreign block the results can differ, because a merged run cannot be split.
-  kind: fc.constantFrom('zeros', 'offset', 'own block'),
+  kind: fc.constantFrom('zeros', 'offset', 'own block', 'foreign block'),
   at: place,
   source: place,
   count: fc.integer({ min: 1, max: 200 }),

@@ -3,80 +3,22 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/disk-damage.ts';
 import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
-import { stampBatch } from '../../storage/batch/index.ts';
-import { compareLineages, lineageOf } from '../../storage/segment/batch-lineage.ts';
+import { buildBatch, stampBatch } from '../../storage/batch/index.ts';
+import { areOfOtherLineage, lineageOf } from '../../storage/segment/batch-lineage.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { keyed, records } from './keyed-batches.ts';
-import { healAll, hex, ListedCopy, zeroBatches } from './repair-rig.ts';
+import { healAll, hex, ListedCopy, recoverAll, zeroBatches } from './repair-rig.ts';
 
 const BATCHES = Array.from({ length: 12 }, (_, at) => keyed(2 * at, `a${at}=${'v'.repeat(at)}`, `b${at}=1`));
-const index = fc.nat(BATCHES.length - 1);
-const flips = fc.array(fc.record({ replica: fc.nat(1), index, byte: fc.nat(70), bit: fc.nat(7) }), { minLength: 3 });
 
 function removeLists({ disk }) {
   for (const path of disk.paths()) if (path.endsWith('.batches')) removeAtRest(disk, path);
 }
 
-it('rotted headers cost no batch that a replica has intact, and move none to another offset', () =>
-  fc.assert(
-    fc.asyncProperty(index, flips, fc.boolean(), async (destroyed, drawn, compact) => {
-      const copies = await ListedCopy.many(3, BATCHES, { segmentBytesMax: 1e6, compact });
-      for (const [replica, copy] of copies.entries())
-        await copy.restart(() => {
-          const places = BATCHES.map((batch) => copy.find(batch));
-          removeLists(copy);
-          // Each batch is spared on one replica.
-          for (const flip of drawn.filter((each) => (each.index + each.replica) % 3 === replica))
-            copy.disk.flipBit(places[0].path, (places[flip.index].at + flip.byte) * 8 + flip.bit);
-          overwriteAtRest(copy.disk, places[0].path, places[destroyed].at, Buffer.alloc(40));
-        });
-      await healAll(copies);
-      const { base, end } = BATCHES[destroyed].position;
-      for (const copy of copies) {
-        expect(copy.holes).toEqual([[base, end]]);
-        expect(await copy.contents(end)).toEqual(hex(BATCHES.slice(destroyed + 1)));
-        expect(BATCHES.slice(0, destroyed).filter((batch) => copy.find(batch) === undefined)).toEqual([]);
-      }
-    }),
-    { numRuns: 25 },
-  ));
-
 const fileOf = (batches) => Buffer.concat(batches.map(({ bytes }) => bytes));
 const OWN = Array.from({ length: 14 }, (_, at) =>
   keyed(4 * at, ...['a', 'b', 'c', 'd'].map((key) => `${key}${at}=${'v'.repeat(60 + at)}`)),
 );
-
-/** The first replica has a block of another log, which begins with the offsets of a batch that is destroyed everywhere. */
-async function withMisplacedBlock(destroyed: number, sector: number, count: number, compact: boolean) {
-  const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
-  const strays = Array.from({ length: count }, (_, at) => keyed(OWN[destroyed].position.base + at, `stray${at}=1`));
-  for (const copy of copies)
-    await copy.restart(() => {
-      const { path, at } = copy.find(OWN[destroyed]);
-      removeLists(copy);
-      overwriteAtRest(copy.disk, path, at, Buffer.alloc(40));
-      if (copy === copies[0]) overwriteAtRest(copy.disk, path, 512 * sector, Buffer.concat([fileOf(strays)], 512));
-    });
-  await healAll(copies);
-  return copies;
-}
-
-it("another log's block does not take the place of the destroyed batch", () =>
-  fc.assert(
-    fc.asyncProperty(index, fc.nat(8), fc.integer({ min: 1, max: 6 }), fc.boolean(), async (destroyed, ...rest) => {
-      const [, count, compact] = rest;
-      // In a compacted log, nothing tells an exact fit from the last copy.
-      fc.pre(!compact || count !== 4);
-      const { base, end } = OWN[destroyed].position;
-      const [first, ...others] = await withMisplacedBlock(destroyed, ...rest);
-      expect(first.holes.some(([from, to]) => from <= base && end <= to)).toBe(true);
-      for (const copy of others) {
-        expect(copy.holes).toEqual([[base, end]]);
-        expect(await copy.contents(end)).toEqual(hex(OWN.slice(destroyed + 1)));
-      }
-    }),
-    { numRuns: 15 },
-  ));
 
 it('a rotted offset stays refuted once a rewrite has removed its neighbours', async () => {
   const [copy] = await ListedCopy.many(1, OWN, { segmentBytesMax: 1e6 });
@@ -92,26 +34,62 @@ it('a rotted offset stays refuted once a rewrite has removed its neighbours', as
   expect(copy.holes).toEqual([[8, 16]]);
 });
 
-it.each([false, true])('a last copy that nothing confirms waits for the operator (compact: %s)', async (compact) => {
+const filesOf = (copies) => copies.map(({ disk, segments }) => Buffer.from(disk.cachedBytes(segments.toSorted()[0])));
+
+it.each([false, true])('batches that all replicas have wait for the operator (compact: %s)', async (compact) => {
   const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
-  for (const copy of copies)
-    await copy.restart(() => {
-      const { path, at } = copy.find(OWN[2]);
-      removeLists(copy);
-      const from = copy === copies[0] ? at : 0;
-      overwriteAtRest(copy.disk, path, from, Buffer.alloc(at + 40 - from));
-    });
+  for (const copy of copies) await copy.restart(() => (removeLists(copy), zeroBatches(copy, 8)));
+  const before = filesOf(copies);
   await healAll(copies);
-  expect([copies[0].log.integrity.hasUnproven, copies[1].holes]).toEqual([true, [[0, 12]]]);
-  await copies[0].restart();
-  await copies[0].verify();
-  expect(copies[0].log.integrity.hasUnproven).toBe(true);
-  await copies[0].run(copies[0].log.integrity.narrow());
+  // As retention and a preview do.
+  await copies[0].run(copies[0].log.integrity.narrow(false));
+  await copies[0].run(copies[0].log.integrity.salvage(false));
   await healAll(copies);
-  for (const copy of copies) expect([copy.holes, copy.find(OWN[0])?.at]).toEqual([[[8, 12]], 0]);
+  expect(filesOf(copies)).toEqual(before);
+  const ranges = [
+    { base: 0, end: 8 },
+    { base: 12, end: 56 },
+  ];
+  for (const { holes, log } of copies)
+    expect([holes, log.integrity.hasUnproven, log.integrity.offer.ranges]).toEqual([[[0, 56]], true, ranges]);
+  await recoverAll(copies);
+  for (const copy of copies) expect([copy.holes, await copy.contents(12)]).toEqual([[[8, 12]], hex(OWN.slice(3))]);
 });
 
-it('last copies amid damage need no operator, although the log start has passed the headers that the hash needs', () =>
+it.each([
+  ['shorter', 9, false],
+  ['shorter and damaged', 9, true],
+  ['equally long', 14, false],
+  ['longer', 20, false],
+])("another log's %s file and list are refused, although all replicas have them", async (_how, count, isDamaged) => {
+  const foreign = Array.from({ length: count }, (_, at) => {
+    const records = ['a', 'b', 'c', 'd'].map((key) => ({
+      key: Buffer.from(`${key}${at}`),
+      value: Buffer.alloc(60 + at, 'w'),
+      timestamp: 5000,
+    }));
+    const { position } = keyed(4 * at, 'a=1', 'b=1', 'c=1', 'd=1');
+    const bytes = buildBatch({ records, baseOffset: 4 * at, term: 1 });
+    return { bytes, position: { ...position, bytes: bytes.length } };
+  });
+  const [other] = await ListedCopy.many(1, foreign, { segmentBytesMax: 1e6 }, 2);
+  await other.restart(() => isDamaged && other.flip(foreign[3]));
+  const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6 });
+  for (const copy of copies)
+    await copy.restart(() => {
+      for (const path of other.disk.paths().filter((each) => /topic-a.*(log|batches)$/.test(each))) {
+        overwriteAtRest(copy.disk, path, 0, other.disk.cachedBytes(path));
+        copy.disk.truncateAtRest(path, other.disk.cachedBytes(path).length);
+      }
+    });
+  await healAll(copies);
+  expect(copies[0].log.integrity.offer).toEqual({ ranges: [], foreignFiles: [copies[0].segments[0]] });
+  await recoverAll(copies);
+  await copies[0].run(copies[0].log.integrity.salvage());
+  for (const copy of copies) expect(copy.holes).toEqual([[0, 56]]);
+});
+
+it('the operator gets every last copy amid damage, if the log start has passed the headers that the hash needs', () =>
   fc.assert(
     fc.asyncProperty(fc.array(fc.nat(2), { minLength: 14, maxLength: 14 }), fc.boolean(), async (keepers, compact) => {
       const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact });
@@ -123,24 +101,21 @@ it('last copies amid damage need no operator, although the log start has passed 
             overwriteAtRest(copy.disk, copy.segments[0], copy.find(batch).at, Buffer.alloc(batch.bytes.length));
         });
       }
-      await healAll(copies);
+      await recoverAll(copies);
       for (const copy of copies) expect([copy.holes, await copy.contents(4)]).toEqual([[], hex(OWN.slice(1))]);
     }),
     { numRuns: 10 },
   ));
 
-it.each([
-  ['a later batch of its log', OWN[9], 1024],
-  ["another log's batch", keyed(23, 'stray=1'), 3072],
-])('%s at the start of a compacted file makes no gap of the earlier offsets', async (_what, stray, bytes) => {
+it('a later batch at the start of a compacted file makes no gap of the earlier offsets', async () => {
   const copies = await ListedCopy.many(3, OWN, { segmentBytesMax: 1e6, compact: true });
   for (const copy of copies)
     await copy.restart(() => {
       removeLists(copy);
       overwriteAtRest(copy.disk, copy.segments[0], copy.find(OWN[5]).at, Buffer.alloc(40));
-      if (copy === copies[0]) overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.concat([stray.bytes], bytes));
+      if (copy === copies[0]) overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.concat([OWN[9].bytes], 1024));
     });
-  await healAll(copies);
+  await recoverAll(copies);
   for (const copy of copies.slice(1)) expect([copy.holes, copy.find(OWN[0])?.at]).toEqual([[[20, 24]], 0]);
 });
 
@@ -153,7 +128,7 @@ it('a batch that the hash has disproved is not used by a later attempt', async (
   });
   await copy.verify();
   for (let round = 0; round < 2; round += 1) await copy.run(copy.log.integrity.salvage());
-  expect(copy.holes).toEqual([[0, 22]]);
+  expect(copy.holes).toEqual([[0, 24]]);
 });
 
 function inNextTerm(base: number) {
@@ -183,14 +158,9 @@ it.each([
     await copy.persist(copy.log, { append });
     await copy.restart(() => removeLists(copy));
   }
-  await healAll(copies);
+  await recoverAll(copies);
   for (const copy of copies) expect(copy.holes).toEqual([]);
   for (const copy of copies) expect(await copy.contents(4)).toEqual(hex([...OWN.slice(1, 12), ...append]));
-});
-
-it('a block with exactly the missing offsets is not used at the wrong byte', async () => {
-  const copies = await withMisplacedBlock(3, 2, 4, false);
-  expect(copies[1].holes).toEqual([[12, 16]]);
 });
 
 /** Two replicas with a batch of two records for each key. The first has compacted its log. */
@@ -201,28 +171,6 @@ async function withOneCompacted(keys: string) {
   await copies[0].run(copies[0].log.compact(1e4, copies[0].log.logEnd, []));
   return copies;
 }
-
-it('a batch below the log start shows the compaction gap after it', async () => {
-  const copies = await withOneCompacted('abbbcde');
-  for (const copy of copies) await copy.persist(copy.log, { logStart: 2 });
-  await copies[0].restart(() => (removeLists(copies[0]), zeroBatches(copies[0], 8)));
-  await copies[1].restart(() => zeroBatches(copies[1], 2, 4));
-  await healAll(copies);
-  expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
-});
-
-it("the padding after a hole gives way to a donor's batch", async () => {
-  const copies = await withOneCompacted('acbdbe');
-  const [compacted, donor] = copies;
-  let restore;
-  await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, 0)));
-  await donor.restart(() => (restore = zeroBatches(donor, 0, 4, 6)));
-  await donor.verify();
-  for (let attempt = 0; attempt < 5; attempt += 1) await compacted.heal(copies);
-  await donor.restart(restore);
-  await healAll(copies);
-  expect(copies.map(({ holes }) => holes)).toEqual([[], []]);
-});
 
 it.each([
   [1, 100, 0],
@@ -241,7 +189,7 @@ it.each([
     });
     await copy.persist(copy.log, { append: [inNextTerm(56)].slice(0, appends) });
   }
-  await healAll(copies);
+  await recoverAll(copies.toReversed());
   for (let round = 0; round < 2; round += 1) await copies[0].run(copies[0].log.integrity.salvage());
   for (const copy of copies) expect(copy.holes).toEqual([[44, 56]]);
 });
@@ -251,36 +199,12 @@ it('a hole mark, which a truncation may remove, keeps no copy of an earlier batc
   const [copy, donor] = copies;
   await donor.persist(donor.log, { truncateTo: 52 });
   await copy.restart(() => (removeLists(copy), zeroBatches(copy, 52)));
-  await healAll(copies);
+  await recoverAll(copies);
   const file = Buffer.from(copy.disk.cachedBytes(copy.find(OWN[0]).path));
   expect(copy.holes).toEqual([[52, 56]]);
   expect(OWN.slice(0, -1).map(({ bytes }) => file.lastIndexOf(bytes))).toEqual(
     OWN.slice(0, -1).map(({ bytes }) => fileOf(OWN).indexOf(bytes)),
   );
-});
-
-it('a hole mark keeps the part of a foreign run that refutes the rest', async () => {
-  const copies = await ListedCopy.many(2, BATCHES, { segmentBytesMax: 1e6 });
-  const [copy, donor] = copies;
-  const strays = [6, 8, 10, 12].map((base) => keyed(base, 'x=1', 'y=1'));
-  await copy.restart(() => {
-    const { path, at } = copy.find(BATCHES[3]);
-    removeLists(copy);
-    overwriteAtRest(copy.disk, path, 0, Buffer.alloc(fileOf(BATCHES.slice(0, -1)).length));
-    overwriteAtRest(copy.disk, path, at + 7, fileOf(strays));
-  });
-  await donor.restart(() => {
-    overwriteAtRest(
-      donor.disk,
-      donor.segments[0].replace(/log$/, 'batches'),
-      5 * LIST_ENTRY_BYTES,
-      Buffer.alloc(LIST_ENTRY_BYTES),
-    );
-    zeroBatches(donor, 10, 12);
-  });
-  for (const each of copies) await each.persist(each.log, { truncateTo: 20 });
-  await healAll(copies);
-  expect(donor.holes).toEqual([[10, 14]]);
 });
 
 it.each([0, 1, 2, 3, 4, 5, 6, 7])('the hash corrects byte %i of a rotted offset without a peer', async (byte) => {
@@ -291,41 +215,17 @@ it.each([0, 1, 2, 3, 4, 5, 6, 7])('the hash corrects byte %i of a rotted offset 
   expect(await copy.contents()).toEqual(hex(OWN));
 });
 
-it.each([
-  ['contradicts the last copies', 'abcdefgh'],
-  ['lies in a compaction gap', 'aaaabcde'],
-])('a foreign block that two replicas have is not used if it %s', async (_what, keys) => {
-  const batches = [...keys].map((key, at) => keyed(2 * at, `${key}=${'v'.repeat(at + 60)}`, `x=${at}`));
-  const segmentBytesMax = fileOf(batches.slice(0, -1)).length;
-  const copies = await ListedCopy.many(3, batches, { compact: true, segmentBytesMax });
-  const [compacted, ...others] = copies;
-  await compacted.run(compacted.log.compact(1e4, compacted.log.logEnd, []));
-  const live = await records(compacted, compacted.log);
-  await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, 10)));
-  const block = Buffer.concat([fileOf([0, 1, 2].map((base) => keyed(base, 'stray=1')))], 512);
-  for (const copy of others)
-    await copy.restart(
-      () => (removeLists(copy), zeroBatches(copy, 8), overwriteAtRest(copy.disk, copy.segments[0], 0, block)),
-    );
-  await healAll(copies);
-  expect(copies.map(({ holes }) => holes)).toEqual([[], [], []]);
-  for (const copy of copies)
-    expect((await records(copy, copy.log)).filter((each) => !each.includes(':x='))).toEqual(
-      live.filter((each) => !each.includes(':x=')),
-    );
-});
-
 it('compaction keeps the lineage of a batch', async () => {
   const copies = await withOneCompacted('abcd');
   const [compacted, whole] = copies.map(({ disk, segments }) =>
     scanSegmentBytes(Buffer.from(disk.cachedBytes(segments.toSorted()[0]))).batches.map(({ header }) => header),
   );
   expect(compacted[0].crc).not.toBe(whole[0].crc);
-  const relations = compacted.map((one) => whole.map((other) => compareLineages(lineageOf(one), lineageOf(other))));
+  const relations = compacted.map((one) => whole.map((other) => areOfOtherLineage(lineageOf(one), lineageOf(other))));
   expect(relations).toEqual([
-    ['alike', 'different', 'different'],
-    ['different', 'alike', 'different'],
-    ['different', 'different', 'alike'],
+    [false, true, true],
+    [true, false, true],
+    [true, true, false],
   ]);
 });
 
@@ -426,7 +326,7 @@ it.each([0, 10, 26])(
     for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
     await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, destroyed)));
     await donor.restart(() => zeroBatches(donor, 22));
-    await healAll(copies);
+    await recoverAll(copies);
     for (const copy of copies) {
       expect(copy.holes).toEqual([]);
       expect((await records(copy, copy.log)).filter((record) => record.includes('gone'))).toEqual([]);
@@ -461,8 +361,7 @@ it('a deleted key does not return while its tombstone is unproven, or once it is
   await donor.restart(() => (removeLists(donor), destroy(donor, 24, 26)));
   await healAll(copies);
   expect(compacted.holes[0]).toEqual([0, 2]);
-  await donor.run(donor.log.integrity.narrow());
-  await healAll(copies);
+  await recoverAll([donor, compacted]);
   for (const copy of copies) expect([copy.holes[0], copy.find(later[18]) !== undefined]).toEqual([[24, 25], true]);
 });
 
@@ -475,29 +374,10 @@ it('a fill does not drop a tombstone while its value is unproven', async () => {
   await copy.restart(() => (removeLists(copy), zeroBatches(copy, 8), copy.flip(batches[20])));
   await compacted.restart(() => (removeLists(compacted), zeroBatches(compacted, 8)));
   await healAll(copies);
+  expect(copy.holes.join(' ')).toBe('0,14 20,21');
+  await recoverAll(copies.toReversed());
   expect(copy.holes).toEqual([[8, 9]]);
   expect(copy.find(batches[3])).toBeUndefined();
-});
-
-it('a judged segment does not drop a tombstone while its value waits in another', async () => {
-  const batches = Array.from({ length: 30 }, (_, at) => keyed(at, { 3: 'a=1', 20: 'a=' }[at] ?? `k${at}=1`));
-  const segmentBytesMax = fileOf(batches.slice(0, 14)).length;
-  const copies = await ListedCopy.many(2, batches, { compact: true, segmentBytesMax });
-  const [copy, compacted] = copies;
-  for (const now of [1e4, 1e12, 2e12]) await compacted.run(compacted.log.compact(now, compacted.log.logEnd, []));
-  const destroy = (each, ...offsets) => {
-    removeLists(each);
-    for (const { path, at } of offsets.map((base) => each.find(batches[base])))
-      overwriteAtRest(each.disk, path, at, Buffer.alloc(61));
-  };
-  await copy.restart(() => destroy(copy, 7, 8, 10, 11, 20, 25));
-  await compacted.restart(() => destroy(compacted, 7, 8, 9, 10, 11, 25));
-  await healAll([compacted, copy]);
-  expect(copy.holes).toEqual([
-    [0, 14],
-    [20, 21],
-    [25, 26],
-  ]);
 });
 
 it('a zeroed segment gets all that its peer has, however many holes stay', async () => {
@@ -530,7 +410,7 @@ it('the hash tells two intact batches with one offset apart, amid many damaged h
   for (const copy of copies) expect([copy.holes, await copy.contents()]).toEqual([[], hex(batches)]);
 });
 
-it('of two intact batches with one offset, the one that ends a misplaced sector is refuted', async () => {
+it('of two intact batches with one offset, the operator gets neither', async () => {
   const batchesOf = (fill) => Array.from({ length: 10 }, (_, at) => keyed(at, `k=${fill.repeat(313)}`));
   const [batches, foreign] = [batchesOf('v'), batchesOf('w')];
   expect(4 * batches[0].bytes.length).toBe(3 * 512);
@@ -544,6 +424,6 @@ it('of two intact batches with one offset, the one that ends a misplaced sector 
       if (replica === 0) copy.flip(batches[4]);
       else overwriteAtRest(copy.disk, path, 1024, fileOf(foreign).subarray(1024, 1536));
     });
-  await healAll(copies);
-  for (const copy of copies) expect([copy.holes, copy.find(batches[3]) !== undefined]).toEqual([[[8, 9]], true]);
+  await recoverAll(copies);
+  expect(copies[1].holes.join(' ')).toBe('3,4 8,9');
 });

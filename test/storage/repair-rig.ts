@@ -132,6 +132,16 @@ export async function healAll(copies: readonly Copy[]): Promise<void> {
   }
 }
 
+/** What `partition recover --accept-loss` does before it gives up the holes that are left. The last copy leads. */
+export async function recoverAll(copies: readonly Copy[]): Promise<void> {
+  for (const copy of copies) {
+    await copy.verify();
+    await copy.run(copy.log.integrity.narrow());
+    await copy.heal(copies);
+  }
+  await healAll(copies);
+}
+
 /** Zeroes batches of the first segment, and returns a function that restores them. */
 export function zeroBatches({ disk, segments }, ...bases: number[]) {
   const [path] = segments.toSorted();

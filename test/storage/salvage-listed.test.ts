@@ -18,10 +18,15 @@ async function written(append, hasJournal = false) {
   await rig.persist(log, { append });
   await rig.run(store.checkpoint());
   const { disk } = rig.machine;
+  const doubts = [];
+  const note = (doubt) => doubts.push(doubt);
   const collect = async () => {
     const source = await DamagedDirectory.open(rig.options().disk, '/data');
     const found = [];
-    for await (const batch of source.batches(GROUP, 'topic-a-0', () => undefined)) {
+    for await (const batch of source.batches(GROUP, 'topic-a-0', () => undefined, {
+      onUnproven: note,
+      onForeign: note,
+    })) {
       const { base, end, term } = batch.position;
       found.push(isHoleMark(batch.bytes) ? `${base}-${end} in ${term}` : batch);
     }
@@ -34,7 +39,7 @@ async function written(append, hasJournal = false) {
     disk.truncateAtRest(LOG, content.length);
     return rig.run(collect());
   };
-  return { rig, log, disk, read };
+  return { rig, log, disk, read, doubts };
 }
 
 it('restores a damaged offset, length or term', async () => {
@@ -76,9 +81,20 @@ it.each([
   ['before a merge', PLAIN, batches([0, 2, 4, 6, 8])],
   ['before a batch shrank', PLAIN, [PLAIN[0], ...batches([1], 2, { bytes: 80 })]],
   ['after a compaction', batches([0, 2, 4]), PLAIN],
-  ['another log', PLAIN, batches([0, 1, 2], 2, { fill: 99 })],
 ])('a list from %s costs no record', async (_name, listed, stored) => {
   expect(await (await written(listed)).read(bytesOf(stored))).toEqual(stored);
+});
+
+it.each([3, 5, 7])("another log's file of %i batches is refused", async (count) => {
+  const { read, doubts } = await written(PLAIN);
+  expect(await read(bytesOf(batches([...Array(count).keys()], 2, { fill: 99 })))).toEqual(['0-5 in 2']);
+  expect(doubts).toEqual([LOG]);
+});
+
+it('reports the batches that no list proves', async () => {
+  const { read, doubts } = await written(PLAIN);
+  const stored = batches([0, 1, 2, 3, 4, 5]);
+  expect([await read(bytesOf(stored)), doubts]).toEqual([stored, [{ base: 5, end: 6 }]]);
 });
 
 it('a damaged list costs no record', async () => {

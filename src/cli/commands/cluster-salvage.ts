@@ -56,6 +56,22 @@ function metadataText({ metadata, newQuorum }: SalvageReport): string {
   return lines.join('\n');
 }
 
+function doubtsText({ logs }: SalvageReport): readonly string[] {
+  const unproven = logs
+    .filter((log) => log.unproven.length > 0)
+    .map((log) => `  ${log.topic}-${log.partition}: ${log.unproven.map(offsetsText).join(', ')}`);
+  const foreign = logs.flatMap(({ foreignFiles }) => foreignFiles.map((path) => `  ${path}`));
+  const section = (title: string, lines: readonly string[]): readonly string[] =>
+    lines.length === 0 ? [] : [[title, ...lines].join('\n')];
+  return [
+    ...section('Copied, although no batch list proves these offsets:', unproven),
+    ...section(
+      "Not copied, because the file or its .batches file is another log's. If it is the .batches file, move that away and salvage again:",
+      foreign,
+    ),
+  ];
+}
+
 function reportText(report: SalvageReport): string {
   const rows = report.logs.map((log) => [
     `${log.topic}-${log.partition}`,
@@ -68,6 +84,7 @@ function reportText(report: SalvageReport): string {
     table(['partition', 'log start', 'log end', 'missing offsets', 'skipped bytes'], rows, {
       wrap: ['missing offsets'],
     }),
+    ...doubtsText(report),
     metadataText(report),
     'Unknown: whether records followed these log ends, which of the last ones were committed,\n' +
       'and which of the first ones had been deleted.',

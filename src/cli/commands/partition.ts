@@ -65,6 +65,9 @@ type Loss = Omit<LossAccepted, 'gaps' | 'withheld' | 'unasked'> &
 const rows = (label: string, cells: readonly string[]): (readonly [string, Cell])[] =>
   cells.map((cell, at) => [at === 0 ? label : '', cell]);
 
+const unprovenOffsets = ({ unproven = [] }: Loss): readonly string[] =>
+  unproven.map(({ node, firstOffset, endOffset }) => `${firstOffset} to ${endOffset - 1} on node ${node}`);
+
 function lossTable(loss: Loss): string {
   const { topic, partition, node, leader, logEnd, lost, damage, aside, gaps = [], withheld = [], unasked = [] } = loss;
   const range = (from: number, to: number): string =>
@@ -91,6 +94,8 @@ function lossTable(loss: Loss): string {
       loss.mayLackTail ? [`records from offset ${logEnd} on, whose offsets are used again`] : [],
     ),
     ...rows('may be restored', loss.mayRestore ? ['intact batches among these offsets, by --accept-loss'] : []),
+    ...rows('cannot be proved', unprovenOffsets(loss)),
+    ...rows("another log's", loss.foreignFiles?.map((each) => `${each.path} on node ${each.node}: not used`) ?? []),
     ...rows('aborted', aborted),
     ...rows('schedules at risk', loss.schedules ?? []),
     ...rows(
@@ -135,6 +140,8 @@ export async function recoverPartition(
       'restore the file from a copy of the data directory and restart the node, or add --accept-loss to continue',
     );
   }
+  if (loss?.unproven !== undefined)
+    context.note(`warning: restoring offsets that no batch list proves: ${unprovenOffsets(loss).join(', ')}`);
   const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}`;
   const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch((error: unknown) => {
     // Unlike the assessment, this restores unproven batches, which may leave nothing to give up. So may a concurrent recovery.
@@ -150,6 +157,8 @@ export async function recoverPartition(
       withheld: [],
       schedules: [],
       mayRestore: undefined,
+      unproven: undefined,
+      foreignFiles: undefined,
       unconfirmed: loss.lost,
     };
   })) as Loss;

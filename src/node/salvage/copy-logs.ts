@@ -36,6 +36,10 @@ export interface SalvagedLog extends LogName {
   readonly holes: readonly MissingRange[];
   /** Of its segments, which held no usable batch. */
   readonly skippedBytes: number;
+  /** Copied, although neither a batch list nor the journal proves them. */
+  readonly unproven: readonly MissingRange[];
+  /** Not copied, because they and their batch lists belong to different logs. */
+  readonly foreignFiles: readonly string[];
 }
 
 export async function logNames(source: DamagedDirectory): Promise<readonly LogName[]> {
@@ -61,7 +65,16 @@ export async function copyLog(source: DamagedDirectory, store: Store, name: LogN
   const holes: MissingRange[] = [];
   const append: StoredBatch[] = [];
   let [skippedBytes, waitingBytes, lastTerm] = [0, 0, term(0)];
-  for await (const { position, bytes } of source.batches(group, directory, (count) => (skippedBytes += count))) {
+  const unproven: MissingRange[] = [];
+  const foreignFiles: string[] = [];
+  const batches = source.batches(group, directory, (count) => (skippedBytes += count), {
+    onForeign: (path) => foreignFiles.push(path),
+    onUnproven: ({ base, end }) => {
+      const joined = unproven.at(-1)?.endOffset === base ? unproven.pop() : undefined;
+      unproven.push({ firstOffset: joined?.firstOffset ?? base, endOffset: end });
+    },
+  });
+  for await (const { position, bytes } of batches) {
     if (log.logEnd === 0 && append.length === 0 && position.base > 0)
       await persist(log, { reset: { end: position.base, term: position.term } });
     if (isHoleMark(bytes)) holes.push({ firstOffset: position.base, endOffset: position.end });
@@ -74,5 +87,15 @@ export async function copyLog(source: DamagedDirectory, store: Store, name: LogN
   }
   await persist(log, { append, hardState: { term: lastTerm, votedFor: null } });
   const { logStart, logEnd } = log;
-  return { ...name, node: store.identity.node, logStart, logEnd, lastTerm, holes, skippedBytes };
+  return {
+    ...name,
+    node: store.identity.node,
+    logStart,
+    logEnd,
+    lastTerm,
+    holes,
+    skippedBytes,
+    unproven,
+    foreignFiles,
+  };
 }

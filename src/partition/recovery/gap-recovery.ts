@@ -8,7 +8,7 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import { describeFailure, failureOf, isName, isWhole } from '../../../storage/index.ts';
-import type { Hole, Store } from '../../../storage/index.ts';
+import type { Hole, Store, UnprovenOffer } from '../../../storage/index.ts';
 import { DAMAGED_SCHEDULES, damagedSchedules } from '../../cluster/controller/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
@@ -81,10 +81,12 @@ export interface GapRecoveryPorts {
   readonly store: Pick<Store, 'status'>;
 }
 
+type Preview = Pick<LossAccepted, 'mayRestore' | 'unproven' | 'foreignFiles'>;
+
 interface Damage {
   readonly holes: readonly Hole[];
   readonly unasked: readonly NodeId[];
-  readonly hasUnproven?: boolean;
+  readonly preview?: Preview;
 }
 
 export class GapRecovery {
@@ -176,8 +178,7 @@ export class GapRecovery {
     const plan = planFrom(whole, release?.base ?? 0);
     if (plan === null) return refused(409, 'a transaction was open at the damage: run `flotilla partition recover`');
     const loss = { ...describeLoss(self.node, partition, damage, plan), ...(schedules.length > 0 && { schedules }) };
-    if (request.isDryRun === true)
-      return { kind: 'accepted', accepted: damage.hasUnproven === true ? { ...loss, mayRestore: true } : loss };
+    if (request.isDryRun === true) return { kind: 'accepted', accepted: { ...loss, ...damage.preview } };
     if ((await release?.confirm(plan)) === false)
       return refused(503, 'an index may hold the last copy of the damaged range, or the range is still needed');
     if (partition.leading?.term !== term) return changed();
@@ -217,18 +218,20 @@ export class GapRecovery {
       if (failure !== null) unasked.add(node);
     }
     if (log.integrity.holes.length === 0) return { holes: [], unasked: [] };
-    for (const node of replicas)
+    // Retention and erasure restore nothing that no list proves.
+    const mayGuess = release === undefined && request.isDryRun !== true;
+    for (const node of release === undefined ? replicas : [])
       if (!unasked.has(node) && (await rpc.call(node, NARROW, request)).value !== true) unasked.add(node);
     // A follower serves the last copies inside its own holes only after a repair that may guess.
     const followers = verification.replicas.filter(
       ({ node, remaining }) => node !== self.node && !unasked.has(node) && remaining?.holes.length !== 0,
     );
-    if (request.isDryRun !== true) await verification.finish(true, followers);
+    if (mayGuess) await verification.finish(true, followers);
     for (const { node, failure } of followers) if (failure !== null) unasked.add(node);
     const isAlone = replicas.every((node) => node === self.node || unasked.has(node));
-    if (isAlone && request.isDryRun !== true) await log.integrity.salvage();
+    if (isAlone && request.isDryRun !== true) await log.integrity.salvage(mayGuess);
     // A background attempt may have used up the first permission before the followers were ready.
-    if (!isAlone && request.isDryRun !== true) await log.integrity.narrow();
+    if (!isAlone && mayGuess) await log.integrity.narrow();
     const tried = log.integrity.holes;
     const repair = await repairs.repairNow(group);
     if (repair.error !== null) return refused(503, `the repair failed, so nothing was given up: ${repair.error}`);
@@ -244,7 +247,10 @@ export class GapRecovery {
     return {
       holes: repair.holes.filter(({ end }) => end <= (release?.end ?? end)),
       unasked: replicas.filter((node) => unasked.has(node) || repair.unasked.includes(node)),
-      hasUnproven: repair.hasUnproven === true,
+      preview: previewOf(repair.hasUnproven === true, [
+        [self.node, repair.offer],
+        ...followers.map(({ node, remaining }) => [node, remaining?.offer] as const),
+      ]),
     };
   }
 
@@ -292,6 +298,19 @@ export class GapRecovery {
     await Promise.all(followers.map((node) => rpc.call(node, WRITE, { topicId, index, gaps })));
     return { kind: 'accepted', accepted: { ...loss, aside: quarantined().filter((path) => !before.has(path)) } };
   }
+}
+
+/** A replica of release 0.6.0 makes no offer, and says only that it has unproven batches. */
+function previewOf(hasUnproven: boolean, offers: readonly (readonly [NodeId, UnprovenOffer | undefined])[]): Preview {
+  const unproven = offers.flatMap(
+    ([node, offer]) => offer?.ranges.map(({ base, end }) => ({ node, firstOffset: base, endOffset: end })) ?? [],
+  );
+  const foreignFiles = offers.flatMap(([node, offer]) => offer?.foreignFiles.map((path) => ({ node, path })) ?? []);
+  return {
+    ...((hasUnproven || unproven.length > 0) && { mayRestore: true }),
+    ...(unproven.length > 0 && { unproven }),
+    ...(foreignFiles.length > 0 && { foreignFiles }),
+  };
 }
 
 function noLoss(leader: NodeId): LossOutcome {

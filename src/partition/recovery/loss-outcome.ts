@@ -36,6 +36,10 @@ export interface LossAccepted {
   readonly schedules?: readonly string[];
   /** Only in an assessment: the gaps include intact batches without a list entry, which an acceptance may restore. */
   readonly mayRestore?: true;
+  /** Only in an assessment: the offsets that an acceptance would restore although no list proves them. Absent if there are none. */
+  readonly unproven?: readonly (LostRange & { readonly node: number })[];
+  /** Only in an assessment: the files that are evidently another log's, of which nothing is restored. Absent if there are none. */
+  readonly foreignFiles?: readonly { readonly node: number; readonly path: string }[];
   /** A failed log without `flush=always`: it may have had records beyond `logEnd`, whose offsets are used again. */
   readonly mayLackTail?: true;
   /** Replicas that could not be asked for their copy. */

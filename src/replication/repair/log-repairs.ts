@@ -19,6 +19,7 @@ import type {
   OffsetRange,
   ReplicaLog,
   Timer,
+  UnprovenOffer,
 } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { hasFields } from '../rpc/index.ts';
@@ -54,10 +55,12 @@ export interface RepairOutcome {
   readonly unasked: readonly NodeId[];
   /** The nodes that have never received a part of the remaining holes. */
   readonly lacking: readonly NodeId[];
-  /** The nodes with intact batches in their holes, which no repair has used or refused yet. */
+  /** The nodes with intact batches in their holes, which no list proves and which may be the last copy. */
   readonly unproven?: readonly NodeId[];
   /** The same holds for this node, or for one of those. */
   readonly hasUnproven?: true;
+  /** Of this node. Absent if it is empty. */
+  readonly offer?: UnprovenOffer;
   /** What this node's disk refused. */
   readonly error: string | null;
   /** The log was closed during the attempt. */
@@ -80,11 +83,11 @@ export interface LogRepairsOptions {
 export interface LastingDamage {
   /** The holes that several attempts could not fill. */
   readonly holes: readonly Hole[];
-  /** Every replica answered in those attempts, so none has the records. */
+  /** Every replica answered in those attempts, so none has a copy that a list proves. */
   readonly isLost: boolean;
 }
 
-/** More than a guess waits for. */
+/** More than the last resort waits for. */
 const LASTING_ATTEMPTS = 5;
 
 interface Damage {
@@ -95,6 +98,8 @@ interface Damage {
   failures: number;
   /** How many of the latest attempts every replica answered. */
   answered: number;
+  /** In the last attempt. */
+  hasUnproven: boolean;
   timer: Timer | null;
   warning: string;
 }
@@ -136,7 +141,8 @@ export class LogRepairs {
     const log = this.#usableLog(group);
     const maySplitBatch =
       from === log?.logStart ? log.integrity.startsInHole : hole.base < from && from <= followerStart;
-    return this.isUnfilled(group, hole) && (!maySplitBatch || this.lasting(group).isLost);
+    const isLost = this.lasting(group).isLost && this.#damage.get(group)?.hasUnproven === false;
+    return this.isUnfilled(group, hole) && (!maySplitBatch || isLost);
   }
 
   lasting(group: GroupId): LastingDamage {
@@ -153,6 +159,7 @@ export class LogRepairs {
       unfilled: [],
       failures: 0,
       answered: 0,
+      hasUnproven: false,
       timer: null,
       warning: '',
     };
@@ -208,7 +215,7 @@ export class LogRepairs {
     this.#attempts.add(attempt);
     const repaired = await orLogFailed(log.integrity.repair(donors));
     this.#attempts.delete(attempt);
-    const { holes } = log.integrity;
+    const { holes, offer } = log.integrity;
     const lacking = new Set(absences.filter((range) => outside([range], holes).length === 0).map(({ node }) => node));
     const error = repaired instanceof LogFailed ? repaired.message : null;
     return {
@@ -219,6 +226,7 @@ export class LogRepairs {
       ...(repaired instanceof LogClosed && { wasClosed: true }),
       ...(unproven.size > 0 && { unproven: [...unproven] }),
       ...((unproven.size > 0 || log.integrity.hasUnproven) && { hasUnproven: true }),
+      ...(offer.ranges.length + offer.foreignFiles.length > 0 && { offer }),
     };
   }
 
@@ -281,8 +289,8 @@ export class LogRepairs {
     const backoff = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** damage.failures);
     const rest = damage.failures < 3 ? 0 : Math.min(SLOW_RETRY_MAX_MS, 4 * (clock.now() - began));
     damage.failures += 1;
-    damage.answered =
-      outcome.unasked.length === 0 && outcome.error === null && !outcome.hasUnproven ? damage.answered + 1 : 0;
+    damage.answered = outcome.unasked.length === 0 && outcome.error === null ? damage.answered + 1 : 0;
+    damage.hasUnproven = outcome.hasUnproven === true;
     if (this.#holesOf(group).length === 0) this.#damage.delete(group);
     else this.#schedule(group, damage, Math.max(backoff, rest));
     if (damage.unfilled.length > 0) {

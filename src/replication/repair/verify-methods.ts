@@ -1,7 +1,7 @@
 /** The calls with which one node verifies the replicas of a group on others. An older node answers `unsupported`. */
 import type { GroupId, NodeId, Offset, Term } from '../../../raft/index.ts';
 import { isName, isWhole } from '../../../storage/index.ts';
-import type { OffsetRange } from '../../../storage/index.ts';
+import type { OffsetRange, UnprovenOffer } from '../../../storage/index.ts';
 import { defineMethod, hasFields } from '../rpc/index.ts';
 
 /** The most that one call reads, apart from its last batch. */
@@ -54,6 +54,7 @@ export interface Remaining {
   readonly unasked: readonly NodeId[];
   /** See `RepairOutcome`. */
   readonly unproven?: readonly NodeId[];
+  readonly offer?: UnprovenOffer;
   /** Why a repair failed. */
   readonly error: string | null;
 }

@@ -127,13 +127,13 @@ export class VerifyService {
   /** One attempt: from the other replicas, and failing that by a new snapshot. */
   async repair(group: GroupId): Promise<Remaining> {
     if (this.#holes(group).length === 0) return { holes: [], unasked: [], error: null };
-    const { unasked, error, unproven } = await this.#ports.repairs.repairNow(group);
+    const { unasked, error, unproven, offer } = await this.#ports.repairs.repairNow(group);
     const snapshots = this.#ports.snapshots(group);
     if (snapshots !== null && this.#holes(group).length > 0) {
       await snapshots.rewrite();
       if (this.#holes(group).length === 0) this.onHoles(group);
     }
-    return { holes: this.#holes(group), unasked, error, ...(unproven && { unproven }) };
+    return { holes: this.#holes(group), unasked, error, ...(unproven && { unproven }), ...(offer && { offer }) };
   }
 
   #forget(group: GroupId): boolean {
