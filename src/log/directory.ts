@@ -79,7 +79,9 @@ export async function openStoreIn(
   if ('kind' in store && store.kind === 'foreign' && store.key === 'node' && id === null)
     return await openStoreIn(ports, { directory, id: nodeId(Number(store.found)) }, sizes, fatal);
   if ('kind' in store) throw refusalError(store, directory);
-  await store.setFeatureLevel(FeatureLevel.V3);
+  // A new directory gets batch lists. A used one keeps its format, so that its earlier release can still open it.
+  const isNew = store.identity.formatVersion < FeatureLevel.V3 && store.groups.length === 0;
+  await store.setFeatureLevel(isNew ? FeatureLevel.V6 : FeatureLevel.V3);
   return store;
 }
 

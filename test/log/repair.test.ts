@@ -1,8 +1,12 @@
 /** Embedded logs heal damaged segments, and say so when they cannot. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { overwriteAtRest } from '../../chaos/sim/index.ts';
 import { recoverLogOn } from '../../src/log/backup/index.ts';
 import { openLogOn } from '../../src/log/open-log.ts';
 import type { Log } from '../../src/log/open-log.ts';
+import { crc32c } from '../../storage/batch/index.ts';
+import { DiskStore } from '../../storage/data/disk-store.ts';
+import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { at, bytes, contents, rejection, SimNodes, SMALL_SIZES, text } from './harness.ts';
 import { SimMachines } from './machine/sim-machines.ts';
 
@@ -44,6 +48,33 @@ describe('a log', () => {
       expect(log.status()).toMatchObject({ damaged: [], problems: [] });
       expect(await nodes.run(contents(log))).toEqual(ENTRIES);
     }
+  });
+
+  it('replaces a batch of another log that fits exactly, beside members without batch lists', async () => {
+    const nodes = new SimNodes('repair', 3, SIZES);
+    // As release 0.6.0 creates them.
+    const { setFeatureLevel } = DiskStore.prototype;
+    const released = vi.spyOn(DiskStore.prototype, 'setFeatureLevel').mockImplementation(function () {
+      return setFeatureLevel.call(this, 3);
+    });
+    for (const id of [2, 3]) await nodes.run((await nodes.open(id)).close());
+    released.mockRestore();
+    const logs: Log[] = await nodes.openAll({ scrubIntervalMs: 10_000 });
+    for (const entry of ENTRIES) await nodes.run(logs[0].append(bytes(entry)));
+    await nodes.world.runFor(CHECKPOINT_MS);
+    const filesOf = (id: number) => nodes.machine(id).disk.paths();
+    expect(nodes.ids.filter((id) => filesOf(id).some((path) => path.endsWith('.batches')))).toEqual([1]);
+    const { disk } = nodes.machine(1);
+    const path = filesOf(1).find((each) => each.endsWith('.log') && each.includes('log-default'));
+    const file = Buffer.from(disk.cachedBytes(path));
+    const at = file.indexOf('entry-a');
+    const { position, header } = scanSegmentBytes(file).batches.findLast((each) => each.position < at);
+    file.write('foreign', at);
+    file.writeUInt32BE(crc32c(file.subarray(position + 21, position + header.bytes)), position + 17);
+    overwriteAtRest(disk, path, 0, file);
+    damage(nodes, 2, 'entry-b');
+    await nodes.world.runFor(15_000);
+    for (const log of logs) expect(await nodes.run(contents(log))).toEqual(ENTRIES);
   });
 
   it('opens with damage on all members, and checks no condition before the repair', async () => {
