@@ -82,6 +82,8 @@ export class LogHost implements LogEnvironment {
   readonly #wiper: JournalWiper;
   #touched = new Set<HostedLog>();
   #isScheduled = false;
+  /** At the last attempt, which is repeated every second. */
+  #isShrinkRefused = false;
   readonly #lagging: LaggingLogs;
   #awaiting: { readonly log: HostedLog; readonly sequence: number }[] = [];
   readonly #full = new Set<HostedLog>();
@@ -277,7 +279,7 @@ export class LogHost implements LogEnvironment {
     if (this.#onStuck !== null) return;
     this.noteSpace('free bytes', isFull ? { path: directory, message } : null);
     if (isFull) this.#after('space', SPACE_MS, () => void this.#lookAtSpace());
-    if (isFull) this.#shrinkJournal();
+    if (isFull) void this.#shrinkJournal();
     if (isFull && free === 0) return;
     // Writes that were already accepted may use the reserve: segment deletions are queued behind them.
     const waiting = [...this.#full];
@@ -286,10 +288,14 @@ export class LogHost implements LogEnvironment {
   }
 
   /** The journal keeps the size of its largest burst. A checkpoint turns its files into spares, which the next call removes. */
-  #shrinkJournal(): void {
+  async #shrinkJournal(): Promise<void> {
     const { files } = this.journal;
-    files.removeSurplus();
+    const removal = files.removeSurplus();
     if (files.hasSurplusInUse) this.requestCheckpoint();
+    const error = await removal;
+    if (error !== undefined && !this.#isShrinkRefused)
+      this.warn('cannot delete a spare journal file', { path: error.path, reason: error.message });
+    this.#isShrinkRefused = error !== undefined;
   }
 
   #scheduleSync(log: HostedLog): void {

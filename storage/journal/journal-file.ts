@@ -9,7 +9,7 @@
  * A file's first bytes are written with zeros when it is made, so that they need no space later; beyond them it may grow.
  * It is synced, and its name too, before its first record: else a crash could take records that were synced with it.
  */
-import { assert } from '../../raft/index.ts';
+import { assert, present } from '../../raft/index.ts';
 import { DiskError, remakeDirectory } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import { orDiskError } from '../history-file.ts';
@@ -61,7 +61,9 @@ export class JournalFiles {
   /** They hold only zeros. */
   readonly #blank = new Set<JournalFile>();
   #wiping: Promise<void> | null = null;
-  #removing: Promise<unknown> | null = null;
+  #removing: Promise<DiskError | undefined> | null = null;
+  /** The spare that is being deleted. */
+  #leaving: JournalFile | null = null;
   #lastNumber = 0;
   #making: Promise<void> | null = null;
 
@@ -150,24 +152,35 @@ export class JournalFiles {
     return this.#full.length > 0 && this.#full.length + this.#spares.length > this.#keptFiles;
   }
 
-  /** Deletes the spares that a burst has left. One that the disk refuses to delete is used again after the next start. */
-  removeSurplus(): void {
-    if (this.#removing !== null || this.#spares.length <= this.#keptFiles) return;
-    this.#removing = orDiskError(this.#removeSurplus()).finally(() => {
-      this.#removing = null;
-    });
+  /** Deletes the spares that a burst has left. One that the disk refuses to delete stays a spare. Resolves to the disk's error. */
+  removeSurplus(): Promise<DiskError | undefined> {
+    if (this.#spares.length > this.#keptFiles)
+      this.#removing ??= orDiskError(this.#removeSurplus()).finally(() => {
+        this.#removing = null;
+      });
+    return this.#removing ?? Promise.resolve(undefined);
   }
 
-  async #removeSurplus(): Promise<void> {
-    for (let spare = this.#spares.at(-1); spare && this.#spares.length > this.#keptFiles; spare = this.#spares.at(-1)) {
-      this.#spares.pop();
-      this.#stale.delete(spare);
-      this.#blank.delete(spare);
-      await spare.file.close();
-      await this.#disk.removeFile(spare.path);
+  async #removeSurplus(): Promise<undefined> {
+    try {
+      while (this.#spares.length > this.#keptFiles) await this.#remove(present(this.#spares.pop(), 'a spare'));
+    } finally {
+      // A power loss must not bring back erased records.
+      await this.#disk.syncDirectory(this.#directory);
     }
-    // A power loss must not bring back erased records.
-    await this.#disk.syncDirectory(this.#directory);
+  }
+
+  async #remove(spare: JournalFile): Promise<void> {
+    this.#leaving = spare;
+    const outcome = await orDiskError(this.#disk.removeFile(spare.path));
+    this.#leaving = null;
+    if (outcome instanceof DiskError && outcome.kind !== 'missing') {
+      this.#spares.push(spare);
+      throw outcome;
+    }
+    this.#stale.delete(spare);
+    this.#blank.delete(spare);
+    await spare.file.close();
   }
 
   get hasStale(): boolean {
@@ -175,7 +188,7 @@ export class JournalFiles {
   }
 
   markStale(): void {
-    for (const file of [...this.#spares, ...this.#full, this.#active])
+    for (const file of [...this.#spares, ...this.#full, this.#active, this.#leaving])
       if (file !== null && !this.#blank.has(file)) this.#stale.add(file);
   }
 

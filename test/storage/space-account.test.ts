@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { SpaceAccount } from '../../storage/index.ts';
 import { expired, keyed, records } from './keyed-batches.ts';
-import { makeBatch, StoreRig } from './store-rig.ts';
+import { GROUP, makeBatch, StoreRig } from './store-rig.ts';
 
 const MIB = 1 << 20;
 
@@ -157,4 +157,30 @@ it('gives back the journal files of a burst when the disk is full, and keeps eve
   await write(8);
   rig.powerLoss();
   expect(await rig.readAll(await rig.openLog(await rig.open(limits)))).toHaveLength(68);
+});
+
+it('reports a surplus journal file that the disk does not delete, and still wipes it', async () => {
+  const rig = new StoreRig('surplus');
+  const { disk } = rig.machine;
+  const warnings = [];
+  const limits = { journalFileBytes: 4 * MIB, checkpointBytes: 100 * MIB, referenceBytesMin: Infinity };
+  const store = await rig.tryOpen({ ...limits, freeBytesMin: 100_000 }, { warn: (message) => warnings.push(message) });
+  const log = await rig.openLog(store);
+  const secret = makeBatch(0, 1, { bytes: 1_000_000 }).bytes.subarray(100, 400);
+  for (let at = 0; at < 14; at += 1) {
+    await rig.persist(log, { append: [makeBatch(at, 1, { bytes: 1_000_000 })] });
+    await rig.world.runFor(50);
+  }
+  const files = () => disk.paths().filter((path) => path.endsWith('.journal'));
+  const heal = disk.inject({ operation: 'removeFile', path: '.journal', times: Infinity });
+  await rig.run(store.deleteLog(GROUP));
+  disk.capacityBytes = disk.usedBytes() + 95_000;
+  store.watchSpace();
+  await rig.world.runFor(65_000);
+  expect(files().filter((path) => Buffer.from(disk.durableBytes(path)).includes(secret))).toEqual([]);
+  expect(warnings).toEqual(['cannot delete a spare journal file']);
+  const before = files().length;
+  heal();
+  await rig.world.runFor(2000);
+  expect(files().length).toBeLessThan(before);
 });
