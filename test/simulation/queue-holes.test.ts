@@ -128,9 +128,8 @@ it('gives up no expired hole of a fanout while a replica is away', () =>
     for (const node of cluster.numbers()) cluster.replica(node, 'q', 0)?.queueHooks.onRewritten();
     await cluster.run(5000);
     const { integrity } = partition.replica.log;
-    const narrow = vi.spyOn(integrity, 'narrow');
     await run(leaderOf(stage, 'q').queueHoles.expire(partition, Number.MAX_SAFE_INTEGER));
-    expect(narrow).toHaveBeenCalled();
+    expect(cluster.machine(leader).log.lines.join()).toContain('could not be asked: nothing was given up');
     expect(integrity.holes).toHaveLength(1);
   }));
 
@@ -140,11 +139,11 @@ it('keeps a hole if retention is raised while the replicas are asked', () =>
     partition().queueHooks.onRewritten();
     await cluster.run(5000);
     const { integrity }: ReplicaLog = partition().replica.log;
-    const narrow = vi.spyOn(integrity, 'narrow').mockImplementationOnce(async () => {
+    const salvage = vi.spyOn(integrity, 'salvage').mockImplementationOnce(async () => {
       await stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '-1' }]);
     });
     await run(leaderOf(stage, 'q').queueHoles.expire(partition(), Number.MAX_SAFE_INTEGER));
-    expect(narrow).toHaveBeenCalled();
+    expect(salvage).toHaveBeenCalledWith(false);
     expect(integrity.holes).toHaveLength(1);
   }));
 

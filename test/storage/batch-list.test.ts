@@ -252,6 +252,24 @@ it('a compaction gap that only the lost entries recorded is recovered by an oper
   expect(await records(peer, peer.log)).toEqual(expect.arrayContaining(expected));
 });
 
+it('such a gap is not swallowed by the hole before it', async () => {
+  const all = [
+    keyed(0, 'a=1', 'x=1'),
+    keyed(2, 'c=1', 'x=2'),
+    keyed(4, 'b=1', 'x=3'),
+    keyed(6, 'd=1', 'x=4'),
+    keyed(8, 'b=2', 'x=5'),
+    keyed(10, 'e=1'),
+  ];
+  const segmentBytesMax = Buffer.concat(all.slice(0, 5).map(({ bytes }) => bytes)).length;
+  const [copy, peer] = await ListedCopy.many(2, all, { ...COMPACTED, segmentBytesMax });
+  await compact(copy);
+  await copy.restart(() => (zeroList(copy), overwriteAtRest(copy.disk, copy.segments[0], 0, Buffer.alloc(70))));
+  await peer.restart(() => (peer.flip(all[2]), peer.flip(all[3])));
+  await recoverAll([copy, peer]);
+  expect([copy.holes, peer.holes]).toEqual([[], []]);
+});
+
 it('a last copy is not overwritten where a misdirected write has put it', async () => {
   const [copy, peer] = await ListedCopy.many(2, BATCHES, PLAIN);
   await copy.restart(() => (overwrite(copy, 7), overwrite(copy, 1, BATCHES[7].bytes), overwrite(copy, 4)));

@@ -5,7 +5,7 @@ import { buildControlBatch, markerBody } from '../../storage/batch/control-batch
 import { buildBatch, readBatchHeader, stampBatch } from '../../storage/batch/index.ts';
 import { MARKER_BYTES } from '../../storage/repair/undecided-batches.ts';
 import { contentOf, keyed } from './keyed-batches.ts';
-import { Copy, healAll, ListedCopy, zeroBatches } from './repair-rig.ts';
+import { Copy, healAll, ListedCopy, recoverAll, zeroBatches } from './repair-rig.ts';
 
 const PRODUCER = { id: 1, epoch: 0 };
 const LAST = keyed(9, `last=${'v'.repeat(300)}`);
@@ -98,6 +98,9 @@ it('only the batch and its marker stay missing if no list shows that it was drop
     removeAtRest(compacted.disk, compacted.segments.toSorted()[0].replace(/log$/, 'batches')),
   );
   await healAll(copies);
+  // No list proves its batches, or the gaps between them.
+  expect([compacted.holes, other.holes]).toEqual([[[0, 9]], [[5, 6]]]);
+  await recoverAll(copies);
   expect([compacted.holes, other.holes]).toEqual([[[2, 3]], [[5, 6]]]);
   expect((await compacted.readAll(compacted.log, 3)).length).toBe(6);
   const written = [];
