@@ -30,6 +30,7 @@ export function makeRepairs({ rpc, ports, transport }: Host, groups: Groups): Lo
     mayAsk: (node, id) =>
       groups.get(id)?.members.isLinked(node) === true &&
       (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FeatureLevel.V5,
+    unprovenAdvice: 'restore a backup, unless a snapshot or a trim covers them',
     onUnfilled: (id, outcome) =>
       groups
         .get(id)

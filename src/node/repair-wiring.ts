@@ -69,6 +69,7 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     logOf: (group) => store.logOf(group),
     peersOf,
     mayAsk: (peer) => node.transport.status(peer)?.connected === true && !isOlder(node, peer),
+    unprovenAdvice: '`flotilla partition recover --accept-loss` restores those that it can',
     onUnfilled: (group, outcome) => {
       if (group === METADATA_GROUP && node.metadata !== null) {
         void node.startupRepair.skipHole(node.metadata, peersOf(group));

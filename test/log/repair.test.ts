@@ -1,6 +1,6 @@
 /** Embedded logs heal damaged segments, and say so when they cannot. */
 import { describe, expect, it, vi } from 'vitest';
-import { overwriteAtRest } from '../../chaos/sim/index.ts';
+import { overwriteAtRest, removeAtRest } from '../../chaos/sim/index.ts';
 import { recoverLogOn } from '../../src/log/backup/index.ts';
 import { openLogOn } from '../../src/log/open-log.ts';
 import type { Log } from '../../src/log/open-log.ts';
@@ -108,6 +108,21 @@ describe('a log', () => {
     await nodes.world.runFor(1000);
     for (const log of logs)
       expect([await nodes.run(contents(log)), log.status().problems]).toEqual([ENTRIES.slice(2), []]);
+  });
+
+  it('serves no entry that no list proves, and names no command of the broker', async () => {
+    const nodes = new SimNodes('repair', 1, UNSAVED);
+    const first = await nodes.open(1);
+    for (const entry of ENTRIES) await nodes.run(first.append(bytes(entry)));
+    await nodes.run(first.close());
+    const { disk, log: output } = nodes.machine(1);
+    const path = disk.paths().find((each) => each.endsWith('.log') && each.includes('log-default'));
+    const { batches } = scanSegmentBytes(Buffer.from(disk.cachedBytes(path)));
+    removeAtRest(disk, path.replace(/log$/, 'batches'));
+    overwriteAtRest(disk, path, batches.at(-2).position, Buffer.alloc(40));
+    expect(await nodes.failure(contents(await nodes.open(1)))).toMatchObject({ code: 'damaged' });
+    await nodes.world.runFor(30_000);
+    expect(output.lines.join()).toContain('lost their batch list: restore a backup');
   });
 
   it('stops if its recovery needs a lost entry', async () => {

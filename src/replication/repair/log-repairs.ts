@@ -46,7 +46,6 @@ const SLOW_RETRY_MAX_MS = 60_000;
 const ATTEMPTS_AT_ONCE = 2;
 
 const UNPROVEN = 'intact batches have lost their batch list';
-const UNPROVEN_ADVICE = '`flotilla partition recover --accept-loss` restores those that it can';
 
 export interface RepairOutcome {
   /** Those that remain. */
@@ -76,6 +75,8 @@ export interface LogRepairsOptions {
   readonly peersOf: (group: GroupId) => readonly NodeId[];
   /** False if the node is not connected, or cannot read the request. */
   readonly mayAsk: (node: NodeId, group: GroupId) => boolean;
+  /** What the operator can do about batches that no list proves. */
+  readonly unprovenAdvice: string;
   /** An attempt has left holes. */
   readonly onUnfilled?: (group: GroupId, outcome: RepairOutcome) => void;
 }
@@ -302,8 +303,9 @@ export class LogRepairs {
 
   #warn(group: GroupId, damage: Damage, { unasked, error, hasUnproven }: RepairOutcome): void {
     const asked = unasked.length === 0 ? '' : `; node ${unasked.join(', ')} could not be asked`;
-    const isLasting = damage.failures >= LASTING_ATTEMPTS || damage.warning.includes(UNPROVEN_ADVICE);
-    const next = isLasting ? UNPROVEN_ADVICE : 'the repair continues';
+    const { unprovenAdvice } = this.#options;
+    const isLasting = damage.failures >= LASTING_ATTEMPTS || damage.warning.includes(unprovenAdvice);
+    const next = isLasting ? unprovenAdvice : 'the repair continues';
     const reason =
       error ?? `${hasUnproven ? `${UNPROVEN}: ${next}` : 'no replica has provided an intact copy'}${asked}`;
     // The free bytes in an error change with every attempt.
