@@ -157,6 +157,8 @@ export function describeInput(input: Input): string {
       return `read ${input.id}`;
     case 'peer-alive':
       return `peer-alive ${input.peer}`;
+    case 'link-full':
+      return `link-full ${input.peer} queued=${input.queuedAppends}`;
     case 'stalled':
       return `stalled for ${input.duration}`;
     case 'pause-commits':

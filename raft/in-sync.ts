@@ -12,7 +12,7 @@
  *   what was committed but is not yet known to be (KIP-966's model, KAFKA-7128), and the very incarnation that metadata
  *   registered: a late proposal must not admit a successor with an empty disk (KIP-903).
  * - Who would have to leave at once for lagging does not join either: while the high watermark stands still, a replica may be at it and
- *   far behind, and would come and go as fast as metadata commits.
+ *   far behind, and would come and go as fast as metadata commits. `lag.ts` says who lags.
  * - Joining takes the leader's log start, too: what was deleted for good (`lowWatermark`) would be back with a leader that begins
  *   further below.
  * - The leader itself leaves when its disk hangs and another member's does not: nothing would be committed for as long as
@@ -23,6 +23,7 @@
 import { diskStallTimeout } from './config.ts';
 import { type Millis, millis, type NodeId, type Offset } from './ids.ts';
 import type { Assignment, Member } from './input.ts';
+import { lagsAt, stallsAt } from './lag.ts';
 import { emit } from './output.ts';
 import type { Progress } from './progress.ts';
 import { backoffEnd } from './rejoin-backoff.ts';
@@ -109,11 +110,27 @@ export function leaveAt(state: CoreState, leader: LeaderRole, member: Member, pr
   if (leader.openSequence !== null) return null;
   const known = progress.incarnation === member.incarnation;
   if (known && progress.verified && progress.match >= state.durableEnd) return null;
-  const at = millis(progress.lastCaughtUp + state.config.lagMax);
+  const lags = lagsAt(state, progress);
+  const at = state.now >= lags && known && isNeeded(state, leader, progress) ? stallsAt(state, progress) : lags;
   // A stalled disk cannot be read for a follower either. That follower must stay, or nobody could take over.
   const since = diskSilentSince(state);
   const isStalled = since !== null && since + state.config.lagMax / 2 <= at;
   return isStalled && known && progress.verified && progress.sending && hasAllSent(progress) ? null : at;
+}
+
+/** Too few other members make progress. Of those that all lag, the ones that are furthest stay. */
+function isNeeded(state: CoreState, leader: LeaderRole, { peer, match }: Progress): boolean {
+  const { assignment } = state;
+  if (assignment === null) return false;
+  const isMember = assignment.isr.includes(peer);
+  let members = 1;
+  for (const node of assignment.isr) {
+    const other = leader.progress.get(node);
+    if (other === undefined || node === peer) continue;
+    const isMoving = other.match >= state.durableEnd || state.now < stallsAt(state, other);
+    if (isMoving && (!isMember || other.match > match || (other.match === match && node < peer))) members += 1;
+  }
+  return members < effectiveMinInsync(assignment);
 }
 
 function hasAllSent(progress: Progress): boolean {

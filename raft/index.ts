@@ -25,6 +25,7 @@ export type {
   VoteReply,
 } from './message.ts';
 export { hearsMajority } from './election.ts';
+export { lagsAt, stallsAt } from './lag.ts';
 export { keepsPace, timeBehind } from './pace.ts';
 export { changeInProgress } from './membership.ts';
 export { type CatchUpRound, committedVoters, currentRound, isCaughtUp, nextVoters } from './voter-plan.ts';

@@ -98,8 +98,13 @@ export type Input =
   | { readonly kind: 'read'; readonly id: number }
   /** While paused, this replica commits nothing as a leader, in any term. It still appends and replicates. */
   | { readonly kind: 'pause-commits'; readonly paused: boolean }
-  /** quorum: a heartbeat from a peer whose event loop is blocked. */
+  /** quorum: a sign of life from a peer whose event loop is blocked, or whose append is arriving in parts. */
   | { readonly kind: 'peer-alive'; readonly peer: NodeId }
+  /**
+   * Leader: batches have just waited for the link to `peer`, which is full and moving. The last `queuedAppends` that were reported as
+   * `sent` have not left this node. A driver without such a queue never says it.
+   */
+  | { readonly kind: 'link-full'; readonly peer: NodeId; readonly queuedAppends: number }
   /** quorum: this node's event loop has just been blocked. It must come before the next tick. */
   | { readonly kind: 'stalled'; readonly duration: Millis }
   /** quorum: give up leadership or candidacy now (clean shutdown). */

@@ -23,7 +23,7 @@ export function updateJoining(state: CoreState, leader: LeaderRole): boolean {
     for (const member of assignment.replicas) {
       const progress = trailingProgress(state, leader, assignment, member);
       if (progress === null || !keepsPace(state, progress) || isBackedOff(state, leader, member)) continue;
-      const until = millis(now + 2 * timeBehind(progress, now) + config.heartbeat);
+      const until = millis(now + Math.min(2 * timeBehind(progress, now), config.lagMax) + config.heartbeat);
       leader.joining = { node: member.node, until, logStart: state.log.start };
       break;
     }
@@ -36,6 +36,7 @@ export function updateJoining(state: CoreState, leader: LeaderRole): boolean {
   if (member !== undefined && !isCounted(leader, assignment, member)) {
     countDeparture(state, leader, member);
     if (progress !== null) progress.isSteady = false;
+    if (progress !== null && progress.fullLink !== null) progress.fullLink.trail = null;
   }
   return true;
 }

@@ -69,9 +69,26 @@ export interface Progress {
   seriesRounds: number;
   seriesTime: Millis | null;
   lastSeriesTime: Millis | null;
+  /** By how much that differed from the one before it. */
+  seriesChange: number;
   /** The last two series were alike. */
   isSteady: boolean;
+  /** When `match` last rose, or it had acknowledged all that a full link had carried. */
+  advancedAt: Millis | null;
+  /** Null unless the link has been full in this connection and term. */
+  fullLink: FullLink | null;
   snapshot: SentChunk | null;
+}
+
+/** See `lag.ts`. */
+interface FullLink {
+  /** When its batches last waited for the link. */
+  at: Millis;
+  /** How far the fastest follower was at `leadAt`, which is null if this one was the fastest. */
+  leadEnd: Offset;
+  leadAt: Millis | null;
+  /** How long it took to reach the `leadEnd` before. */
+  trail: Millis | null;
 }
 
 /** The snapshot chunk that a follower is being sent. */
@@ -122,7 +139,10 @@ export function createProgress(
     seriesRounds: 0,
     seriesTime: null,
     lastSeriesTime: null,
+    seriesChange: 0,
     isSteady: false,
+    advancedAt: null,
+    fullLink: null,
     snapshot: null,
   };
 }

@@ -12,6 +12,7 @@
 import { assert } from './assert.ts';
 import { type ByteCount, byteCount, type Millis, millis, type NodeId, type Offset } from './ids.ts';
 import { addInflight, freeInflights, isFull } from './inflights.ts';
+import { updateTrails } from './lag.ts';
 import { floorOfTerm, NO_TERMS, startOfTerm, termAt, termBefore, termsFrom } from './log-view.ts';
 import type { AppendHeader, AppendReply } from './message.ts';
 import { emit, send } from './output.ts';
@@ -196,6 +197,7 @@ export function noteContact(state: CoreState, progress: Progress): void {
 
 function noteMatch(state: CoreState, progress: Progress, end: Offset): void {
   assert(end <= state.log.end, () => `node ${progress.peer} verified ${end}, log ends at ${state.log.end}`);
+  if (end > progress.match && progress.verified) progress.advancedAt = state.now;
   progress.verified = true;
   if (end > progress.match) progress.match = end;
   if (end >= state.durableEnd) progress.lastCaughtUp = state.now;
@@ -246,6 +248,7 @@ export function onAppendReply(state: CoreState, leader: LeaderRole, from: NodeId
   switch (reply.outcome.kind) {
     case 'matched':
       noteMatch(state, progress, reply.outcome.verifiedEnd);
+      updateTrails(state, leader);
       freeInflights(progress.inflights, progress.match);
       if (progress.kind !== 'replicate') becomeReplicate(progress);
       break;

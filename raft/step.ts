@@ -28,6 +28,7 @@ import {
 } from './election.ts';
 import type { DirectoryId, Incarnation, Millis, NodeId, Offset, Term } from './ids.ts';
 import type { Input } from './input.ts';
+import { onLinkFull } from './lag.ts';
 import { lastPosition, recoverLogView } from './log-view.ts';
 import { onChangeVoters } from './membership.ts';
 import type { Append, AppendReply, Message, Reset, SnapshotChunk, SnapshotReply } from './message.ts';
@@ -194,6 +195,8 @@ function dispatch(state: CoreState, input: Input): void {
       return;
     case 'peer-alive':
       return onPeerAlive(state, input.peer);
+    case 'link-full':
+      return leader === null ? undefined : onLinkFull(state, leader, input.peer, input.queuedAppends);
     case 'stalled':
       return onStalled(state, input.duration);
     case 'resign':

@@ -46,7 +46,9 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   ...names('in any order', 'voters initialVoters baseVoters announcedVoters replicas isr expelled leaders granted'),
   ...names('left out', 'config directory now due output lastProgressId electionTimeout campaigns'),
   // These only lead up to `isSteady`, which takes more rounds than a schedule has.
-  ...names('left out', 'roundTime seriesRounds seriesTime lastSeriesTime'),
+  ...names('left out', 'roundTime seriesRounds seriesTime lastSeriesTime seriesChange'),
+  // It only delays a departure from the ISR, which other schedules reach as well.
+  ...names('left out', 'advancedAt'),
 ]);
 
 function names(kind: Kind, fields: string): readonly (readonly [string, Kind])[] {

@@ -43,6 +43,10 @@ describe('a follower outside the ISR of a busy leader', () => {
     },
   );
 
+  it('joins although its round trip goes up and down by a tenth', () => {
+    expect(write(10_000, (end) => end - (Math.floor(end / 170) % 2 === 0 ? 40 : 44)).joinedAt).not.toBe(null);
+  });
+
   it('joins although the log start moves with every commit', () => {
     expect(
       write(10_000, (end) => end - Math.min(15, Math.max(0, end - 100) + 1) - 20, { trims: true }).joinedAt,

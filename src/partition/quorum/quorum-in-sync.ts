@@ -1,8 +1,8 @@
 /**
  * Reports which voters of the quorum partitions that this node leads are in sync, from feature level 5. A replica joins when it
- * has every committed record or keeps pace with the leader, and leaves after `replica.lag.time.max.ms` behind the leader.
+ * has every committed record or keeps pace with the leader, and leaves when it lags (`raft/lag.ts`).
  */
-import { hearsMajority, keepsPace, millis } from '../../../raft/index.ts';
+import { hearsMajority, keepsPace, lagsAt, millis, stallsAt } from '../../../raft/index.ts';
 import type { CoreState, Millis, NodeId, PeerStatus } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
@@ -47,7 +47,9 @@ export function whyOutOfSync(
     if (progress.match < highWatermark && !keepsPace(core, progress, now)) return 'below-high-watermark';
     if (progress.match <= role.termStart) return 'below-term-start';
   }
-  return now - (progress?.lastCaughtUp ?? role.since) >= config.lagMax ? 'lagging' : null;
+  if (progress === undefined) return now - role.since >= config.lagMax ? 'lagging' : null;
+  // One that has all that is committed belongs to the majority.
+  return now >= (progress.match >= highWatermark ? stallsAt : lagsAt)(core, progress) ? 'lagging' : null;
 }
 
 export class QuorumInSync {
