@@ -140,8 +140,11 @@ export namespace flotilla {
             /** Item post. */
             post?: (flotilla.peer.Post.$Properties|null);
 
+            /** Item part. */
+            part?: (flotilla.peer.Part.$Properties|null);
+
             /** Item kind. */
-            kind?: ("append"|"appendReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"reset"|"snapshot"|"snapshotReply"|"timeoutNow"|"request"|"response"|"identity"|"hello"|"helloReply"|"post");
+            kind?: ("append"|"appendReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"reset"|"snapshot"|"snapshotReply"|"timeoutNow"|"request"|"response"|"identity"|"hello"|"helloReply"|"post"|"part");
 
             /**
              * Encodes the specified Item message. Does not implicitly {@link flotilla.peer.Item.verify|verify} messages.
@@ -221,8 +224,11 @@ export namespace flotilla {
                 /** Item post */
                 post?: (flotilla.peer.Post.$Properties|null);
 
+                /** Item part */
+                part?: (flotilla.peer.Part.$Properties|null);
+
                 /** Item kind */
-                kind?: ("append"|"appendReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"reset"|"snapshot"|"snapshotReply"|"timeoutNow"|"request"|"response"|"identity"|"hello"|"helloReply"|"post");
+                kind?: ("append"|"appendReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"reset"|"snapshot"|"snapshotReply"|"timeoutNow"|"request"|"response"|"identity"|"hello"|"helloReply"|"post"|"part");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -248,9 +254,10 @@ export namespace flotilla {
               hello?: flotilla.peer.Hello.$Shape|null;
               helloReply?: flotilla.peer.HelloReply.$Shape|null;
               post?: flotilla.peer.Post.$Shape|null;
+              part?: flotilla.peer.Part.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "append"; append: flotilla.peer.Append.$Shape; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "appendReply"; append?: null; appendReply: flotilla.peer.AppendReply.$Shape; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "preVote"; append?: null; appendReply?: null; preVote: flotilla.peer.Vote.$Shape; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "preVoteReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply: flotilla.peer.VoteReply.$Shape; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "vote"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote: flotilla.peer.Vote.$Shape; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "voteReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply: flotilla.peer.VoteReply.$Shape; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "reset"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset: flotilla.peer.Reset.$Shape; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "snapshot"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot: flotilla.peer.Snapshot.$Shape; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "snapshotReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply: flotilla.peer.SnapshotReply.$Shape; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "timeoutNow"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow: flotilla.peer.TimeoutNow.$Shape; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "request"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request: flotilla.peer.Request.$Shape; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "response"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response: flotilla.peer.Response.$Shape; identity?: null; hello?: null; helloReply?: null; post?: null }|{ kind?: "identity"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity: flotilla.peer.IdentityChange.$Shape; hello?: null; helloReply?: null; post?: null }|{ kind?: "hello"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello: flotilla.peer.Hello.$Shape; helloReply?: null; post?: null }|{ kind?: "helloReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply: flotilla.peer.HelloReply.$Shape; post?: null }|{ kind?: "post"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post: flotilla.peer.Post.$Shape })
+              ({ kind?: undefined; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "append"; append: flotilla.peer.Append.$Shape; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "appendReply"; append?: null; appendReply: flotilla.peer.AppendReply.$Shape; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "preVote"; append?: null; appendReply?: null; preVote: flotilla.peer.Vote.$Shape; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "preVoteReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply: flotilla.peer.VoteReply.$Shape; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "vote"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote: flotilla.peer.Vote.$Shape; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "voteReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply: flotilla.peer.VoteReply.$Shape; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "reset"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset: flotilla.peer.Reset.$Shape; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "snapshot"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot: flotilla.peer.Snapshot.$Shape; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "snapshotReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply: flotilla.peer.SnapshotReply.$Shape; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "timeoutNow"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow: flotilla.peer.TimeoutNow.$Shape; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "request"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request: flotilla.peer.Request.$Shape; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "response"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response: flotilla.peer.Response.$Shape; identity?: null; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "identity"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity: flotilla.peer.IdentityChange.$Shape; hello?: null; helloReply?: null; post?: null; part?: null }|{ kind?: "hello"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello: flotilla.peer.Hello.$Shape; helloReply?: null; post?: null; part?: null }|{ kind?: "helloReply"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply: flotilla.peer.HelloReply.$Shape; post?: null; part?: null }|{ kind?: "post"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post: flotilla.peer.Post.$Shape; part?: null }|{ kind?: "part"; append?: null; appendReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; reset?: null; snapshot?: null; snapshotReply?: null; timeoutNow?: null; request?: null; response?: null; identity?: null; hello?: null; helloReply?: null; post?: null; part: flotilla.peer.Part.$Shape })
             );
         }
 
@@ -801,6 +808,69 @@ export namespace flotilla {
 
             /** Shape of a Post. */
             type $Shape = flotilla.peer.Post.$Properties;
+        }
+
+        /**
+         * Properties of a Part.
+         * @deprecated Use flotilla.peer.Part.$Properties instead.
+         */
+        interface IPart extends flotilla.peer.Part.$Properties {
+        }
+
+        /** Represents a Part. */
+        class Part {
+
+            /**
+             * Constructs a new Part.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.peer.Part.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Part first. */
+            first: boolean;
+
+            /** Part channel. */
+            channel: number;
+
+            /**
+             * Encodes the specified Part message. Does not implicitly {@link flotilla.peer.Part.verify|verify} messages.
+             * @param message Part message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.peer.Part.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Part message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.peer.Part & flotilla.peer.Part.$Shape} Part
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.peer.Part & flotilla.peer.Part.$Shape;
+        }
+
+        namespace Part {
+
+            /** Properties of a Part. */
+            interface $Properties {
+
+                /** Part first */
+                first?: (boolean|null);
+
+                /** Part channel */
+                channel?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Part. */
+            type $Shape = flotilla.peer.Part.$Properties;
         }
 
         /**

@@ -121,11 +121,12 @@ export const flotilla = $root.flotilla = (() => {
             Item.prototype.hello = null;
             Item.prototype.helloReply = null;
             Item.prototype.post = null;
+            Item.prototype.part = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(Item.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["append", "appendReply", "preVote", "preVoteReply", "vote", "voteReply", "reset", "snapshot", "snapshotReply", "timeoutNow", "request", "response", "identity", "hello", "helloReply", "post"]),
+                get: $util.oneOfGetter($oneOfFields = ["append", "appendReply", "preVote", "preVoteReply", "vote", "voteReply", "reset", "snapshot", "snapshotReply", "timeoutNow", "request", "response", "identity", "hello", "helloReply", "post", "part"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             Item.encode = function (message, writer, _depth) {
@@ -171,6 +172,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.peer.HelloReply.encode(message.helloReply, writer.uint32(/* id 17, wireType 2 =*/138).fork(), _depth + 1).ldelim();
                 if (message.post != null && $Object.hasOwnProperty.call(message, "post"))
                     $root.flotilla.peer.Post.encode(message.post, writer.uint32(/* id 18, wireType 2 =*/146).fork(), _depth + 1).ldelim();
+                if (message.part != null && $Object.hasOwnProperty.call(message, "part"))
+                    $root.flotilla.peer.Part.encode(message.part, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -315,6 +318,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.post = $root.flotilla.peer.Post.decode(reader, reader.size(), $undefined, _depth + 1, message.post);
+                            continue;
+                        }
+                    case 19: {
+                            if (wireType !== 2)
+                                break;
+                            message.part = $root.flotilla.peer.Part.decode(reader, reader.size(), $undefined, _depth + 1, message.part);
                             continue;
                         }
                     }
@@ -1175,6 +1184,96 @@ export const flotilla = $root.flotilla = (() => {
             };
 
             return Post;
+        })();
+
+        peer.Part = (function() {
+            const Part = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Part.prototype.first = false;
+            Part.prototype.channel = 0;
+            Part.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.first != null && $Object.hasOwnProperty.call(message, "first") && message.first !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.first);
+                if (message.channel != null && $Object.hasOwnProperty.call(message, "channel") && message.channel !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.channel);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Part.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.peer.Part();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.first = value;
+                            else
+                                delete message.first;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.channel = value;
+                            else
+                                delete message.channel;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Part;
         })();
 
         peer.Voter = (function() {

@@ -23,8 +23,8 @@ export class EmptyAppends implements ReplicaTransport {
     this.#clock = clock;
   }
 
-  room(node: NodeId): number {
-    return this.#transport.room(node);
+  room(node: NodeId, flow: GroupId | number, isLight?: boolean): number {
+    return this.#transport.room(node, flow, isLight);
   }
 
   sendLater(to: NodeId, send: () => void): void {

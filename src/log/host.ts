@@ -295,6 +295,10 @@ export class LogHost implements Host, GroupHost {
         else if (message.kind === 'snapshot') target.noteCommitted(message.meta.last.end);
         this.replicas.onMessage(from.node, group, message, attachment);
       },
+      onPart: (from, group) => {
+        if (this.#byId.get(group)?.members.isMember(from) === true) this.replicas.onPart(from.node, group);
+      },
+      onQueued: (node, group, queuedAppends) => this.replicas.onQueued(node, group, queuedAppends),
       onConnected: ({ node }) => {
         this.#connected.add(node);
         this.#handshakeProblems.delete(node);

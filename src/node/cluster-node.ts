@@ -706,6 +706,8 @@ export class ClusterNode implements NodeServices {
         if (message.kind === 'pre-vote') this.#quorums.offlineVoters.onPreVote(from.node, group, message);
         this.replicas.onMessage(from.node, group, message, attachment);
       },
+      onPart: (from, group) => this.replicas.onPart(from.node, group),
+      onQueued: (node, group, queuedAppends) => this.replicas.onQueued(node, group, queuedAppends),
       onGreeted: (greeting) => this.#bootstrap.onGreeted(greeting),
       registrationOf: (node) => this.#metadata?.knownBrokers.get(node),
       onConnected: (peer) => {

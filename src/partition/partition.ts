@@ -497,7 +497,7 @@ export class Partition {
         return this.#wake();
       case 'durable':
         this.queueHooks?.onProgress();
-        return this.#writes.onDurable(this.replica.durableEnd);
+        return this.#writes.onDurable();
       case 'log-grew':
         this.queueHooks?.onAppended(notice.batches);
         this.#producers.grew(notice.batches);

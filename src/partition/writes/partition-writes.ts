@@ -152,10 +152,11 @@ export class PartitionWrites {
 
   onCommitted(highWatermark: Offset): void {
     this.#committed.complete(highWatermark);
+    if (this.#durable.size > 0) this.onDurable();
   }
 
-  onDurable(end: Offset): void {
-    this.#durable.complete(end);
+  onDurable(): void {
+    this.#durable.complete(this.#partition.replica.localAckEnd);
   }
 
   /** Fails all waits: this replica leads no more, or in another term. */
@@ -341,7 +342,7 @@ export class PartitionWrites {
     };
     const refuse = (reason: string): void => done({ kind: 'storage', reason });
     const { end } = appended;
-    const reached = acks === 'all' ? highWatermark : replica.durableEnd;
+    const reached = acks === 'all' ? highWatermark : replica.localAckEnd;
     if (reached >= end) return finish('reached');
     const { failure } = replica.log;
     // A repeat of what was refused while it waited.

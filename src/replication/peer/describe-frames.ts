@@ -36,6 +36,8 @@ function describeItem(item: FrameItem): string {
       return `failure ${item.id} ${item.reason}`;
     case 'post':
       return `post ${item.body.length} bytes`;
+    case 'part':
+      return `part of ${item.flow} ${item.bytes} bytes`;
     case 'hello':
       return `hello ${item.hello.lane}`;
     case 'hello-reply':

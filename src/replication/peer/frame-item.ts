@@ -5,6 +5,7 @@
  *   message                of a group, with its batches or snapshot chunk attached
  *   request, response      calls between nodes; the response travels on the responder's own connection
  *   post                   a one-way message of the queue relay (feature level 2)
+ *   part                   some bytes of a frame that waited for a full link (to peers that support level 7)
  *   identity               the sender's cluster id or emptiness changed
  */
 import { directoryId, groupId, incarnation, nodeId } from '../../../raft/index.ts';
@@ -12,6 +13,7 @@ import type { GroupId, Message, NodeId } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/peer.js';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import { FIRST_RELEASE, readLevelRange } from '../../platform/feature-level/index.ts';
+import type { FlowId } from './flow-queue.ts';
 import { FrameError, given, named, whole } from './frame-error.ts';
 import { decodeMessage } from './message-decoder.ts';
 import { encodeMessage } from './message-encoder.ts';
@@ -45,12 +47,23 @@ export interface HelloReply {
   readonly detail: string;
 }
 
+/** An empty one only shows that the sender is alive. If it `isFirst`, it also cancels the frame that is under way. */
+export interface Part {
+  readonly kind: 'part';
+  readonly flow: FlowId;
+  readonly isFirst: boolean;
+  /** Attached. */
+  readonly bytes: number;
+}
+
 export type FrameItem =
   | { readonly kind: 'hello'; readonly hello: Hello }
   | { readonly kind: 'hello-reply'; readonly reply: HelloReply }
   | { readonly kind: 'message'; readonly group: GroupId; readonly message: Message }
   | CallItem
-  | { readonly kind: 'post'; readonly body: Uint8Array }
+  /** `channel` is not sent. */
+  | { readonly kind: 'post'; readonly body: Uint8Array; readonly channel?: number }
+  | Part
   /** `deaf`: the sender has not had all connections of the receiver for a while. */
   | { readonly kind: 'identity'; readonly clusterId: string | null; readonly empty: boolean; readonly deaf: boolean };
 
@@ -66,6 +79,12 @@ export function encodeItem(item: FrameItem): WireItem {
       return { response: { id: item.id, failed: true, reason: item.reason } };
     case 'post':
       return { post: { body: item.body } };
+    case 'part': {
+      const { flow, isFirst: first, bytes: attachment } = item;
+      return typeof flow === 'number'
+        ? { attachment, part: { first, channel: flow } }
+        : { group: flow, attachment, part: { first } };
+    }
     case 'identity':
       return { identity: { clusterId: item.clusterId ?? '', empty: item.empty, deaf: item.deaf } };
     case 'hello': {
@@ -93,7 +112,12 @@ export function encodeItem(item: FrameItem): WireItem {
 export function decodeItem(wire: WireItem): FrameItem {
   const message = decodeMessage(wire);
   if (message !== null) return { kind: 'message', group: groupId(named(wire.group, 'group')), message };
-  if (whole(wire.attachment, 'attachment') > 0) throw new FrameError('only group messages have attachments');
+  const bytes = whole(wire.attachment, 'attachment');
+  if (wire.part) {
+    const flow = wire.group ? groupId(wire.group) : whole(wire.part.channel, 'channel');
+    return { kind: 'part', flow, isFirst: wire.part.first === true, bytes };
+  }
+  if (bytes > 0) throw new FrameError('only group messages have attachments');
   if (wire.request) {
     const { id, method, body } = wire.request;
     return { kind: 'request', id: whole(id, 'id'), method: named(method, 'method'), body: body ?? NO_BYTES };

@@ -99,7 +99,7 @@ export function frameOf(item: FrameItem): readonly Uint8Array[] {
 export interface ReceivedItem {
   readonly item: FrameItem;
   /** A part of the frame's own memory: it lives as long as any part is kept. */
-  readonly attachment: Uint8Array;
+  readonly attachment: Buffer;
 }
 
 /** The items of `frame` (length field included). All of it is checked before anything is returned. Throws {@link FrameError}. */
@@ -112,7 +112,7 @@ export function decodeFrame(frame: Buffer): readonly ReceivedItem[] {
   if (crcAt === null) throw new FrameError(`a frame of ${frame.length} bytes without its header`);
   let position = crcAt + CRC_BYTES;
   const items = itemsOf(frame.subarray(HEADER_AT, crcAt)).map((item) => {
-    const bytes = item.kind === 'message' ? attachmentBytes(item.message) : 0;
+    const bytes = item.kind === 'message' ? attachmentBytes(item.message) : item.kind === 'part' ? item.bytes : 0;
     position += bytes;
     // Most items bring nothing more, and each view costs as much as the message.
     return { item, attachment: bytes === 0 ? NOTHING : frame.subarray(position - bytes, position) };

@@ -14,11 +14,12 @@ import type { SharedBuffer, Timer } from '../../../storage/index.ts';
 import type { CloseReason, Connection, ConnectionHandler } from '../../platform/ports/index.ts';
 import { FrameError } from './frame-error.ts';
 import { PROTOCOL_VERSION } from './frame-item.ts';
-import type { Hello, Lane } from './frame-item.ts';
+import type { Hello, Lane, Part } from './frame-item.ts';
 import { FrameReader } from './frame-reader.ts';
 import { decodeFrame, frameOf } from './frame.ts';
 import type { ReceivedItem } from './frame.ts';
 import type { Refused } from './handshake.ts';
+import { PartAssembler } from './part-assembler.ts';
 import type { PeerContext } from './peer-context.ts';
 import { isTlsHandshake } from '../../platform/ports/index.ts';
 
@@ -51,8 +52,7 @@ export class IncomingConnection implements ConnectionHandler {
   /** Bytes have come after the hello, and since the owner last cleared this. */
   hasNews = false;
   #hello: Hello | null = null;
-  /** Of the frame that is being delivered. */
-  #memory: SharedBuffer | null = null;
+  #parts: PartAssembler | null = null;
   #closed = false;
 
   constructor(context: PeerContext, connection: Connection, events: IncomingEvents) {
@@ -108,14 +108,13 @@ export class IncomingConnection implements ConnectionHandler {
     this.#reader.push(chunk);
     // What a frame causes may close the connection; the rest of the chunk is then nobody's.
     while (!this.#closed) {
-      const items = this.#nextFrame();
-      if (items === null) return;
-      if (items instanceof FrameError)
+      const frame = decoded(this.#nextFrame);
+      if (frame === null) return;
+      if (frame instanceof FrameError)
         return this.close(
-          !this.known && isTlsHandshake(chunk) ? 'TLS handshake on a plaintext port: set peer.tls' : items.message,
+          !this.known && isTlsHandshake(chunk) ? 'TLS handshake on a plaintext port: set peer.tls' : frame.message,
         );
-      this.#receive(items);
-      if (this.#memory !== null && !items.some(mayBeKept)) this.#memory.release();
+      this.#deliver(frame);
     }
   }
 
@@ -136,16 +135,19 @@ export class IncomingConnection implements ConnectionHandler {
     this.#events.closed(this);
   }
 
-  /** The next whole frame of what has come, or what is wrong with it; null: more must come. */
-  #nextFrame(): readonly ReceivedItem[] | FrameError | null {
-    try {
-      const frame = this.#reader.next();
-      this.#memory = frame === null ? null : hold(frame);
-      return frame === null ? null : decodeFrame(frame);
-    } catch (error) {
-      if (!(error instanceof FrameError)) throw error;
-      return error;
-    }
+  readonly #nextFrame = (): Buffer | null => this.#reader.next();
+
+  #deliver({ items, memory }: DecodedFrame): void {
+    this.#receive(items);
+    if (memory !== null && !items.some(mayBeKept)) memory.release();
+  }
+
+  #assemble(part: Part, bytes: Buffer): void {
+    const parts = (this.#parts ??= new PartAssembler(this.#context.limits.frameBytesMax, this.#reader.pool));
+    const frame = decoded(() => parts.add(part, bytes));
+    if (frame instanceof FrameError) this.close(frame.message);
+    else if (frame?.items.some(({ item }) => item.kind === 'part') === true) this.close('a part inside a part');
+    else if (frame !== null) this.#deliver(frame);
   }
 
   #receive(items: readonly ReceivedItem[]): void {
@@ -156,6 +158,7 @@ export class IncomingConnection implements ConnectionHandler {
       const { kind } = received.item;
       if (kind === 'hello' || kind === 'hello-reply') return this.close(`an unexpected ${kind}`);
       this.#events.item(this, received);
+      if (kind === 'part') this.#assemble(received.item, received.attachment);
     }
   }
 
@@ -179,7 +182,23 @@ export class IncomingConnection implements ConnectionHandler {
   }
 }
 
+interface DecodedFrame {
+  readonly items: readonly ReceivedItem[];
+  readonly memory: SharedBuffer | null;
+}
+
+/** The frame that `next` returns, or what is wrong with it; null: more must come. */
+function decoded(next: () => Buffer | null): DecodedFrame | FrameError | null {
+  try {
+    const frame = next();
+    return frame === null ? null : { memory: hold(frame), items: decodeFrame(frame) };
+  } catch (error) {
+    if (!(error instanceof FrameError)) throw error;
+    return error;
+  }
+}
+
 /** The receivers of calls, posts and snapshot chunks keep views of the frame without holding it. */
 function mayBeKept({ item }: ReceivedItem): boolean {
-  return item.kind !== 'message' || item.message.kind === 'snapshot';
+  return item.kind === 'message' ? item.message.kind === 'snapshot' : item.kind !== 'part';
 }

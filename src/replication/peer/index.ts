@@ -3,6 +3,7 @@ export { DEFAULT_PEER_LIMITS, DEFAULT_PEER_TIMINGS } from './peer-settings.ts';
 export type {
   CallItem,
   Greeting,
+  LinkUse,
   PeerEvents,
   PeerIdentity,
   PeerStatus,
@@ -11,5 +12,6 @@ export type {
 } from './peer-transport.ts';
 export { createPeerTransport } from './transport.ts';
 export type { PeerTransportOptions } from './transport.ts';
+export { COPY_CHANNEL } from './data-lane.ts';
 export { describeFrames } from './describe-frames.ts';
 export type { PeerEndpoint } from './peer-address.ts';

@@ -17,6 +17,7 @@ import type { Clock } from '../../../storage/index.ts';
 import type { FrameItem } from './frame-item.ts';
 import { FrameBuilder } from './frame.ts';
 import type { LaneTurn } from './lane-turn.ts';
+import type { SentFrame } from './link-window.ts';
 import type { AttachmentOwner } from './peer-transport.ts';
 
 export interface LaneOptions {
@@ -30,10 +31,17 @@ export interface LaneOptions {
   readonly queueBytesMax: number;
   /** What may be queued beyond `queueBytesMax` all the same. */
   readonly slackBytes: number;
-  /** `room` has become positive again. */
-  readonly onRoom: () => void;
+  /** The network has taken a write. */
+  readonly onWritten?: () => void;
   /** A frame is about to leave. What is pushed inside joins it. */
   readonly beforeFlush: () => void;
+  /** Sees each flush, also an empty one. Returns the buffers to write in place of `frames`, or null. */
+  readonly prepare?: (frames: readonly SentFrame[], bytes: number) => readonly Uint8Array[] | null;
+}
+
+function buffersOf(frames: readonly SentFrame[]): readonly Uint8Array[] {
+  const [first] = frames;
+  return first !== undefined && frames.length === 1 ? first.buffers : frames.flatMap(({ buffers }) => buffers);
 }
 
 export class OutgoingLane {
@@ -41,12 +49,11 @@ export class OutgoingLane {
   #connection: Connection | null = null;
   #closed = false;
   #frame: FrameBuilder | null = null;
-  #sealed: Uint8Array[] = [];
+  #sealed: SentFrame[] = [];
   #owners: AttachmentOwner[] = [];
   #sealedBytes = 0;
   #writingBytes = 0;
   #flushDue = false;
-  #wasFull = false;
   #wroteAt = 0;
 
   constructor(options: LaneOptions) {
@@ -54,7 +61,12 @@ export class OutgoingLane {
   }
 
   get queuedBytes(): number {
-    return this.#writingBytes + this.#sealedBytes + (this.#frame === null ? 0 : this.#frame.bytes);
+    return this.#writingBytes + this.unwrittenBytes;
+  }
+
+  /** What the next flush writes. */
+  get unwrittenBytes(): number {
+    return this.#sealedBytes + (this.#frame === null ? 0 : this.#frame.bytes);
   }
 
   /** Bytes below the bound, ≥ 0. */
@@ -66,7 +78,7 @@ export class OutgoingLane {
   open(connection: Connection): void {
     assert(this.#connection === null, 'a lane is opened once');
     this.#connection = connection;
-    if (this.queuedBytes > 0) this.#scheduleFlush();
+    if (this.queuedBytes > 0) this.scheduleFlush();
   }
 
   /** Drops everything; later pushes are refused. */
@@ -81,15 +93,24 @@ export class OutgoingLane {
 
   /** @param bytes upper bound of what the item takes, attachment included. False: no place, dropped. */
   push(item: FrameItem, attachment: readonly Uint8Array[], bytes: number, owner?: AttachmentOwner): boolean {
-    if (this.#closed) return false;
-    if (!this.#hasPlace(bytes)) return false;
-    if (this.#frame !== null && this.#frame.bytes + bytes > this.#options.frameBytesTarget) this.#seal();
+    if (!this.hasPlace(bytes)) return false;
+    this.add(item, attachment, bytes, owner);
+    return true;
+  }
+
+  /** As `push`, for an item whose place is certain. */
+  add(item: FrameItem, attachment: readonly Uint8Array[], bytes: number, owner?: AttachmentOwner): void {
+    if (this.#frame !== null && this.#frame.bytes + bytes > this.#options.frameBytesTarget) this.seal();
     this.#frame ??= new FrameBuilder(this.#options.featureLevel() >= FeatureLevel.V6);
     this.#frame.add(item, attachment);
-    if (owner !== undefined) this.#owners.push(owner);
-    if (this.room === 0) this.#wasFull = true;
-    this.#scheduleFlush();
-    return true;
+    this.#added(owner);
+  }
+
+  addFrame(frame: SentFrame, owner?: AttachmentOwner): void {
+    this.seal();
+    this.#sealed.push(frame);
+    this.#sealedBytes += frame.bytes;
+    this.#added(owner);
   }
 
   /**
@@ -100,7 +121,7 @@ export class OutgoingLane {
     if (this.#connection === null || this.queuedBytes > 0) return;
     if (now - this.#wroteAt < this.#options.keepAlive) return;
     this.#frame = new FrameBuilder();
-    this.#scheduleFlush();
+    this.scheduleFlush();
   }
 
   /** Writes what is queued without waiting for the end of the turn. */
@@ -109,11 +130,11 @@ export class OutgoingLane {
     this.#flushDue = false;
     const connection = this.#connection;
     if (this.#closed || connection === null) return;
-    this.#seal();
-    if (this.#sealedBytes === 0) return;
-    const buffers = this.#sealed;
-    this.#sealed = [];
+    this.seal();
     const bytes = this.#sealedBytes;
+    const buffers = this.#options.prepare?.(this.#sealed, bytes) ?? buffersOf(this.#sealed);
+    if (buffers.length === 0) return;
+    this.#sealed = [];
     this.#sealedBytes = 0;
     this.#writingBytes += bytes;
     this.#wroteAt = eventTime(this.#options.clock).now();
@@ -125,33 +146,39 @@ export class OutgoingLane {
     });
   }
 
-  #hasPlace(bytes: number): boolean {
+  /** @param otherBytes wait elsewhere, under the same bound */
+  hasPlace(bytes: number, otherBytes = 0): boolean {
     const { queueBytesMax, slackBytes } = this.#options;
-    if (this.queuedBytes + bytes <= queueBytesMax + slackBytes) return true;
+    if (this.#closed) return false;
+    if (this.queuedBytes + otherBytes + bytes <= queueBytesMax + slackBytes) return true;
     // What is longer than the whole bound would never have a place, however often it is sent again.
-    return bytes > queueBytesMax && this.room > 0;
+    return bytes > queueBytesMax && this.room > otherBytes;
   }
 
-  #scheduleFlush(): void {
+  scheduleFlush(): void {
     if (this.#flushDue || this.#connection === null) return;
     this.#flushDue = true;
     this.#options.turn.add(this);
   }
 
-  #seal(): void {
+  /** The open frame takes no further item. */
+  seal(): void {
     if (this.#frame === null) return;
-    this.#sealedBytes += this.#frame.bytes;
-    const buffers = this.#frame.seal();
-    this.#sealed = this.#sealed.length === 0 ? buffers : this.#sealed.concat(buffers);
+    const { bytes } = this.#frame;
+    this.#sealedBytes += bytes;
+    this.#sealed.push({ buffers: this.#frame.seal(), bytes });
     this.#frame = null;
+  }
+
+  #added(owner: AttachmentOwner | undefined): void {
+    if (owner !== undefined) this.#owners.push(owner);
+    this.scheduleFlush();
   }
 
   #written(bytes: number): void {
     if (this.#closed) return;
     assert(bytes <= this.#writingBytes, () => `${bytes} bytes written of ${this.#writingBytes}`);
     this.#writingBytes -= bytes;
-    if (!this.#wasFull || this.room === 0) return;
-    this.#wasFull = false;
-    this.#options.onRoom();
+    this.#options.onWritten?.();
   }
 }

@@ -12,6 +12,7 @@ import { assert } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { Timer } from '../../../storage/index.ts';
 import type { Connection, ConnectionHandler, Endpoint } from '../../platform/ports/index.ts';
+import { DataLane } from './data-lane.ts';
 import { FrameError } from './frame-error.ts';
 import { LANES, PROTOCOL_VERSION } from './frame-item.ts';
 import type { HelloReply, Lane } from './frame-item.ts';
@@ -51,7 +52,7 @@ export interface LinkEvents {
 }
 
 interface LaneState {
-  readonly queue: OutgoingLane;
+  readonly queue: OutgoingLane | DataLane;
   readonly reader: FrameReader;
   connection: Connection | null;
   cancelDial: (() => void) | null;
@@ -61,6 +62,8 @@ interface LaneState {
 export class OutgoingLink {
   readonly node: NodeId;
   readonly endpoint: Endpoint;
+  readonly control: OutgoingLane;
+  readonly data: DataLane;
   readonly #context: PeerContext;
   readonly #events: LinkEvents;
   readonly #lanes: Readonly<Record<Lane, LaneState>>;
@@ -74,7 +77,30 @@ export class OutgoingLink {
     this.endpoint = endpoint;
     this.#events = events;
     this.#greeting = context.self();
-    this.#lanes = { control: this.#laneState('control'), data: this.#laneState('data') };
+    const { clock, limits, timings, turn } = context;
+    const common = {
+      clock,
+      turn,
+      featureLevel: () => context.featureLevel(),
+      frameBytesTarget: limits.frameBytesTarget,
+    };
+    this.control = new OutgoingLane({
+      ...common,
+      keepAlive: timings.keepAlive,
+      queueBytesMax: limits.controlQueueBytesMax,
+      slackBytes: 0,
+      beforeFlush: () => undefined,
+    });
+    this.data = new DataLane({
+      ...common,
+      keepAlive: timings.dataKeepAlive,
+      queueBytesMax: limits.dataQueueBytesMax,
+      slackBytes: limits.frameBytesMax,
+      newProbeId: () => context.newProbeId(),
+      onRoom: () => events.room(),
+      beforeFlush: () => events.beforeFlush(),
+    });
+    this.#lanes = { control: this.#laneState(this.control), data: this.#laneState(this.data) };
   }
 
   get connected(): boolean {
@@ -88,10 +114,6 @@ export class OutgoingLink {
   /** The peer's identity in its handshake; null until the first lane is accepted. */
   get identity(): PeerIdentity | null {
     return this.#lanes.control.identity ?? this.#lanes.data.identity;
-  }
-
-  lane(lane: Lane): OutgoingLane {
-    return this.#lanes[lane].queue;
   }
 
   dial(): void {
@@ -132,27 +154,10 @@ export class OutgoingLink {
     });
   }
 
-  #laneState(lane: Lane): LaneState {
-    const { clock, limits, timings, turn } = this.#context;
-    const data = lane === 'data';
-    const queue = new OutgoingLane({
-      clock,
-      turn,
-      featureLevel: () => this.#context.featureLevel(),
-      keepAlive: data ? timings.dataKeepAlive : timings.keepAlive,
-      frameBytesTarget: limits.frameBytesTarget,
-      queueBytesMax: data ? limits.dataQueueBytesMax : limits.controlQueueBytesMax,
-      slackBytes: data ? limits.frameBytesMax : 0,
-      onRoom: () => {
-        if (data) this.#events.room();
-      },
-      beforeFlush: () => {
-        if (data) this.#events.beforeFlush();
-      },
-    });
+  #laneState(queue: LaneState['queue']): LaneState {
     return {
       queue,
-      reader: new FrameReader(limits.handshakeBytesMax),
+      reader: new FrameReader(this.#context.limits.handshakeBytesMax),
       connection: null,
       cancelDial: null,
       identity: null,
@@ -233,7 +238,7 @@ export class OutgoingLink {
     for (const lane of LANES) {
       const { queue, connection } = this.#lanes[lane];
       assert(connection !== null, 'an accepted lane has a connection');
-      queue.open(connection);
+      queue.open(connection, identity.software.maxLevel);
     }
     const self = this.#context.self();
     if (self.clusterId !== this.#greeting.clusterId || self.empty !== this.#greeting.empty) this.announce(self);
@@ -242,6 +247,6 @@ export class OutgoingLink {
 
   /** Tells the peer that this node's cluster id or emptiness changed, or (`deaf`) that it lacks the peer's connections. */
   announce(self: PeerIdentity, deaf = false): void {
-    this.lane('control').push({ kind: 'identity', clusterId: self.clusterId, empty: self.empty, deaf }, [], 128);
+    this.control.push({ kind: 'identity', clusterId: self.clusterId, empty: self.empty, deaf }, [], 128);
   }
 }

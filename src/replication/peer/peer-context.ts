@@ -22,4 +22,6 @@ export interface PeerContext {
   /** Where others reach this node's listener. */
   advertised(): Endpoint;
   registrationOf(node: NodeId): Registration | undefined;
+  /** A request id that no call and no other probe of this process has. */
+  newProbeId(): number;
 }

@@ -8,7 +8,8 @@
  *
  * One TCP connection per ordered pair and lane. A node sends on connections that it opened and receives on those
  * that others opened. Lane `control`: the metadata group, requests and replies, keep-alives; lane `data`: all other
- * groups. Order holds within a lane. A message is dropped, silently, when its connection is down: every user of
+ * groups. Order holds on the control lane, and within a group or a channel of posts. A message is dropped, silently,
+ * when its connection is down: every user of
  * this transport survives loss.
  */
 import type { DirectoryId, GroupId, Incarnation, Message, Millis, NodeId } from '../../../raft/index.ts';
@@ -54,6 +55,13 @@ export type CallItem =
 export interface PeerEvents {
   /** A group message. `attachment` has a snapshot chunk, which the receiver may keep, or raw batches, which it must `hold` to keep. */
   onMessage(from: PeerIdentity, group: GroupId, message: Message, attachment: Uint8Array): void;
+  /** A message of `group` is on its way, and has to share a full link. */
+  onPart?(from: PeerIdentity, group: GroupId): void;
+  /**
+   * Data of `group` has waited for the link to `node`, which is full and moving. Called once in each keep-alive interval.
+   * `queuedAppends` of those that `send` accepted have not left yet.
+   */
+  onQueued?(node: NodeId, group: GroupId, queuedAppends: number): void;
   /** A hello for this node is about to be accepted, or refused because it is from another cluster. */
   onGreeted?(greeting: Greeting): void;
   /** What hellos to `node` say about it. */
@@ -92,6 +100,19 @@ export interface PeerStatus {
   readonly queuedBytes: number;
 }
 
+/** The data lane to one peer. The rate and `isFull` are those of the last second. */
+export interface LinkUse {
+  readonly peer: NodeId;
+  /** With the time in queues of the network. Null until the first probe is answered. */
+  readonly roundTripMs: number | null;
+  readonly leastRoundTripMs: number | null;
+  readonly sentBytesPerSecond: number;
+  /** Null until the link has been full. */
+  readonly capacityBytesPerSecond: number | null;
+  readonly queuedBytes: number;
+  readonly isFull: boolean;
+}
+
 export interface PeerTransport {
   /** Binds the peer listener, then begins to connect. Rejects with ListenError. */
   start(): Promise<void>;
@@ -117,9 +138,9 @@ export interface PeerTransport {
   ): boolean;
   /**
    * Queues a one-way message on the data lane, where it cannot delay metadata; only from feature level 2. False: it is dropped,
-   * because the peer is not connected or has no `room`. Otherwise it arrives in order, unless `onDisconnected` follows.
+   * because the peer is not connected or has no `room`. Otherwise it arrives in the order of its channel, unless `onDisconnected` follows.
    */
-  post(to: NodeId, body: Uint8Array): boolean;
+  post(to: NodeId, body: Uint8Array, channel?: number): boolean;
   /** Calls `send` just before the next frame leaves on the data lane to `to`, or after a few milliseconds. */
   sendLater(to: NodeId, send: () => void): void;
   /** The node is about to stop: `sendLater` waits no more. */
@@ -133,9 +154,14 @@ export interface PeerTransport {
   /** The id of the node that listens at `endpoint`, or why it is not known. Keeps no connection. */
   identify(endpoint: Endpoint): Promise<NodeId | { readonly reason: string }>;
   status(node: NodeId): PeerStatus | null;
-  /** Bytes that may still be queued to the peer's data lane before its bound; senders of batches stop at 0. */
-  room(node: NodeId): number;
-  /** Called when `room` of a connected peer was 0 and has become positive; not at a reconnect, which `onConnected` tells. */
+  /** Of each connected peer. */
+  links(): readonly LinkUse[];
+  /**
+   * How many bytes a group, or a channel of posts, should queue next on the peer's data lane. Senders stop at 0. On a full link, half
+   * of the lane's bound is kept for those whose next message `isLight`.
+   */
+  room(node: NodeId, flow: GroupId | number, isLight?: boolean): number;
+  /** Called when `room` has returned 0 for a connected peer and may be positive now; not at a reconnect, which `onConnected` tells. */
   onRoom(listener: (node: NodeId) => void): void;
   /** Own identity as handshakes show it; `clusterId` and `empty` may change during life. */
   updateIdentity(change: { readonly clusterId?: string; readonly empty?: boolean }): void;

@@ -12,10 +12,11 @@
  * whose refusal is then judged without the other. A pause or a partition breaks nothing and refuses nothing.
  */
 import { millis } from '../../../raft/index.ts';
-import type { Incarnation, Millis, NodeId } from '../../../raft/index.ts';
+import type { GroupId, Incarnation, Millis, NodeId } from '../../../raft/index.ts';
 import { eventTime } from '../../../storage/index.ts';
 import type { Timer } from '../../../storage/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
+import type { DataLane } from './data-lane.ts';
 import { LANES } from './frame-item.ts';
 import type { FrameItem, Hello, Lane } from './frame-item.ts';
 import { mergeIdentity, otherCluster } from './handshake.ts';
@@ -36,6 +37,7 @@ export interface PeerOwner {
   room(node: NodeId): void;
   /** A frame is about to leave on the data lane. */
   beforeFlush(node: NodeId): void;
+  queued(node: NodeId, group: GroupId, queuedAppends: number): void;
 }
 
 export class Peer {
@@ -91,12 +93,13 @@ export class Peer {
       suspected: this.#suspected,
       lastFrameAt: this.#lastFrameAt,
       dataSilentMs: this.#dataSilentMs,
-      queuedBytes: link === null ? 0 : link.lane('control').queuedBytes + link.lane('data').queuedBytes,
+      queuedBytes: link === null ? 0 : link.control.queuedBytes + link.data.queuedBytes,
     };
   }
 
-  get room(): number {
-    return this.#link !== null && this.#link.connected ? this.#link.lane('data').room : 0;
+  /** Null while our link does not stand. */
+  get dataLane(): DataLane | null {
+    return this.#link !== null && this.#link.connected ? this.#link.data : null;
   }
 
   /** Begins to keep a link to `endpoint`; null: only as long as the peer is connected to us. */
@@ -122,7 +125,7 @@ export class Peer {
     if (link === null) return false;
     // While our link is being made, what answers a peer that stands connected to us waits for it.
     if (!link.connected && this.#incoming.size === 0) return false;
-    return link.lane(lane).push(item, attachment, bytes, owner);
+    return link[lane].push(item, attachment, bytes, owner);
   }
 
   /** No request has the id 0, so every release ignores this response. */
@@ -172,7 +175,8 @@ export class Peer {
   /** Called once in each keep-alive span. `excused`: this node itself was held up, so that silence proves nothing. */
   tick(now: Millis, excused: boolean): void {
     if (excused) this.#excuse(now);
-    if (this.#link !== null && this.#link.connected) for (const lane of LANES) this.#link.lane(lane).keepAlive(now);
+    if (this.#link?.connected === true) this.#link.control.keepAlive(now);
+    this.dataLane?.tick(now, (group, queuedAppends) => this.#owner.queued(this.node, group, queuedAppends));
     const data = this.#incoming.get('data');
     this.#dataSilentMs = data?.hasNews === true ? 0 : this.#dataSilentMs + this.#context.timings.keepAlive;
     if (data !== undefined) data.hasNews = false;

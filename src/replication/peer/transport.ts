@@ -6,8 +6,11 @@
  */
 import { assert, METADATA_GROUP } from '../../../raft/index.ts';
 import type { GroupId, Message, NodeId } from '../../../raft/index.ts';
+import { viewOf } from '../../../storage/index.ts';
 import type { Connection, ConnectionHandler, Endpoint, Listener, Ports } from '../../platform/ports/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { PROBE_METHOD } from './data-lane.ts';
+import type { FlowId } from './flow-queue.ts';
 import type { Hello } from './frame-item.ts';
 import type { ReceivedItem } from './frame.ts';
 import { refusalOfHello, refusalOfLevel } from './handshake.ts';
@@ -15,6 +18,7 @@ import type { Refused } from './handshake.ts';
 import { IncomingConnection } from './incoming-connection.ts';
 import { LaneTurn } from './lane-turn.ts';
 import { LateSends } from './late-sends.ts';
+import { FIRST_PROBE_ID } from './link-window.ts';
 import { attachmentBytes, headerBytesMax } from './message-encoder.ts';
 import { OutgoingLink } from './outgoing-link.ts';
 import type { PeerContext } from './peer-context.ts';
@@ -23,6 +27,7 @@ import type { PeerLimits, PeerTimings } from './peer-settings.ts';
 import type {
   AttachmentOwner,
   CallItem,
+  LinkUse,
   PeerEvents,
   PeerIdentity,
   PeerStatus,
@@ -48,6 +53,14 @@ const POST_HEADER_BYTES = 32;
 /** The same of a request or a response, besides its body and text. */
 const CALL_HEADER_BYTES = 64;
 
+/** The response to a probe has the monotonic time at which it was read, as a double. */
+const TIME_BYTES = 8;
+
+function readTime(body: Uint8Array): number | null {
+  const time = body.length === TIME_BYTES ? viewOf(body).getFloat64(0) : Number.NaN;
+  return Number.isFinite(time) ? time : null;
+}
+
 export function createPeerTransport(options: PeerTransportOptions, events: PeerEvents): PeerTransport {
   return new Transport(options, events);
 }
@@ -68,6 +81,7 @@ class Transport implements PeerTransport {
   #listener: Listener | null = null;
   #state: 'new' | 'started' | 'stopped' = 'new';
   #tickedAt = 0;
+  #lastProbeId = FIRST_PROBE_ID;
 
   constructor(options: PeerTransportOptions, events: PeerEvents) {
     this.#options = options;
@@ -86,6 +100,7 @@ class Transport implements PeerTransport {
       featureLevel: () => this.#featureLevel,
       advertised: () => this.#advertised(),
       registrationOf: (node) => events.registrationOf?.(node),
+      newProbeId: () => (this.#lastProbeId += 1),
     };
     this.#late = new LateSends(clock);
     checkPeerSettings(this.#context.limits, this.#context.timings);
@@ -148,11 +163,11 @@ class Transport implements PeerTransport {
     );
   }
 
-  post(to: NodeId, body: Uint8Array): boolean {
+  post(to: NodeId, body: Uint8Array, channel = 0): boolean {
     const peer = this.#peers.get(to);
     const bytes = POST_HEADER_BYTES + body.length;
     if (peer === undefined || peer.connectedTo === null || bytes > this.#context.limits.frameBytesMax) return false;
-    return peer.push('data', { kind: 'post', body }, [], bytes);
+    return peer.push('data', { kind: 'post', body, channel }, [], bytes);
   }
 
   sendLater(to: NodeId, send: () => void): void {
@@ -202,8 +217,14 @@ class Transport implements PeerTransport {
     return this.#peers.get(node)?.status() ?? null;
   }
 
-  room(node: NodeId): number {
-    return this.#peers.get(node)?.room ?? 0;
+  links(): readonly LinkUse[] {
+    return [...this.#peers.values()].flatMap(({ node, dataLane }) =>
+      dataLane === null ? [] : [{ peer: node, ...dataLane.use() }],
+    );
+  }
+
+  room(node: NodeId, flow: FlowId, isLight = false): number {
+    return this.#peers.get(node)?.dataLane?.room(flow, isLight) ?? 0;
   }
 
   onRoom(listener: (node: NodeId) => void): void {
@@ -280,6 +301,7 @@ class Transport implements PeerTransport {
       for (const listener of this.#roomListeners) listener(node);
     },
     beforeFlush: (node) => this.#late.run(node),
+    queued: (node, group, queuedAppends) => this.#events.onQueued?.(node, group, queuedAppends),
   };
 
   #tickLater(): void {
@@ -358,6 +380,12 @@ class Transport implements PeerTransport {
     }
   }
 
+  #answerProbe(peer: Peer, id: number): void {
+    const body = Buffer.allocUnsafe(TIME_BYTES);
+    body.writeDoubleBE(this.#context.clock.now());
+    peer.push('control', { kind: 'answer', id, body }, [], CALL_HEADER_BYTES + TIME_BYTES);
+  }
+
   #receive(connection: IncomingConnection, { item, attachment }: ReceivedItem): void {
     const peer = this.#peers.get(connection.node);
     if (peer === undefined || peer.identity === null) return;
@@ -366,9 +394,13 @@ class Transport implements PeerTransport {
       case 'message':
         return this.#events.onMessage(from, item.group, item.message, attachment);
       case 'request':
+        return item.method === PROBE_METHOD ? this.#answerProbe(peer, item.id) : this.#events.onCall?.(from, item);
       case 'answer':
       case 'failure':
-        return this.#events.onCall?.(from, item);
+        if (item.id < FIRST_PROBE_ID) return this.#events.onCall?.(from, item);
+        return peer.dataLane?.onProbeAnswered(item.id, item.kind === 'answer' ? readTime(item.body) : null);
+      case 'part':
+        return typeof item.flow === 'number' ? undefined : this.#events.onPart?.(from, item.flow);
       case 'post':
         return this.#events.onPost?.(from, item.body);
       case 'identity':

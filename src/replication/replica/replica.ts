@@ -67,6 +67,9 @@ import { fromInsideGap, holeMarkRun } from './stand-in-batches.ts';
 
 type SendBatches = Extract<Effect, { kind: 'send-batches' }>;
 
+/** An append up to this size may use the room that a full link keeps for quiet groups. */
+const LIGHT_BYTES = 32 << 10;
+
 /** A batch to propose: as the client sent it; base offset and term are written into it in place. */
 export interface ProposedBatch {
   readonly bytes: Buffer;
@@ -108,6 +111,13 @@ function isAnnouncement({ config, role, log }: CoreState, message: Message): boo
   return message.progressId === role.progressId && message.prevOffset === log.end;
 }
 
+function canCommit({ role, assignment }: CoreState): boolean {
+  if (role.kind !== 'leader') return false;
+  return (
+    assignment === null || assignment.isr.length >= Math.min(assignment.minInsyncReplicas, assignment.replicas.length)
+  );
+}
+
 export class Replica {
   readonly group: GroupId;
   readonly log: ReplicaLog;
@@ -137,6 +147,9 @@ export class Replica {
   /** By peer, the streams that are throttled. */
   #throttled: Map<NodeId, { readonly term: Term; readonly credit: WriteCredit }> | null = null;
   #hasQuarantined = false;
+  #lastAppendBytes = 0;
+  /** Until when a full link slows the writers that do not wait for commits; null if it does not. */
+  #slowedUntil: number | null = null;
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -175,6 +188,11 @@ export class Replica {
   get durableEnd(): Offset {
     return this.#core.durableEnd;
   }
+  /** How far writes that need only this replica are acknowledged. Those that fill a link wait for their commit. */
+  get localAckEnd(): Offset {
+    const { durableEnd, highWatermark } = this.#core;
+    return this.#slowedUntil !== null && highWatermark < durableEnd ? highWatermark : durableEnd;
+  }
   get leads(): boolean {
     return this.#core.role.kind === 'leader';
   }
@@ -204,6 +222,15 @@ export class Replica {
     if (this.#closed) return;
     this.#step(input);
     this.#settle();
+  }
+
+  /** See `PeerEvents.onQueued`. */
+  onQueued(peer: NodeId, queuedAppends: number): void {
+    const { role, highWatermark, config } = this.#core;
+    const isAwaited = role.kind === 'leader' && (role.progress.get(peer)?.match ?? -1) >= highWatermark;
+    if (isAwaited && (this.#slowedUntil !== null || this.#sends.has(peer)))
+      this.#slowedUntil = this.#options.clock.now() + config.lagMax / 2;
+    this.input({ kind: 'link-full', peer, queuedAppends });
   }
 
   /** A message of a peer's core, with its raw attachment (batches or a snapshot chunk), which is kept. */
@@ -275,15 +302,24 @@ export class Replica {
   /** Sends what waits for `peer`; called at the end of a turn, or when its queue has room again. */
   flushSends(): void {
     if (this.#closed) return;
-    for (const effect of [...this.#sends.values()]) {
-      const { peer } = effect;
-      // Metadata has a lane of its own: all else needs it, and it must not wait behind a follower's catching up.
-      if (this.group !== METADATA_GROUP && this.#options.transport.room(peer) <= 0) continue;
+    for (const wanted of [...this.#sends.values()]) {
+      const { peer } = wanted;
+      const room = this.#roomFor(wanted);
+      if (room <= 0) continue;
+      const effect = room < wanted.bytesMax ? { ...wanted, bytesMax: byteCount(room) } : wanted;
       const reservation = this.#reserve(effect);
       if (reservation === null || (reservation === undefined && !this.#fitsWindow(effect))) continue;
       this.#sends.delete(peer);
       this.#sendBatches(effect, reservation);
     }
+  }
+
+  #roomFor({ peer }: SendBatches): number {
+    // Metadata has a lane of its own: all else needs it, and it must not wait behind a follower's catching up.
+    if (this.group === METADATA_GROUP) return Infinity;
+    const isLight = this.#lastAppendBytes > 0 && this.#lastAppendBytes <= LIGHT_BYTES;
+    const room = this.#options.transport.room(peer, this.group, isLight);
+    return room <= 0 ? 0 : Math.max(room, LIGHT_BYTES);
   }
 
   /** Undefined: not throttled. Null: it must wait. */
@@ -341,6 +377,10 @@ export class Replica {
   /** After a step, when nothing of it is half done any more: owner and ticks are told. */
   #settle(): void {
     this.#updateShares();
+    if (this.#slowedUntil !== null && (this.#core.now >= this.#slowedUntil || !canCommit(this.#core))) {
+      this.#slowedUntil = null;
+      this.#notices.push({ kind: 'durable' });
+    }
     this.#deliverNotices();
     if (this.#lowWaits.size > 0) this.#lowWaits.settle(lowWatermark(this.#core), this.leads && !this.#closed);
     this.#announceDue();
@@ -435,6 +475,7 @@ export class Replica {
   #persist(effect: Persist): void {
     if (effect.quarantine === true) this.#hasQuarantined = true;
     const append = this.#bytesOf(effect.append);
+    if (append.length > 0) this.#lastAppendBytes = append.reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (effect.logStart !== null) this.beforeTrim?.(effect.logStart);
     this.log.persist(
       {

@@ -114,6 +114,16 @@ export class Replicas {
     this.#byGroup.get(group)?.receive(from, message, attachment);
   }
 
+  /** A follower that receives an append in parts does not campaign meanwhile. */
+  onPart(from: NodeId, group: GroupId): void {
+    const replica = this.#byGroup.get(group);
+    if (replica !== undefined && isQuorum(replica) && !replica.leads) replica.input({ kind: 'peer-alive', peer: from });
+  }
+
+  onQueued(peer: NodeId, group: GroupId, queuedAppends: number): void {
+    this.#byGroup.get(group)?.onQueued(peer, queuedAppends);
+  }
+
   onConnected(peer: PeerIdentity): void {
     this.#connected.set(peer.node, peer);
     for (const replica of [...this.#byGroup.values()]) replica.input(connectedInput(peer));

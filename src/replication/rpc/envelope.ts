@@ -34,6 +34,8 @@ export interface EnvelopeHeader {
   /** Chosen by the caller, and unique for its node. */
   readonly session: string;
   readonly sequence: number;
+  /** Of the session for transfers, which only nodes from 0.7.0 have. */
+  readonly isCopy?: true;
 }
 
 /** As `sequence`: the session has ended. */

@@ -7,7 +7,7 @@
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { DEFAULT_PEER_LIMITS } from '../peer/index.ts';
+import { COPY_CHANNEL, DEFAULT_PEER_LIMITS } from '../peer/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import { Phase } from './end-of-turn.ts';
 import type { EndOfTurn } from './end-of-turn.ts';
@@ -29,11 +29,22 @@ export interface SessionContext {
   readonly self: NodeId;
   readonly transport: Pick<PeerTransport, 'featureLevel' | 'post' | 'room' | 'sendLater' | 'status'>;
   readonly turn: EndOfTurn;
+  /** Its sessions carry transfers, and share a full link as copies do. */
+  readonly isCopy: boolean;
   /** Receives the envelopes for the own node, which are not encoded. */
   readonly loopback: (header: EnvelopeHeader, items: readonly WireItem[]) => void;
   /** Whether every node can assemble fragments. */
   readonly mayFragment: () => boolean;
   readonly onBroken: (session: Session) => void;
+}
+
+/** Requests and responses have their own, so that neither waits for the other on a full link. */
+export function channelOf({ isCopy }: SessionContext, role: Role): number {
+  return isCopy ? COPY_CHANNEL : Number(role === 'leader');
+}
+
+export function headerOf({ isCopy }: SessionContext, from: Role, session: string, sequence: number): EnvelopeHeader {
+  return isCopy ? { from, session, sequence, isCopy } : { from, session, sequence };
 }
 
 export class Session {
@@ -127,15 +138,16 @@ export class Session {
       for (const callback of callbacks) callback();
       return;
     }
-    while (this.#outbox.length > 0 && transport.room(this.node) > 0)
-      if (!transport.post(this.node, this.#nextEnvelope())) return onBroken(this);
+    const channel = channelOf(this.#context, this.role);
+    while (this.#outbox.length > 0 && transport.room(this.node, channel, channel !== COPY_CHANNEL) > 0)
+      if (!transport.post(this.node, this.#nextEnvelope(), channel)) return onBroken(this);
     this.#onFlushed();
     if (this.#outbox.length > 0 && transport.status(this.node)?.connected !== true) onBroken(this);
   };
 
   #nextHeader(): EnvelopeHeader {
     this.#sent += 1;
-    return { from: this.role, session: this.id, sequence: this.#sent - 1 };
+    return headerOf(this.#context, this.role, this.id, this.#sent - 1);
   }
 
   #nextEnvelope(): Uint8Array {

@@ -6,6 +6,7 @@
  */
 import { AssertionError, millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { LogSink, Ports } from '../../platform/ports/index.ts';
 import type { PeerIdentity, PeerTransport } from '../peer/index.ts';
@@ -14,7 +15,7 @@ import { decodeEnvelope, RESET } from './envelope.ts';
 import type { EnvelopeHeader, Item, Role, WireItem } from './envelope.ts';
 import { decoded } from './method.ts';
 import { messageOf, rpcError } from './result.ts';
-import { Session } from './session.ts';
+import { channelOf, headerOf, Session } from './session.ts';
 import type { SessionContext } from './session.ts';
 import type {
   CallerListener,
@@ -53,23 +54,29 @@ export class Streams {
   readonly #options: RpcOptions;
   readonly #context: SessionContext;
   readonly #log: Pick<LogSink, 'log'>;
-  readonly #handlers = new Map<string, Handler>();
+  readonly #handlers: Map<string, Handler>;
+  /** Transfers have sessions of their own, so that relayed messages do not wait for them. Null in that instance. */
+  readonly #copies: Streams | null;
   /** By the role of this node. */
   readonly #sessions = { caller: new Map<NodeId, Session>(), leader: new Map<NodeId, Session>() };
   /** The id of the last session that ended with each node. */
   readonly #ended = { caller: new Map<NodeId, string>(), leader: new Map<NodeId, string>() };
   #lastId = 0;
 
-  constructor(options: RpcOptions) {
+  /** @param main set for the instance that carries its transfers */
+  constructor(options: RpcOptions, main?: Streams) {
     const { self, ports, transport, mayFragment } = options;
     this.#options = options;
     this.#log = limitedLog(ports.log, ports.clock);
-    this.turn = new EndOfTurn(ports.clock);
+    this.turn = main?.turn ?? new EndOfTurn(ports.clock);
+    this.#handlers = main === undefined ? new Map<string, Handler>() : main.#handlers;
+    this.#copies = main === undefined ? new Streams(options, this) : null;
     this.#context = {
       self: self.node,
       transport,
       mayFragment,
       turn: this.turn,
+      isCopy: main !== undefined,
       loopback: (header, items) => this.#receive(self.node, header, items),
       onBroken: ({ node, role }) => this.#end(node, role),
     };
@@ -147,6 +154,8 @@ export class Streams {
     timeoutMs: number,
   ): Promise<End | StreamError> {
     const { ports, transport } = this.#options;
+    if (this.#copies !== null && (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FeatureLevel.V7)
+      return this.#copies.transfer(node, method, request, timeoutMs);
     const half = millis(timeoutMs / 2);
     return new Promise((resolve) => {
       let ping: CallerStream<never> | null = null;
@@ -178,12 +187,16 @@ export class Streams {
 
   onPost(from: NodeId, body: Uint8Array): void {
     const envelope = decoded('envelope', () => decodeEnvelope(body));
-    if (envelope.kind === 'ok') return this.#receive(from, envelope.value.header, envelope.value.items);
+    if (envelope.kind === 'ok') {
+      const { header, items } = envelope.value;
+      return ((header.isCopy === true ? this.#copies : null) ?? this).#receive(from, header, items);
+    }
     this.#options.ports.log.log('error', 'malformed queue relay envelope', { peer: from, reason: envelope.message });
     this.onDisconnected(from);
   }
 
   onConnected(node: NodeId): void {
+    this.#copies?.onConnected(node);
     for (const role of ROLES) {
       const session = this.#ended[role].get(node);
       if (session !== undefined) this.#postReset(node, role, session);
@@ -192,10 +205,12 @@ export class Streams {
 
   onDisconnected(node: NodeId): void {
     for (const role of ROLES) this.#end(node, role);
+    this.#copies?.onDisconnected(node);
   }
 
   close(): void {
     for (const node of [...this.#sessions.caller.keys(), ...this.#sessions.leader.keys()]) this.onDisconnected(node);
+    this.#copies?.close();
   }
 
   #begin(node: NodeId, role: Role, id: string): Session {
@@ -215,7 +230,8 @@ export class Streams {
   }
 
   #postReset(node: NodeId, from: Role, session: string): void {
-    this.#options.transport.post(node, encodeValue({ from, session, sequence: RESET }));
+    const header = headerOf(this.#context, from, session, RESET);
+    this.#options.transport.post(node, encodeValue(header), channelOf(this.#context, from));
   }
 
   #receive(node: NodeId, { from, session: id, sequence }: EnvelopeHeader, received: readonly WireItem[]): void {

@@ -46,6 +46,9 @@ export interface TestNode {
   readonly happened: string[];
   /** Attachments of the messages, in order. */
   readonly attachments: Uint8Array[];
+  /** Sender and group of each part, and the groups that have waited for a link. */
+  readonly parts: string[];
+  readonly queued: Set<string>;
   /** Incarnation of this life. */
   readonly life: string;
 }
@@ -87,6 +90,7 @@ export class PeerRig {
     const ports = machine.ports();
     const happened: string[] = [];
     const attachments: Uint8Array[] = [];
+    const [parts, queued] = [[] as string[], new Set<string>()];
     const network = (options.network ?? ((each) => each))(ports.network);
     const { limits = {}, timings = {} } = options;
     const self: PeerIdentity = {
@@ -111,13 +115,16 @@ export class PeerRig {
           happened.push(`disconnected ${peer}`);
         },
         onSuspect: (peer, suspected) => happened.push(`suspect ${peer} ${suspected}`),
+        onPart: (from, group) => parts.push(`${from.node} ${group}`),
+        onQueued: (_, group) => queued.add(group),
+        onPost: (from, body) => happened.push(`post ${from.node} ${body.length}`),
         onCall: (from, item) => rpc.onCall(from, item),
       },
     );
     const rpc = new Rpc({ self, ports, transport, mayFragment: () => true });
     transport.setPeers(endpoints(options.peers ?? [1, 2, 3]));
     void transport.start();
-    return { id: nodeId(node), machine, ports, transport, rpc, happened, attachments, life };
+    return { id: nodeId(node), machine, ports, transport, rpc, happened, attachments, parts, queued, life };
   }
 
   /** Runs until every one of `nodes` is connected to every other. */

@@ -131,7 +131,7 @@ describe('the peer transport', () => {
     const rig = new PeerRig('drops');
     const one = rig.start(1);
     expect(one.transport.send(rig.start(2).id, DATA_GROUP, appendOf(0))).toBe(false);
-    expect(one.transport.room(one.id)).toBe(0);
+    expect(one.transport.room(one.id, DATA_GROUP)).toBe(0);
   });
 
   it('loses what was queued when the connection breaks, and nothing of before comes after the reconnect', async () => {
@@ -166,7 +166,7 @@ describe('the peer transport', () => {
     one.transport.onRoom((node) => called.push(node));
     rig.machine(2).pause();
     let at = 0;
-    for (; one.transport.room(two.id) > 0; at += 1) {
+    for (; one.transport.room(two.id, DATA_GROUP) > 0; at += 1) {
       expect(sendAppend(one, two, at, 60_000)).toBe(true);
       // The kernels take 256 KiB before anything stays in the queue.
       await rig.runFor(0.01);
@@ -179,7 +179,7 @@ describe('the peer transport', () => {
     rig.machine(2).resume();
     await rig.until(() => called.length > 0);
     expect(called).toEqual([2]);
-    expect(one.transport.room(two.id)).toBeGreaterThan(0);
+    expect(one.transport.room(two.id, DATA_GROUP)).toBeGreaterThan(0);
     await rig.until(() => two.attachments.length === at);
   });
 

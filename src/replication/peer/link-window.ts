@@ -1,0 +1,193 @@
+/**
+ * How many bytes may be in flight on a data lane: enough to fill the link, and few enough that the queue stays in this node.
+ *
+ * The lane puts probes between its frames. The peer responds to each with the time at which it read it. That gives:
+ *
+ * - the bytes in flight: those after the last probe that was answered;
+ * - the link's capacity: two probes of one write arrive as far apart as the bytes between them take. The median counts, because a
+ *   stalled peer reads several at once. A busy peer always does, so a lack of CPU does not look like a narrow link;
+ * - the time that a probe was queued on its way out: its one-way delay above the least one. The clocks need not agree, and a queue
+ *   in the other direction does not count.
+ *
+ * The window is what the path holds without a queue, plus what the link carries in one least round trip (within `QUEUE_MS`).
+ * A full link hides a change of the least delay, so it is left to run empty now and then.
+ */
+const KIB = 1024;
+const WINDOW_MIN = 64 * KIB;
+const QUEUE_BYTES_MIN = 32 * KIB;
+const QUEUE_MS = { min: 40, max: 100 } as const;
+/** The bytes between two probes, an eighth of the window if that lies within these. */
+const SPACING = { min: 16 * KIB, max: 1024 * KIB } as const;
+/** Probes that are closer together say too little about the capacity. */
+const PAIR_BYTES_MIN = SPACING.min / 2;
+/** A shorter gap counts as this share of the queue time. The window then at most doubles in a round trip. */
+const GAP_MIN_SHARE = 1 / 16;
+const SAMPLES = 5;
+/** A full link runs empty once in this many round trips, which costs less than one of them. */
+const DRAIN_ROUND_TRIPS = 64;
+/** The least round trip is that of the last one or two such periods in which the lane was ever empty. */
+const LEAST_PERIOD_MS = 10_000;
+/** Unanswered probes that are remembered. */
+const PROBES_MAX = 256;
+
+/** Of the request ids that probes use. Calls count from 1. */
+export const FIRST_PROBE_ID = 2 ** 48;
+
+export interface SentFrame {
+  readonly buffers: readonly Uint8Array[];
+  readonly bytes: number;
+}
+
+interface Probe {
+  readonly id: number;
+  readonly sentAt: number;
+  /** All bytes that were sent before it, and those of them that were in flight. */
+  readonly position: number;
+  readonly inFlight: number;
+  /** The bytes since the previous probe, if both are in one write; otherwise 0. */
+  readonly pairBytes: number;
+  readonly isUnloaded: boolean;
+}
+
+function median(values: readonly number[]): number | null {
+  return values.toSorted((left, right) => left - right)[values.length >> 1] ?? null;
+}
+
+function addSample(values: number[], value: number): void {
+  if (values.push(value) > SAMPLES) values.shift();
+}
+
+export class LinkWindow {
+  /** All bytes that were written. */
+  sentBytes = 0;
+  /** All bytes that the peer is known to have read. */
+  deliveredBytes = 0;
+  #size = WINDOW_MIN;
+  readonly #newProbe: () => { readonly id: number; readonly buffers: readonly Uint8Array[] };
+  readonly #probes: Probe[] = [];
+  #probedBytes = 0;
+  #lastAnswer: { readonly position: number; readonly readAt: number } | null = null;
+  /** In bytes per millisecond. */
+  readonly #capacities: number[] = [];
+  readonly #roundTrips: number[] = [];
+  #pathBytes = 0;
+  /** The least one-way delay, including the offset between the clocks. */
+  #baseDelay = Infinity;
+  #baseAt = -Infinity;
+  #least = { current: Infinity, previous: Infinity, since: -Infinity };
+  /** While the lane runs empty: the position that the peer has to reach. */
+  #drainTo: number | null = null;
+  #isDrained = false;
+
+  constructor(newProbe: () => { readonly id: number; readonly buffers: readonly Uint8Array[] }) {
+    this.#newProbe = newProbe;
+  }
+
+  /** May be negative. */
+  get freeBytes(): number {
+    return this.#drainTo === null ? this.#size - (this.sentBytes - this.deliveredBytes) : 0;
+  }
+
+  /** The bytes between two probes. The window opens in such steps. */
+  get stepBytes(): number {
+    return Math.min(SPACING.max, Math.max(SPACING.min, Math.floor(this.#size / 8)));
+  }
+
+  get roundTripMs(): number | null {
+    return median(this.#roundTrips);
+  }
+
+  get leastRoundTripMs(): number | null {
+    const least = Math.min(this.#least.current, this.#least.previous);
+    return least === Infinity ? null : least;
+  }
+
+  get bytesPerSecond(): number | null {
+    const capacity = median(this.#capacities);
+    return capacity === null ? null : 1000 * capacity;
+  }
+
+  get hasProbes(): boolean {
+    return this.#probes.length > 0;
+  }
+
+  /** Whether a write of `bytes` needs a probe. If not, it is counted. */
+  needsProbe(bytes: number): boolean {
+    // A lane that has no probe under way is far from full.
+    const spacing = this.hasProbes ? this.stepBytes : 3 * this.stepBytes;
+    if (this.sentBytes + bytes - this.#probedBytes >= spacing) return true;
+    this.sentBytes += bytes;
+    return false;
+  }
+
+  /** Counts a write, and returns its buffers with probes between the frames and after the last. */
+  withProbes(frames: readonly SentFrame[], now: number): readonly Uint8Array[] {
+    const buffers: Uint8Array[] = [];
+    const isPaired = frames.reduce((sum, { bytes }) => sum + bytes, 0) >= PAIR_BYTES_MIN;
+    if (isPaired || frames.length === 0) buffers.push(...this.#probe(now, false));
+    for (const frame of frames) {
+      for (const buffer of frame.buffers) buffers.push(buffer);
+      this.sentBytes += frame.bytes;
+      if (frame === frames.at(-1) || this.sentBytes - this.#probedBytes >= this.stepBytes)
+        buffers.push(...this.#probe(now, isPaired));
+    }
+    return buffers;
+  }
+
+  /**
+   * @param readAt by the peer's clock. A node before 0.7.0 does not tell it; pass `now`.
+   * @param isFull data is waiting for the window
+   */
+  onAnswer(id: number, readAt: number, now: number, isFull: boolean): void {
+    const probe = this.#probes.splice(0, this.#probes.findIndex((each) => each.id === id) + 1).at(-1);
+    if (probe === undefined) return;
+    const [roundTrip, delay] = [now - probe.sentAt, readAt - probe.sentAt];
+    this.deliveredBytes = probe.position;
+    this.#noteRoundTrip(roundTrip, probe.isUnloaded, now);
+    if (probe.isUnloaded) this.#baseAt = now;
+    if (probe.isUnloaded || delay < this.#baseDelay) this.#baseDelay = delay;
+    const queueMs = Math.min(QUEUE_MS.max, Math.max(QUEUE_MS.min, this.leastRoundTripMs ?? 0));
+    if (probe.pairBytes >= PAIR_BYTES_MIN && this.#lastAnswer?.position === probe.position - probe.pairBytes)
+      this.#noteCapacity(probe.pairBytes, readAt - this.#lastAnswer.readAt, GAP_MIN_SHARE * queueMs);
+    this.#lastAnswer = { position: probe.position, readAt };
+
+    const queuedMs = Math.min(roundTrip, delay - this.#baseDelay);
+    const pathBytes = queuedMs > 0 ? probe.inFlight * (1 - queuedMs / roundTrip) : probe.inFlight;
+    // Without a queue, the lane may just have had little to send.
+    this.#pathBytes = queuedMs < queueMs ? Math.max(this.#pathBytes, pathBytes) : pathBytes;
+    const queueBytes = Math.max(QUEUE_BYTES_MIN, (median(this.#capacities) ?? 0) * queueMs);
+    this.#size = Math.max(WINDOW_MIN, this.#pathBytes + queueBytes);
+
+    if (this.#drainTo !== null && probe.position >= this.#drainTo) [this.#drainTo, this.#isDrained] = [null, true];
+    else if (isFull && this.#drainTo === null && this.#probes.length > 0 && this.#isBaseOld(queueMs, now))
+      [this.#drainTo, this.#baseAt] = [this.#probedBytes, now];
+  }
+
+  #isBaseOld(queueMs: number, now: number): boolean {
+    return now - this.#baseAt > DRAIN_ROUND_TRIPS * ((this.leastRoundTripMs ?? 0) + queueMs);
+  }
+
+  #probe(now: number, isPaired: boolean): readonly Uint8Array[] {
+    const { id, buffers } = this.#newProbe();
+    const position = this.sentBytes;
+    const isUnloaded = this.#isDrained || this.#probes.length === 0;
+    const pairBytes = isPaired ? position - this.#probedBytes : 0;
+    const probe = { id, sentAt: now, position, inFlight: position - this.deliveredBytes, pairBytes, isUnloaded };
+    if (this.#probes.push(probe) > PROBES_MAX) this.#probes.shift();
+    this.#probedBytes = position;
+    this.#isDrained = false;
+    return buffers;
+  }
+
+  #noteRoundTrip(roundTrip: number, isUnloaded: boolean, now: number): void {
+    addSample(this.#roundTrips, roundTrip);
+    if (isUnloaded && now - this.#least.since > LEAST_PERIOD_MS)
+      this.#least = { current: roundTrip, previous: this.#least.current, since: now };
+    else this.#least.current = Math.min(this.#least.current, roundTrip);
+  }
+
+  #noteCapacity(bytes: number, gapMs: number, gapMinMs: number): void {
+    const atLeast = Math.max(bytes / gapMinMs, median(this.#capacities) ?? 0);
+    addSample(this.#capacities, gapMs > gapMinMs ? bytes / gapMs : atLeast);
+  }
+}

@@ -1,0 +1,90 @@
+/** Three nodes whose links are narrower than their clients'. */
+import { describe, expect, it } from 'vitest';
+import { watchDisruptions } from '../../chaos/regions/index.ts';
+import { Producer } from '../../src/client/index.ts';
+import { flip, UNCACHED } from './gap-rig.ts';
+import { tell } from './story.ts';
+
+function narrow({ cluster }, mbit: number): string[] {
+  for (const [left, right] of [
+    [1, 2],
+    [1, 3],
+    [2, 3],
+  ])
+    cluster.world.network.shape([cluster.machine(left)], [cluster.machine(right)], { roundTripMs: 20, mbit });
+  const disruptions: string[] = [];
+  watchDisruptions(cluster, ({ text }) => disruptions.push(text));
+  return disruptions;
+}
+
+/** Sends one record after the other, until `stop`. */
+function flood({ cluster }, options, bytes: number) {
+  const producer = new Producer(cluster.client('writer'), { idempotent: false, ...options });
+  const state = { sent: 0, isOn: true, done: Promise.resolve() };
+  state.done = (async () => {
+    for (; state.isOn; state.sent += bytes)
+      await producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(bytes) });
+  })();
+  return state;
+}
+
+describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
+  const topic = { assignments: [[1, 2, 3]], configs: { replication } };
+
+  it('a batch that takes several timeouts to cross a link disturbs nothing', () =>
+    tell({}, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', topic);
+      await cluster.run(1000);
+      const disruptions = narrow(stage, 1);
+      const producer = new Producer(cluster.client('writer', { requestTimeoutMs: 30_000 }), { acks: 'all' });
+      await cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(900_000) }), 20_000);
+      await cluster.run(1000);
+      expect(disruptions).toEqual([]);
+      expect(cluster.replica(3, 't', 0).replica.log.sizeBytes).toBeLessThan(1_000_000);
+    }));
+
+  it('a producer with acks=1 is slowed to the rate of the link, and is not held up when the followers stop', () =>
+    tell({}, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', topic);
+      await cluster.run(1000);
+      cluster.machine(1).disk.syncDelay = 20;
+      const disruptions = narrow(stage, 4);
+      const writer = flood(stage, { acks: 1 }, 50_000);
+      await cluster.run(10_000);
+      expect(writer.sent / 10).toBeGreaterThan(0.7 * 500_000);
+      expect(writer.sent / 10).toBeLessThan(1.2 * 500_000);
+      expect(disruptions).toEqual([]);
+      await cluster.wait(cluster.stop(replication === 'isr' ? 3 : 2));
+      const before = writer.sent;
+      await cluster.run(2000);
+      expect(writer.sent).toBeGreaterThan(before + 500_000);
+      writer.isOn = false;
+      await cluster.wait(writer.done);
+    }));
+});
+
+it('a repair does not delay other streams between the same nodes', () =>
+  tell(UNCACHED, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 3]] });
+    const producer = new Producer(cluster.client('writer'), { acks: 'all' });
+    await cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(900_000) }));
+    await cluster.wait(cluster.stop(3));
+    flip(stage, 3, 't', 0);
+    narrow(stage, 2);
+    cluster.startDead();
+    const holes = () => cluster.replica(3, 't', 0)?.replica.log.integrity.holes.length;
+    await cluster.until(() => holes() === 1, 30_000, 'the hole is found');
+    const times: number[] = [];
+    while (holes() === 1 && times.length < 100) {
+      const began = cluster.world.now();
+      await cluster.wait(cluster.node(3).node.rpc.streams.call(1, { name: 'stream.ping' }, null, 10_000));
+      times.push(cluster.world.now() - began);
+      await cluster.run(100);
+    }
+    expect(holes()).toBe(0);
+    expect(times.length).toBeGreaterThan(5);
+    expect(Math.max(...times)).toBeLessThan(600);
+  }));
