@@ -10,5 +10,8 @@ export function startCluster(options?: StartRealClusterOptions): Promise<RealClu
 export function startCluster(
   options: StartClusterOptions | StartRealClusterOptions = {},
 ): Promise<TestCluster | RealCluster> {
-  return options.clock === 'virtual' ? startTestCluster(options) : startRealCluster(options);
+  if (options.clock === 'virtual') return startTestCluster(options);
+  const { racks, links } = options as Partial<Pick<StartClusterOptions, 'racks' | 'links'>>;
+  if (racks === undefined && links === undefined) return startRealCluster(options);
+  return Promise.reject(new TypeError("racks and links need a simulated cluster; add clock: 'virtual'"));
 }

@@ -15,7 +15,8 @@ export { ManualCluster, manualCluster, RealNodeProcess, startNode } from './live
 export type { ManualNodeOptions, StartNodeOptions } from './live/manual-cluster.ts';
 export type { ClusterState } from './live/controller/fault-controller.ts';
 export { TestCluster } from './cluster/test-cluster.ts';
-export type { StartClusterOptions } from './cluster/test-cluster.ts';
+export type { InRack, StartClusterOptions } from './cluster/test-cluster.ts';
+export type { RackLink } from './cluster/rack-layout.ts';
 export { checkMachine, MachineCheckError } from './machine/check-machine.ts';
 export type { CheckMachineOptions, MachineCheck } from './machine/check-machine.ts';
 export * from './sim/index.ts';

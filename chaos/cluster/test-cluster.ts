@@ -24,10 +24,12 @@ import type {
 import { durationOrNull } from '../../src/platform/units/index.ts';
 import { Invariants } from '../checkers/index.ts';
 import type { CrashMode, Machine } from '../sim/index.ts';
+import { RackLayout } from './rack-layout.ts';
+import type { RackLink } from './rack-layout.ts';
 import { SimCluster } from './sim-cluster.ts';
 
 export interface StartClusterOptions {
-  /** Default 3. */
+  /** Default: one for each entry of `racks`, or 3. */
   readonly nodes?: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
   /** Time passes only when the test lets it. */
   readonly clock: 'virtual';
@@ -37,28 +39,62 @@ export interface StartClusterOptions {
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Keep every event as text; see `trace`. */
   readonly record?: boolean;
+  /** The rack of each node, from node 1 on. */
+  readonly racks?: readonly string[];
+  /** The distance and bandwidth between racks. Racks without a link are as close as the nodes of one rack. */
+  readonly links?: readonly RackLink[];
 }
+
+export interface InRack {
+  /** The client shares that rack's links. Default: it is close to every node. */
+  readonly rack?: string | undefined;
+}
+
+const NODES_MAX = 9;
+/** As `connect` of flotilla/client sets them. The simulator's shorter ones would expire on a long or full link. */
+const SHIPPED_TIMEOUTS = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 };
 
 /** Starts a cluster and answers when all nodes serve. */
 export async function startTestCluster(options: StartClusterOptions): Promise<TestCluster> {
-  const { nodes = 3, seed = 1, settings = {}, record = false } = options;
+  const { seed = 1, settings = {}, record = false, racks = [], links = [] } = options;
+  checkRacks(options);
+  const { nodes = options.racks?.length ?? 3 } = options;
   const flags = Object.entries({ 'autopilot.initial': 'repair', ...settings }).map(([key, value]) => `${key}=${value}`);
   const cluster = new SimCluster({ nodes, seed, settings: flags, record });
+  const layout = new RackLayout(cluster.world.network, racks, links);
+  for (const [at, rack] of racks.entries()) {
+    const problem = cluster.configure(at + 1, [`rack=${rack}`]);
+    if (problem !== null) throw new RangeError(problem);
+    layout.place(cluster.machine(at + 1), rack);
+  }
   new Invariants(cluster).watch();
   await cluster.startAll();
-  return new TestCluster(cluster);
+  return new TestCluster(cluster, layout);
+}
+
+function checkRacks({ racks, nodes, settings = {} }: StartClusterOptions): void {
+  if (racks === undefined) return;
+  if (!Array.isArray(racks) || !racks.every((rack) => typeof rack === 'string' && rack !== ''))
+    throw new TypeError('racks must be an array with the name of a rack for each node');
+  if (racks.length < 1 || racks.length > NODES_MAX)
+    throw new RangeError(`racks must have 1 to ${NODES_MAX} entries, got ${racks.length}`);
+  if (nodes !== undefined && nodes !== racks.length)
+    throw new RangeError(`racks must have one entry for each of the ${nodes} nodes, got ${racks.length}`);
+  if ('rack' in settings) throw new TypeError('racks and the setting rack cannot be combined; remove the setting');
 }
 
 export class TestCluster {
   /** Everything underneath. */
   readonly simulation: SimCluster;
   readonly admin: AdminClient;
+  readonly #layout: RackLayout;
   #clients = 0;
   #advancedMs = 0;
 
-  constructor(simulation: SimCluster) {
+  constructor(simulation: SimCluster, layout = new RackLayout(simulation.world.network, [], [])) {
     this.simulation = simulation;
-    this.admin = new AdminClient(simulation.client('admin'));
+    this.#layout = layout;
+    this.admin = new AdminClient(simulation.client('admin', this.#timeouts));
     simulation.world.runApplicationOn('admin');
   }
 
@@ -93,25 +129,27 @@ export class TestCluster {
   }
 
   /** A Kafka client on a machine of its own. */
-  client(options: Partial<ClientOptions> = {}): KafkaClient {
+  client({ rack, ...options }: Partial<ClientOptions> & InRack = {}): KafkaClient {
+    if (rack !== undefined) this.#layout.check(rack);
     this.#clients += 1;
     const name = `client${this.#clients}`;
     this.simulation.world.machine(name).clock.setWallSkew(this.#advancedMs);
     this.simulation.world.runApplicationOn(name);
-    return this.simulation.client(name, options);
+    if (rack !== undefined) this.#layout.place(this.simulation.world.machine(name), rack);
+    return this.simulation.client(name, { ...this.#timeouts, ...options });
   }
 
   /** The client of `flotilla/client`, on a machine of its own. Errors that are retried go only to `onError`. */
-  connect(options: { readonly onError?: ErrorListener } = {}): Client {
-    return openClient(this.client({ strictTimeouts: true }), options.onError ?? (() => undefined));
+  connect({ onError, rack }: { readonly onError?: ErrorListener } & InRack = {}): Client {
+    return openClient(this.client({ strictTimeouts: true, rack }), onError ?? (() => undefined));
   }
 
-  producer(options: ProducerOptions = {}): Producer {
-    return new Producer(this.client(), options);
+  producer({ rack, ...options }: ProducerOptions & InRack = {}): Producer {
+    return new Producer(this.client({ rack }), options);
   }
 
-  consumer(options: ConsumerOptions): Consumer {
-    return new Consumer(this.client(), options);
+  consumer({ rack, ...options }: ConsumerOptions & InRack): Consumer {
+    return new Consumer(this.client({ rack }), options);
   }
 
   /** Creates a topic and waits until all its partitions are led. */
@@ -139,6 +177,11 @@ export class TestCluster {
   /** Node that is the controller; null while that is not agreed. */
   controller(): number | null {
     return this.simulation.controller();
+  }
+
+  /** Bytes that the link from one rack to another has carried so far, for all the racks that share it. */
+  sentBytes(fromRack: string, toRack: string): number {
+    return this.#layout.sentBytes(fromRack, toRack);
   }
 
   /** kill -9. */
@@ -185,7 +228,7 @@ export class TestCluster {
     this.simulation.world.network.isolate(this.#machine(node));
   }
 
-  /** Opens all links and gives them their usual delay. */
+  /** Opens all links and gives them their usual delay, which is that of `links`. */
   heal(): void {
     const { network } = this.simulation.world;
     network.heal();
@@ -196,8 +239,11 @@ export class TestCluster {
   /** What `from` sends reaches `to` so many milliseconds later; null: as usual. */
   delay(from: number | null, to: number | null, milliseconds: number | null): void {
     const { network } = this.simulation.world;
+    const usual = network.links.link(this.#machine(from).index, this.#machine(to).index).bottleneck?.latency;
     const latency =
-      milliseconds === null ? network.links.defaultLatency : { least: milliseconds, tail: milliseconds / 10 };
+      milliseconds === null
+        ? (usual ?? network.links.defaultLatency)
+        : { least: (usual?.least ?? 0) + milliseconds, tail: milliseconds / 10 };
     if (from !== to) network.setLatency(this.#machine(from), this.#machine(to), latency);
   }
 
@@ -234,6 +280,10 @@ export class TestCluster {
   /** Ends the clients; the cluster is garbage afterwards. */
   close(): void {
     this.simulation.stopClients();
+  }
+
+  get #timeouts(): Partial<ClientOptions> {
+    return this.#layout.hasLinks ? SHIPPED_TIMEOUTS : {};
   }
 
   /** Faults take what {@link leader} answers as it is: nobody leading is a mistake of the test, which is told. */

@@ -6,6 +6,7 @@
  * This is TCP in its steady state: busy connections get equal shares and keep the router's queue full, so a packet of an idle
  * connection waits for that queue, but not for the others' socket buffers. Slow start, loss and packet headers are not modelled.
  */
+import type { Latency } from './disk-faults.ts';
 import type { Scheduler } from './scheduler.ts';
 
 export interface LinkShape {
@@ -29,8 +30,11 @@ const BYTES_PER_MS_AT_ONE_MBIT = 125;
 const PACKET_MS = 4;
 const PACKET_BYTES_MIN = 256;
 const PACKET_BYTES_MAX = 64 * 1024;
+/** The mean extra delay of each direction, as a share of the round trip. */
+const JITTER = 0.005;
 
 export class Bottleneck {
+  readonly latency: Latency;
   readonly bytesPerMs: number;
   readonly socketBytes: number;
   readonly #queueMs: number;
@@ -42,8 +46,9 @@ export class Bottleneck {
   #emptyAt = 0;
   #isArmed = false;
 
-  constructor(scheduler: Scheduler, { mbit = Infinity, socketBytes = 4 << 20, queueMs = 50 }: LinkShape) {
+  constructor(scheduler: Scheduler, { roundTripMs, mbit = Infinity, socketBytes = 4 << 20, queueMs = 50 }: LinkShape) {
     this.#scheduler = scheduler;
+    this.latency = { least: roundTripMs / 2, tail: roundTripMs * JITTER };
     this.bytesPerMs = mbit * BYTES_PER_MS_AT_ONE_MBIT;
     this.socketBytes = socketBytes;
     this.#queueMs = queueMs;

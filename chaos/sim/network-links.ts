@@ -39,8 +39,6 @@ export interface Link {
   blocked: boolean;
   latency: Latency;
   troubles: LinkTroubles;
-  /** The latency that a heal restores; null: the default. */
-  lastingLatency: Latency | null;
   /** Null unless the link has a shape. Several links can share one. */
   bottleneck: Bottleneck | null;
 }
@@ -79,7 +77,6 @@ export class NetworkLinks {
         blocked: false,
         latency: this.defaultLatency,
         troubles: NO_TROUBLES,
-        lastingLatency: null,
         bottleneck: null,
       };
       this.#links.set(key, link);
@@ -110,18 +107,17 @@ export class NetworkLinks {
   }
 
   /** Gives one direction its lasting latency and its bandwidth. */
-  shape(from: number, to: number, latency: Latency, bottleneck: Bottleneck): void {
+  shape(from: number, to: number, bottleneck: Bottleneck): void {
     if (from === to) return;
     const link = this.link(from, to);
-    link.latency = latency;
-    link.lastingLatency = latency;
+    link.latency = bottleneck.latency;
     link.bottleneck = bottleneck;
     this.#onOpen(link);
   }
 
   get isHealed(): boolean {
-    const isUsual = ({ latency, lastingLatency, troubles }: Link): boolean =>
-      latency === (lastingLatency ?? this.defaultLatency) &&
+    const isUsual = ({ latency, bottleneck, troubles }: Link): boolean =>
+      latency === (bottleneck?.latency ?? this.defaultLatency) &&
       (troubles === NO_TROUBLES || JSON.stringify(troubles) === JSON.stringify(NO_TROUBLES));
     return this.blockedCount === 0 && this.all().every(isUsual);
   }
@@ -129,7 +125,7 @@ export class NetworkLinks {
   /** Every link is again as it was at the beginning, but for its shape. */
   heal(): void {
     for (const link of this.all()) {
-      link.latency = link.lastingLatency ?? this.defaultLatency;
+      link.latency = link.bottleneck?.latency ?? this.defaultLatency;
       const isTroubled = link.troubles !== NO_TROUBLES;
       link.troubles = NO_TROUBLES;
       if (link.blocked) this.setBlocked(link.from, link.to, false);

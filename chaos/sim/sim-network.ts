@@ -44,8 +44,6 @@ const CONNECT_TIMEOUT = 10_000;
 /** First wait before a lost connection request is sent again; doubles. */
 const RETRY_FIRST = 1_000;
 const FIRST_FREE_PORT = 30_000;
-/** Of each direction of a shaped link, as a share of its round trip. */
-const JITTER = 0.005;
 
 export class SimNetwork {
   readonly links: NetworkLinks;
@@ -189,15 +187,23 @@ export class SimNetwork {
     right: readonly NetworkMachine[],
     shape: LinkShape,
   ): readonly [Bottleneck, Bottleneck] {
-    const [forth, back] = [new Bottleneck(this.#scheduler, shape), new Bottleneck(this.#scheduler, shape)];
-    const latency = { least: shape.roundTripMs / 2, tail: shape.roundTripMs * JITTER };
+    const directions = [new Bottleneck(this.#scheduler, shape), new Bottleneck(this.#scheduler, shape)] as const;
+    this.attach(left, right, directions);
+    return directions;
+  }
+
+  /** More machines use a link that {@link shape} has made. */
+  attach(
+    left: readonly NetworkMachine[],
+    right: readonly NetworkMachine[],
+    [forth, back]: readonly [Bottleneck, Bottleneck],
+  ): void {
     for (const one of left) {
       for (const other of right) {
-        this.links.shape(one.index, other.index, latency, forth);
-        this.links.shape(other.index, one.index, latency, back);
+        this.links.shape(one.index, other.index, forth);
+        this.links.shape(other.index, one.index, back);
       }
     }
-    return [forth, back];
   }
 
   /** Streams that waited for a machine go on: it has come back. */
