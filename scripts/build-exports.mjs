@@ -127,9 +127,9 @@ export async function buildExports(root, common, plugins) {
 }
 
 /** Adds what comes from tsc's output in `dist/lib`: the declarations, the client's package and the module archive. */
-export async function completeExports(root) {
+export async function completeExports(root, mutants) {
   const target = join(root, TARGET);
   buildTypes(root, target, ENTRIES);
   buildClientPackage(root, target);
-  await buildModuleArchive(root, JSON.parse(readFileSync(join(root, METAFILE), 'utf8')));
+  await buildModuleArchive(root, JSON.parse(readFileSync(join(root, METAFILE), 'utf8')), mutants);
 }

@@ -5,6 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
+import { DOC_COMMENT } from './build-types.mjs';
 import { zstdModule } from './build-zstd.mjs';
 
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
@@ -17,7 +18,8 @@ function manifestsAbove(root, file) {
 }
 
 /** `metafile` describes the simulator's bundle. The packages that are inlined there are archived too. */
-export async function buildModuleArchive(root, metafile) {
+export async function buildModuleArchive(root, metafile, mutants) {
+  const edited = new Set(mutants.flatMap(({ modules }) => modules.map(([file]) => file)));
   const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
   const packages = new Set(used.map((file) => PACKAGE.exec(file)?.[0]));
   const files = { 'storage/compression/zstd-binaries.js': await zstdModule() };
@@ -26,7 +28,9 @@ export async function buildModuleArchive(root, metafile) {
     const [owner] = PACKAGE.exec(input) ?? [];
     if (owner === undefined) {
       const module = input.replace(/\.ts$/, '.js');
-      files[module] = readFileSync(join(root, 'dist/lib', module), 'utf8');
+      const text = readFileSync(join(root, 'dist/lib', module), 'utf8');
+      // Planted bugs name positions in their modules. Of the others, stack traces need only the lines.
+      files[module] = edited.has(module) ? text : text.replace(DOC_COMMENT, (comment) => comment.replace(/.+/g, ''));
     } else if (packages.has(owner)) {
       // esbuild appends import attributes to the path.
       const path = input.replace(/ with \{.*/, '');
@@ -34,7 +38,7 @@ export async function buildModuleArchive(root, metafile) {
         files[file.slice(file.indexOf('node_modules/'))] ??= readFileSync(join(root, file), 'utf8');
     }
   }
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 5 };
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_LGWIN]: 24 };
   writeFileSync(
     join(root, 'dist/lib/chaos/mutants/modules.json.br'),
     brotliCompressSync(JSON.stringify(files), { params }),

@@ -5,7 +5,11 @@ import { dirname, join, posix } from 'node:path';
 /** Captures the list of names, if there is one, and the path. */
 const RELATIVE_IMPORT = /(?:\{([^{}]*)\} from |from |import |import\()['"](\.[^'"]+)\.[tj]s['"]/g;
 const RE_EXPORT = /^(export (?:type )?)\{([^{}]*)\}( from .*)$/gm;
+/** One that has its lines to itself. */
+export const DOC_COMMENT = /^[ \t]*\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n/gm;
 const EVERY_NAME = '*';
+
+const isSimulator = (module) => module.startsWith('chaos/');
 
 function specifiers(list) {
   return [...list.matchAll(/(?:type )?([\w$]+)(?: as ([\w$]+))?/g)].map(([text, name, alias = name]) => ({
@@ -43,12 +47,19 @@ function reachedFrom(root, entries) {
   return modules;
 }
 
-/** `entries` maps a name to its module. Writes NAME.d.ts, NAME.d.mts and `types/` into `target`. */
+/**
+ * `entries` maps a name to its module. Writes NAME.d.ts, NAME.d.mts and `types/` into `target`. The broker's internals, which only
+ * the simulator's types reach, lose their comments to keep the package small.
+ */
 export function buildTypes(root, target, entries) {
+  const documented = reachedFrom(
+    root,
+    Object.values(entries).filter((module) => !isSimulator(module)),
+  );
   for (const [module, { text }] of reachedFrom(root, Object.values(entries))) {
     const file = join(target, 'types', `${module}.d.ts`);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, text);
+    writeFileSync(file, documented.has(module) || isSimulator(module) ? text : text.replace(DOC_COMMENT, ''));
   }
   for (const [name, module] of Object.entries(entries))
     for (const extension of ['d.ts', 'd.mts'])

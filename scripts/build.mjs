@@ -139,7 +139,7 @@ async function buildParts(parts) {
     const steps = [compile(), exported.then(compileMutants)];
     await Promise.allSettled(steps);
     const [, mutants] = await Promise.all(steps);
-    await completeExports(root);
+    await completeExports(root, mutants);
     writeMutants(mutants);
   });
   const results = await Promise.allSettled([make('bin', buildBundles), exported, library]);
