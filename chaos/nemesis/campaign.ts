@@ -181,6 +181,9 @@ export function stageOf(seed: string, shape: CampaignShape, record: boolean): St
     record,
     ...(adapters && { serveHttp }),
   });
+  if (shape.leaderRacks?.length)
+    for (const [at, workers] of stage.machines.entries())
+      for (const node of workers) stage.cluster.configure(node, [`rack=rack-${at + 1}`]);
   stage.patience = shape.timeouts;
   stage.invariants.queueStates = new QueueStates(stage.markers);
   return stage;
@@ -195,6 +198,12 @@ async function run(
 ): Promise<AdapterWorkload | null> {
   const { cluster } = stage;
   await stage.open();
+  if (shape.leaderRacks?.length) {
+    const value = shape.leaderRacks.map((machine) => `rack-${machine}`).join();
+    await stage.wait(
+      stage.admin.alterConfigs({ kind: 'broker', node: null }, [{ key: 'leader.preferred.racks', value }]),
+    );
+  }
   const workload = await startWorkload(stage, shape.workload, shape.storms, shape.adapters ? ADAPTER_TRAFFIC : 0);
   if (typeof shape.upgradeAt === 'number') stage.workers.push(startUpgrader(cluster, shape.upgradeAt));
   const adapters = shape.adapters ? new AdapterWorkload(stage, shape.adapters, schedule.decisions) : null;

@@ -31,6 +31,8 @@ export interface CampaignShape {
   readonly nodes: number;
   /** How many of the nodes share a machine. Absent: none do. */
   readonly workers?: number;
+  /** Each machine is a rack, and the cluster prefers leaders in those of these machines. Empty: there are no racks. */
+  readonly leaderRacks?: readonly number[];
   /** The first ones elect the controller. */
   readonly voters: number;
   readonly flush: FlushPolicy;
@@ -221,6 +223,10 @@ function clusterOf(
   };
 }
 
+function drawLeaderRacks(random: Random): readonly number[] {
+  return oneOf<readonly number[]>(random, [], [], [1], [2, 3]);
+}
+
 export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const options = asked.profile === 'basic' ? withBasicDefaults(asked) : asked;
   const { profile = 'default', shape = {}, milliseconds } = options;
@@ -281,6 +287,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
       shape.storms === undefined
         ? { ...drawSizes(random.fork('sizes')), ...(usesEngine && drawQueueSizes(random.fork('queue sizes'))) }
         : {},
+    ...(workers > 1 && { leaderRacks: shape.storms === undefined ? drawLeaderRacks(random.fork('leader racks')) : [] }),
     ...time,
     ...epilogues,
     ...rest,

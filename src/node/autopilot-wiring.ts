@@ -1,11 +1,12 @@
 /**
- * Serves Autopilot's calls: every node reports its disk, its replica sizes and its queue indexes, and the controller
+ * Serves Autopilot's calls: every node reports its disk, replica sizes, queue indexes and followers' backlogs, and the controller
  * describes its plan.
  */
 import { DiskError } from '../../storage/index.ts';
 import { DESCRIBE_AUTOPILOT, REPORT_DISK } from '../cluster/controller/index.ts';
 import type { Controller, DiskReport } from '../cluster/controller/index.ts';
-import { queueReserveBytes, serveIndexProgress } from '../partition/index.ts';
+import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { queueReserveBytes, serveFollowerBacklogs, serveIndexProgress } from '../partition/index.ts';
 import type { Hosting } from '../partition/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -15,11 +16,14 @@ interface Served {
   readonly rpc: Rpc;
   readonly controller: Controller;
   readonly hosting: Hosting;
+  image(): MetadataImage;
 }
 
-export function serveAutopilot({ options, rpc, controller, hosting }: Served): void {
+export function serveAutopilot(node: Served): void {
+  const { options, rpc, controller, hosting } = node;
   rpc.serve(DESCRIBE_AUTOPILOT, ({ mode }) => controller.autopilot?.describe(mode) ?? null);
   serveIndexProgress(rpc, hosting, options.ports.clock);
+  serveFollowerBacklogs(options.config.node, rpc, hosting, () => node.image());
   rpc.serve(REPORT_DISK, async () => ({
     disk: await diskSpace(options),
     replicas: hosting

@@ -16,6 +16,7 @@ export type { SequencedBatch } from './producers/producer.ts';
 export type { DescribedProducer } from './producers/producer-state.ts';
 export type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 export type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
+export { serveFollowerBacklogs } from './hosting/follower-backlogs.ts';
 export { serveIndexProgress } from './hosting/index-progress.ts';
 export { dependsOn, isLowOnSpace, queueReserveBytes, refusesSends } from './disk-space.ts';
 export { Partition } from './partition.ts';

@@ -309,6 +309,19 @@ describe.each(['queue', 'fanout'])('a %s frees its log, and keeps a damaged sche
     }),
   );
 
+  it('that only the index of a follower outside the preferred rack has', () =>
+    withSchedule(3, { 'leader.preferred.racks': 'near' }, async (stage, schedule, send) => {
+      const { cluster } = stage;
+      const { replicas } = cluster.record('q', 0);
+      cluster.configure(replicas[0], ['rack=near']);
+      await cluster.wait(cluster.stop(replicas[0]));
+      cluster.startDead();
+      await cluster.until(() => cluster.leader('q', 0) === replicas[0], 15_000, 'the preferred rack leads');
+      await send();
+      await spoil(stage, 'q', [schedule]);
+      for (const node of replicas.slice(0, 2)) cluster.replica(node, 'q', 0).queueHooks.onRewritten();
+    }));
+
   it.each(['the same', 'a later'])('that its index read before it stopped in %s hole', (hole) =>
     withSchedule(1, {}, async (stage, schedule, send) => {
       if (hole === 'a later') await send();

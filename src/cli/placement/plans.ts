@@ -44,6 +44,7 @@ export function planFor(layout: Layout, { goals, draining = [], resized, reserve
     .map((node): PlanNode => ({ node, machine: node, rack: null, liveness: 'down', restriction: 'draining' }));
   const partitions = [...layout.partitions.values()].map((each) => ({
     ...each,
+    leaderRacks: layout.leaderRacks?.get(each.topic),
     wanted: each.topic === resized?.topic ? resized.size : each.replicas.length,
     move: each.ongoing === null ? undefined : { ...each.ongoing, copiedBytes: each.copiedBytes },
   }));

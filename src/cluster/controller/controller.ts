@@ -30,6 +30,7 @@ import { demoteImpaired } from './membership/demotion-policy.ts';
 import { fenceRestarted, fenceSilent, fenceSuspect } from './membership/fencing-policy.ts';
 import { Impairments } from './membership/impairments.ts';
 import type { HealthReport } from './membership/impairments.ts';
+import { CatchUpHolds } from './elections/catch-up-holds.ts';
 import { LeaderBalancing } from './elections/leader-balancing.ts';
 import { LeaderTransfers } from './elections/leader-transfers.ts';
 import type { PreparedElection } from './elections/leader-transfers.ts';
@@ -322,7 +323,11 @@ export class Controller {
       sessions,
       policy,
       backoff,
-      balancing: new LeaderBalancing(policy, { interval, backoff, transfer, rpc }, now),
+      balancing: new LeaderBalancing(
+        policy,
+        { interval, backoff, transfer, rpc, holds: new CatchUpHolds(rpc, clock) },
+        now,
+      ),
       autopilot: new Autopilot(
         policy,
         { clock, rpc, presence: this.#presence, impairments: this.#impairments },

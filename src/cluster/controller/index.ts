@@ -65,6 +65,7 @@ export type { BackupChange } from './backup/backup-command.ts';
 export { refuseNewMirror } from './topics/decide-mirror.ts';
 export type { MirrorChange } from './topics/mirror-command.ts';
 export { buildingIndexes, IS_BUILDING_INDEX, isQueuePartition } from './elections/building-indexes.ts';
+export { FOLLOWER_BACKLOGS } from './elections/catch-up-holds.ts';
 export { DAMAGED_SCHEDULES, damagedSchedules } from './reassignment/damaged-schedules.ts';
 export { AUTOPILOT_LEVEL_MESSAGE } from './autopilot/decide-autopilot.ts';
 export type { AutopilotChange } from './autopilot/decide-autopilot.ts';

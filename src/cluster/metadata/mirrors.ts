@@ -90,6 +90,7 @@ const LOCAL_CONFIGS: ReadonlySet<string> = new Set([
   'flush',
   'follower.replication.throttled.replicas',
   'internal.segment.bytes',
+  'leader.preferred.racks',
   'leader.replication.throttled.replicas',
   'message.downconversion.enable',
   'message.format.version',

@@ -13,6 +13,7 @@ import { INT32_MAX, listOf, LONG_MAX } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import type { Topic } from './image.ts';
 import { invalidTopicName } from './topic-name.ts';
+import { PREFERRED_RACKS } from './rack-list.ts';
 
 export const QUEUE_MODE = 'queue.mode';
 export const RESTRICTED_TARGETS = 'queue.restricted.targets';
@@ -243,6 +244,8 @@ export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
 
 /** Returns the reason if a topic's or a group's configs need a higher feature level. */
 export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, level: number): string | null {
+  if (level < FeatureLevel.V7 && (configs.get(PREFERRED_RACKS) ?? '') !== '')
+    return `${PREFERRED_RACKS} needs feature level ${FeatureLevel.V7}: run \`flotilla cluster upgrade\``;
   const ofLevel5 = [TRANSIENT, 'default.queue.replication'].find((key) => configs.has(key));
   if (level < FeatureLevel.V5 && ofLevel5 !== undefined)
     return `${ofLevel5} needs feature level ${FeatureLevel.V5}: run \`flotilla cluster upgrade\``;

@@ -7,6 +7,7 @@
 import { INT32_MAX, LONG_MAX, invalidConfigValue } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import { QUEUE_CONFIGS } from './queue-config.ts';
+import { invalidRackList, PREFERRED_RACKS } from './rack-list.ts';
 
 const boolean: ConfigType = { kind: 'boolean' };
 const milliseconds: ConfigType = { kind: 'integer', min: 0, max: LONG_MAX };
@@ -113,6 +114,13 @@ export const TOPIC_CONFIGS: readonly ConfigDefinition[] = [
     '4096',
     'log.index.interval.bytes',
     'Log bytes between index entries.',
+  ),
+  topicConfig(
+    PREFERRED_RACKS,
+    { kind: 'text', check: invalidRackList },
+    '',
+    PREFERRED_RACKS,
+    'Comma-separated racks whose replicas lead whenever they can. An empty value prefers none. Needs feature level 7.',
   ),
   topicConfig(
     'max.compaction.lag.ms',

@@ -3,6 +3,6 @@ export { NodeServing } from './node-serving.ts';
 export type { Serving } from './node-serving.ts';
 export { isRegistered } from './node-state.ts';
 export type { HealthFacts } from './node-state.ts';
-export { betterSuccessor, mayReturnTo, rankSuccessors } from './successor.ts';
+export { betterSuccessor, mayReturnTo, preferring, rankSuccessors } from './successor.ts';
 export type { SuccessorFacts } from './successor.ts';
 export { CatchUp } from './catch-up.ts';

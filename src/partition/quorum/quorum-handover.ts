@@ -4,7 +4,7 @@ import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { buildingIndexes, isQueuePartition, TRANSFER_LEADERS } from '../../cluster/controller/index.ts';
 import type { BrokerLife, LeaderTransfer, TransferRequest } from '../../cluster/controller/index.ts';
-import { isOfflineReplica } from '../../cluster/metadata/index.ts';
+import { isInRacks, isOfflineReplica, preferredRacks } from '../../cluster/metadata/index.ts';
 import type { ImageWaiters, MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { betterSuccessor, rankSuccessors } from '../../cluster/serving/index.ts';
 import type { SuccessorFacts } from '../../cluster/serving/index.ts';
@@ -115,8 +115,12 @@ export class QuorumHandover {
   #facts(led: Led): SuccessorFacts {
     const { peers, logEnd } = led.replica.status();
     const heardSince = this.#ports.clock.now() - led.replica.core.config.electionTimeoutMin;
+    const image = this.#ports.image();
+    const racks = led.record === null ? [] : preferredRacks(image, image.topicsById.get(led.record.topicId));
     return {
-      image: this.#ports.image(),
+      image,
+      // Writes would wait while a voter that is behind catches up.
+      isPreferred: (node) => isInRacks(image, racks, node) && isReady(led.replica, node, this.#ports.clock.now()),
       lowOnSpace: needsSpace(led) ? this.#lowOnSpace : [],
       isReachable: (node) => peers.some(({ peer, lastContact }) => peer === node && lastContact >= heardSince),
       lagOf: (node) => logEnd - (peers.find(({ peer }) => peer === node)?.matchOffset ?? 0),

@@ -1,8 +1,9 @@
 /** What the metadata tells a quorum replica when its log is opened. `created`: the partition began while this process watched. */
 import type { NodeId, RecoveredLog } from '../../../raft/index.ts';
 import type { ReplicaLog } from '../../../storage/index.ts';
+import { preferredRacks, preferredReplicas } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
-import { rankSuccessors } from '../../cluster/serving/index.ts';
+import { preferring, rankSuccessors } from '../../cluster/serving/index.ts';
 
 type QuorumStart = Pick<RecoveredLog, 'initialVoters' | 'termFloor' | 'firstLeader'>;
 
@@ -25,7 +26,8 @@ export function quorumStart(
   return { initialVoters: record.voters, termFloor: record.importedTerm, firstLeader };
 }
 
-function fitPreferred(image: MetadataImage, { replicas, isr }: PartitionRecord): NodeId | undefined {
-  const [best] = rankSuccessors({ image }, isr);
-  return best === replicas[0] ? best : undefined;
+function fitPreferred(image: MetadataImage, record: PartitionRecord): NodeId | undefined {
+  const racks = preferredRacks(image, image.topicsById.get(record.topicId));
+  const [best] = rankSuccessors(preferring({ image }, racks), record.isr);
+  return preferredReplicas(image, record).find((node) => node === best);
 }

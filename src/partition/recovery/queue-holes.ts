@@ -7,7 +7,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { isName, isWhole } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
-import { countingReplicas } from '../../cluster/metadata/index.ts';
+import { countingReplicas, isInRacks, PREFERRED_RACKS, preferredRacks } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -68,12 +68,26 @@ export class QueueHoles {
       const command = { kind: 'reassign-partitions', partitions, allowReplicationFactorChange: false } as const;
       await client.ask(command, REQUEST_TIMEOUT, 'repeatable');
     }
+    await this.#preferRackOf(best.node, place.topic);
     await client.ask(
       { kind: 'elect-leaders', election: 'preferred', partitions: [place] },
       REQUEST_TIMEOUT,
       'repeatable',
     );
     return true;
+  }
+
+  /** Availability comes before the preferred racks. A node without a rack ends the queue's preference. */
+  async #preferRackOf(node: NodeId, name: string): Promise<void> {
+    const { client, image, sink } = this.#ports;
+    const racks = preferredRacks(image(), image().topicsByName.get(name));
+    if (racks.length === 0 || isInRacks(image(), racks, node)) return;
+    const rack = image().brokers.get(node)?.rack ?? null;
+    const value = rack === null ? '' : [...racks, rack].join(',');
+    sink.log('warn', `the queue index waits at damage: changing ${PREFERRED_RACKS}`, { topic: name, value });
+    const changes = [{ key: PREFERRED_RACKS, operation: 'set', value } as const];
+    const resources = [{ resource: { kind: 'topic', name }, replaceAll: false, changes } as const];
+    await client.ask({ kind: 'alter-configs', resources, validateOnly: false }, REQUEST_TIMEOUT, 'repeatable');
   }
 
   /** A fanout moves its log start only when its index has read the whole log. Call this while every replica lacks the holes. */

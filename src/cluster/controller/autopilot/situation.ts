@@ -9,6 +9,7 @@ import {
   machineOf,
   majorityOf,
   minInsyncReplicas,
+  preferredRacks,
   reassigningPartitions,
   removingReplicas,
   wantedReplicas,
@@ -146,6 +147,7 @@ function planned(
     // The planner counts a partition without a leader, and does not move it.
     leader: isLeftAlone(topic, partition) ? null : partition.leader,
     bytes: Math.max(0, ...partition.replicas.map((node) => reports.sizeOn(node, partition))),
+    leaderRacks: preferredRacks(image, topic),
     reserveBytes: reports.reserveOf(topic.id),
     wanted: isPinned(topic, index) ? replicas.length : wantedReplicas(topic, partition, replicas.length, machines),
     liveMin: replication === 'quorum' ? majorityOf(replicas) : minInsyncReplicas(image, topic, { replicas }),

@@ -7,9 +7,9 @@
 import { present } from '../../../../raft/index.ts';
 import type { Member, NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { checkingNodes, isLive } from '../../metadata/index.ts';
+import { checkingNodes, isLive, preferredRacks, preferredReplicas } from '../../metadata/index.ts';
 import type { MetadataImage, Partition, Topic, MetadataRecord, PartitionChanged } from '../../metadata/index.ts';
-import { betterSuccessor, mayReturnTo } from '../../serving/index.ts';
+import { betterSuccessor, preferring } from '../../serving/index.ts';
 import { done } from '../commands/command.ts';
 import type {
   AlterPartition,
@@ -32,6 +32,7 @@ import { resetQuorum } from './quorum-reset.ts';
 import { refusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
 import { workerHandover } from '../reassignment/worker-move.ts';
+import { hasPreferredLeader, preferredSuccessor, requestedSuccessor } from './preferred-successor.ts';
 
 /** Most leaderships that move in one pass of the balancer: each is a short pause for its producers. */
 export const BALANCE_MOVES_MAX = 1000;
@@ -138,7 +139,7 @@ export function decideElectLeaders(
   const answer: Answers['elect-leaders'][number][] = [];
   for (const { topic: name, partition: index } of wanted) {
     if (context.transferred?.has(`${name}/${index}`) === true) {
-      answer.push({ topic: name, partition: index, result: transferResult(image, name, index) });
+      answer.push({ topic: name, partition: index, result: transferResult(facts, name, index) });
       continue;
     }
     const result = electOne(facts, name, index, command, context);
@@ -156,9 +157,9 @@ export function decideElectLeaders(
   return { records, answer };
 }
 
-function transferResult(image: MetadataImage, name: string, index: number): ItemResult {
-  const partition = image.topicsByName.get(name)?.partitions[index];
-  if (partition !== undefined && partition.leader === partition.replicas[0]) return done(null);
+function transferResult(facts: Facts, name: string, index: number): ItemResult {
+  const partition = facts.image.topicsByName.get(name)?.partitions[index];
+  if (partition !== undefined && hasPreferredLeader(facts, partition)) return done(null);
   const message = `the preferred replica of ${name}-${index} did not take over; retry when it has caught up`;
   return { kind: 'refused', refusal: refusal('preferred-leader-not-available', message) };
 }
@@ -189,27 +190,21 @@ function electOne(
 }
 
 function electPreferred(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | Refusal {
-  const [preferred] = partition.replicas;
-  const change = returnToPreferred(facts, topic, partition);
+  const [preferred] = preferredReplicas(facts.image, partition);
+  const change = returnTo(facts, topic, partition, requestedSuccessor(facts, partition));
   if (change !== null) return change;
-  if (partition.leader === preferred) return refusal('election-not-needed', `node ${preferred} is already the leader`);
+  if (hasPreferredLeader(facts, partition))
+    return refusal('election-not-needed', `node ${partition.leader} is already the leader`);
   return refusal(
     'preferred-leader-not-available',
     `node ${preferred} is not live or not in the ISR, or is demoted or low on disk space`,
   );
 }
 
-/** The preferred replica, if it should take over. */
-export function preferredSuccessor(facts: Facts, { replicas, leader, isr }: Partition): NodeId | undefined {
-  const [preferred] = replicas;
-  if (preferred === undefined || leader === null || leader === preferred || !isr.includes(preferred)) return undefined;
-  return mayReturnTo(facts, leader, preferred) ? preferred : undefined;
-}
-
 /** Null for a quorum partition, whose leader is asked instead (`leader-transfers.ts`). */
-function returnToPreferred(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | null {
-  const successor = partition.replication === 'isr' ? preferredSuccessor(facts, partition) : undefined;
-  return successor === undefined ? null : partitionChange(facts, topic, partition, { rules: { successor } });
+function returnTo(facts: Facts, topic: Topic, partition: Partition, successor?: NodeId): PartitionChanged | null {
+  if (successor === undefined || partition.replication !== 'isr') return null;
+  return partitionChange(facts, topic, partition, { rules: { successor } });
 }
 
 function electUnclean(facts: Facts, topic: Topic, partition: Partition): PartitionChanged | Refusal {
@@ -224,7 +219,7 @@ function electUnclean(facts: Facts, topic: Topic, partition: Partition): Partiti
   return refusal('eligible-leaders-not-available', why);
 }
 
-/** Leaderships go home, to the first replica, where it is live and in the ISR. */
+/** Leaderships return to the preferred replicas that are live and in the ISR. */
 export function decideBalanceLeaders(
   image: MetadataImage,
   movesMax: number,
@@ -235,8 +230,8 @@ export function decideBalanceLeaders(
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
-      if (records.length >= movesMax || excluded.some((node) => node === partition.replicas[0])) continue;
-      const change = returnToPreferred(facts, topic, partition);
+      if (records.length >= movesMax) continue;
+      const change = returnTo(facts, topic, partition, preferredSuccessor(facts, partition, excluded));
       if (change !== null) records.push(change);
     }
   }
@@ -256,7 +251,7 @@ export function decideLeaveFullDisks(
     for (const partition of topic.partitions) {
       const { replication, leader, isr } = partition;
       if (records.length >= movesMax || replication !== 'isr' || leader === null || !full.includes(leader)) continue;
-      const successor = betterSuccessor(facts, leader, isr);
+      const successor = betterSuccessor(preferring(facts, preferredRacks(image, topic)), leader, isr);
       if (successor === undefined) continue;
       const change = partitionChange(facts, topic, partition, { rules: { successor } });
       if (change !== null) records.push(change);

@@ -6,12 +6,15 @@ import { brokerConfig, queueMode } from '../../metadata/index.ts';
 import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import type { PolicyContext } from '../policy.ts';
 import { buildingIndexes } from './building-indexes.ts';
+import type { CatchUpHolds } from './catch-up-holds.ts';
 import type { RebalanceBackoff } from './rebalance-backoff.ts';
+import { returningReplicas } from './preferred-successor.ts';
 
 export interface BalancingOptions {
   readonly interval: Millis;
   readonly backoff: RebalanceBackoff;
   readonly rpc: RpcClient;
+  readonly holds: CatchUpHolds;
   /** Asks the leaders of quorum partitions to hand over, because the controller cannot appoint their successors. */
   readonly transfer: (excluded: readonly NodeId[]) => void;
 }
@@ -20,8 +23,8 @@ export class LeaderBalancing {
   readonly #context: PolicyContext;
   readonly #options: BalancingOptions;
   #nextAt: Millis;
-  /** The preferred leaders that must wait for a queue index, once they have all been asked. */
-  #indexing: readonly NodeId[] | null = null;
+  /** The preferred leaders that must wait for a queue index or a catch-up, once all nodes have been asked. */
+  #waiting: readonly NodeId[] | null = null;
 
   constructor(context: PolicyContext, options: BalancingOptions, now: Millis) {
     this.#context = context;
@@ -31,38 +34,39 @@ export class LeaderBalancing {
 
   tick(now: Millis): void {
     const { image, sessions, submit } = this.#context;
-    const { interval, backoff, transfer, rpc } = this.#options;
+    const { interval, backoff, transfer, rpc, holds } = this.#options;
     const nodes = sessions.lowOnSpace();
     if (nodes.length > 0) submit({ kind: 'leave-full-disks', nodes });
     if (now >= this.#nextAt) {
       this.#nextAt = millis(now + interval);
       if (brokerConfig(image(), null, 'auto.leader.rebalance.enable') !== 'true') return;
       const queues = returningQueues(image());
-      if (queues.size === 0) this.#indexing = [];
+      const held = holds.held(image());
+      if (queues.size === 0 && held === null) this.#waiting = [];
       else
-        void buildingIndexes(rpc, [...queues.keys()], (node) => queues.get(node) ?? []).then(
-          (indexing) => (this.#indexing = indexing),
+        void Promise.all([buildingIndexes(rpc, [...queues.keys()], (node) => queues.get(node) ?? []), held ?? []]).then(
+          (waiting) => (this.#waiting = waiting.flat()),
         );
     }
-    if (this.#indexing === null) return;
-    const excluded = [...backoff.excluded(now), ...nodes, ...this.#indexing];
-    this.#indexing = null;
+    if (this.#waiting === null) return;
+    const excluded = [...backoff.excluded(now), ...nodes, ...this.#waiting];
+    this.#waiting = null;
     submit({ kind: 'balance-leaders', excluded });
     transfer(excluded);
   }
 }
 
 /** By node, the queue partitions that it is preferred for and in sync with, but does not lead. */
-function returningQueues({ topicsById }: MetadataImage): ReadonlyMap<NodeId, readonly Partition[]> {
+function returningQueues(image: MetadataImage): ReadonlyMap<NodeId, readonly Partition[]> {
   const returning = new Map<NodeId, Partition[]>();
-  for (const topic of topicsById.values()) {
+  for (const topic of image.topicsById.values()) {
     if (queueMode(topic) === null) continue;
     for (const partition of topic.partitions) {
-      const [preferred] = partition.replicas;
-      if (preferred === undefined || preferred === partition.leader || !partition.isr.includes(preferred)) continue;
-      const own = returning.get(preferred) ?? [];
-      returning.set(preferred, own);
-      own.push(partition);
+      for (const preferred of returningReplicas(image, partition)) {
+        const own = returning.get(preferred) ?? [];
+        returning.set(preferred, own);
+        own.push(partition);
+      }
     }
   }
   return returning;

@@ -9,10 +9,11 @@ import type { RpcClient } from '../../../replication/rpc/index.ts';
 import type { MetadataRecord, Partition } from '../../metadata/index.ts';
 import type { ElectLeaders } from '../commands/command.ts';
 import type { DecisionContext } from '../commands/decision.ts';
-import { BALANCE_MOVES_MAX, preferredSuccessor } from './decide-partition.ts';
+import { BALANCE_MOVES_MAX } from './decide-partition.ts';
 import type { Facts } from './partition-change.ts';
 import { quorumPartitions } from './quorum-isr.ts';
 import { askPositions } from './quorum-reset.ts';
+import { preferredSuccessor, requestedSuccessor } from './preferred-successor.ts';
 
 export type PreparedElection = Pick<DecisionContext, 'transferred' | 'positions'>;
 
@@ -45,14 +46,14 @@ export const TRANSFER_LEADERS = defineMethod<TransferRequest, null>('quorum.tran
 export class LeaderTransfers {
   readonly #rpc: RpcClient;
   /** The requests under way, by `topicId/index`. */
-  readonly #pending = new Map<string, TransferRequest['reason']>();
+  readonly #pending = new Map<string, { readonly reason: TransferRequest['reason']; readonly to: NodeId }>();
 
   constructor(rpc: RpcClient) {
     this.#rpc = rpc;
   }
 
   balance(facts: Facts, excluded: readonly NodeId[]): void {
-    const moves = movesAmong(facts, quorumPartitions(facts.image)).filter(({ to }) => !excluded.includes(to));
+    const moves = movesAmong(facts, quorumPartitions(facts.image), (each) => preferredSuccessor(facts, each, excluded));
     void this.#request('leader-rebalance', moves.slice(0, BALANCE_MOVES_MAX));
   }
 
@@ -63,7 +64,7 @@ export class LeaderTransfers {
     const wanted = [...new Set(named ?? quorumPartitions(facts.image))];
     if (election === 'unclean')
       return askPositions(this.#rpc, facts.image, wanted)?.then((positions) => ({ positions })) ?? null;
-    const moves = movesAmong(facts, wanted);
+    const moves = movesAmong(facts, wanted, (each) => requestedSuccessor(facts, each));
     if (moves.length === 0) return null;
     const names = new Set(moves.map(({ topicId, index }) => `${topicsById.get(topicId)?.name}/${index}`));
     return this.#request('preferred-election-requested', moves).then(() => ({ transferred: names }));
@@ -76,8 +77,8 @@ export class LeaderTransfers {
       const before = facts.image.topicsById.get(record.topicId)?.partitions[record.partition];
       if (before?.leader == null || before.leader === record.leader) return record;
       const requested = this.#pending.get(`${before.topicId}/${before.index}`);
-      if (requested !== undefined && record.leader === before.replicas[0])
-        return { ...record, cause: { ...record.cause, reason: requested, nodes: [] } };
+      if (requested?.to === record.leader)
+        return { ...record, cause: { ...record.cause, reason: requested.reason, nodes: [] } };
       const reason = handoverReason(facts, before, before.leader);
       return reason === null ? record : { ...record, cause: { ...record.cause, reason, nodes: [before.leader] } };
     });
@@ -85,15 +86,14 @@ export class LeaderTransfers {
 
   /** The metadata shows the outcome, so a failed call needs no handling. */
   async #request(reason: TransferRequest['reason'], moves: readonly Move[]): Promise<void> {
-    const keys = moves.map(({ topicId, index }) => `${topicId}/${index}`);
-    for (const key of keys) this.#pending.set(key, reason);
+    for (const { topicId, index, to } of moves) this.#pending.set(`${topicId}/${index}`, { reason, to });
     await Promise.all(
       [...new Set(moves.map(({ from }) => from))].map((leader) => {
         const transfers = moves.flatMap(({ from, ...transfer }) => (from === leader ? transfer : []));
         return this.#rpc.call(leader, TRANSFER_LEADERS, { reason, transfers });
       }),
     );
-    for (const key of keys) this.#pending.delete(key);
+    for (const { topicId, index } of moves) this.#pending.delete(`${topicId}/${index}`);
   }
 }
 
@@ -101,11 +101,15 @@ interface Move extends LeaderTransfer {
   readonly from: NodeId;
 }
 
-function movesAmong(facts: Facts, partitions: readonly Partition[]): readonly Move[] {
+function movesAmong(
+  facts: Facts,
+  partitions: readonly Partition[],
+  successorOf: (partition: Partition) => NodeId | undefined,
+): readonly Move[] {
   if (facts.image.featureLevel < FeatureLevel.V5) return [];
   return partitions.flatMap((partition) => {
     const { replication, topicId, index, leader: from, leaderTerm: term } = partition;
-    const to = replication === 'quorum' ? preferredSuccessor(facts, partition) : undefined;
+    const to = replication === 'quorum' ? successorOf(partition) : undefined;
     return from === null || to === undefined ? [] : { topicId, index, term, from, to };
   });
 }

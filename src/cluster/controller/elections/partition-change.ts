@@ -16,6 +16,7 @@ import {
   isQuorumTopic,
   isUncheckedIsr,
   minInsyncReplicas,
+  preferredRacks,
   topicConfigFlag,
   topicConfig,
   withoutSiblings,
@@ -30,6 +31,7 @@ import type {
 } from '../../metadata/index.ts';
 import type { FlushPolicy } from '../../../../storage/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { preferring } from '../../serving/index.ts';
 import type { SuccessorFacts } from '../../serving/index.ts';
 import type { DecisionContext } from '../commands/decision.ts';
 import { electLeader } from './election.ts';
@@ -93,7 +95,8 @@ export function partitionChange(
     minInsync: min,
   };
   const rules = defaultRules(facts, topic);
-  const elected = electLeader(before, facts, target.rules === undefined ? rules : { ...rules, ...target.rules });
+  const ranking = preferring(facts, preferredRacks(image, topic));
+  const elected = electLeader(before, ranking, target.rules === undefined ? rules : { ...rules, ...target.rules });
   const sets = afterElection(image, before, elected, min);
   const after = partition.reassignment === undefined ? sets : withoutSiblings(image, sets, elected?.leader ?? null);
   const leadership = leadershipAfter(image, partition, elected, target.newTerm === true);

@@ -8,9 +8,9 @@
  */
 import type { NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { countingReplicas, isLive, isSound, minInsyncReplicas } from '../../metadata/index.ts';
+import { countingReplicas, isLive, isSound, minInsyncReplicas, preferredRacks } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
-import { betterSuccessor } from '../../serving/index.ts';
+import { betterSuccessor, preferring } from '../../serving/index.ts';
 import type { InternalCommand, IsrProposal } from '../commands/command.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
 import { peersOf } from './impairments.ts';
@@ -62,7 +62,8 @@ function relief(
   const reachesAnother = (from: NodeId): boolean =>
     partition.replicas.some((to) => to !== from && isLive(image.brokers.get(to)) && !peersOf(links, from).includes(to));
   const complete = others.length > 0 ? others : partition.elr.filter((member) => !hasRestarted(partition, member));
-  const successor = betterSuccessor({ ...facts, isReachable: reachesAnother }, node, complete);
+  const ranking = preferring(facts, preferredRacks(image, topic));
+  const successor = betterSuccessor({ ...ranking, isReachable: reachesAnother }, node, complete);
   if (successor === undefined) return null;
   // An ELR member is promoted as if the leader had failed.
   if (others.length === 0) return { isr: [successor], rules: { successor } };

@@ -44,7 +44,7 @@ function* relieve(draft: Draft, from: Machine, full: FileSystem): Work {
     } else {
       const candidates = draft.receivers.filter((to) => draft.mayMove(partition, from, to, true));
       const kept = partition.target.map(({ machine }) => machine).filter((machine) => machine !== from);
-      const to = bestMachine(candidates, kept, topic, bytes, draft.options.copiesPerMachineMax);
+      const to = bestMachine(candidates, kept, partition.info, bytes, draft.options.copiesPerMachineMax);
       if (to !== undefined) draft.move(partition, from, to, 'disks');
     }
     yield draft.machines.length;

@@ -1,6 +1,6 @@
 /** Evens out the numbers of replicas and preferred leaders: within each topic first, and then over all topics. */
 import type { ByteBalance } from './byte-balance.ts';
-import { isMovable, mayBalance } from './draft.ts';
+import { isMovable, leadOf, mayBalance } from './draft.ts';
 import type { Draft, Planned, Work } from './draft.ts';
 import { lowest } from './loads.ts';
 import type { Load, Machine, Measure, Worker } from './loads.ts';
@@ -32,7 +32,8 @@ export function evenLeaders(draft: Draft): Work<boolean> {
     holders: draft.machines,
     measure: 'leads',
     allows: (partition, from, to) =>
-      partition.target[0]?.machine === from &&
+      leadOf(partition.info, partition.target)?.machine === from &&
+      (to.isIn(partition.info.leaderRacks) || !from.isIn(partition.info.leaderRacks)) &&
       partition.target.some(({ machine, isOpen }) => machine === to && isOpen) &&
       isMovable(partition),
     move: (partition, _from, to) => {
@@ -51,7 +52,7 @@ export function* evenWorkers(draft: Draft, machine: Machine): Work {
       holders,
       measure,
       allows: (partition, from, to) =>
-        (partition.target[0] === from) === (measure === 'leads') &&
+        (leadOf(partition.info, partition.target) === from) === (measure === 'leads') &&
         mayBalance(partition) &&
         ((!partition.holders.includes(from) && from.fileSystem === to.fileSystem) ||
           draft.hasSpareRoom(partition, [to])),

@@ -123,12 +123,15 @@ export class Draft {
     if (!(relieves ? isMovable : mayBalance)(partition) || !this.hasSpareRoom(partition, to.workers, relieves))
       return false;
     const rest = target.map(({ machine }) => machine).filter((machine) => machine !== from);
+    const isPreferred = (machine: Machine): boolean => machine.isIn(partition.info.leaderRacks);
+    if (relieves !== true && isPreferred(from) && ![to, ...rest].some(isPreferred)) return false;
     return to.inSameRack(rest) <= from.inSameRack(rest);
   }
 
   move(partition: Planned, from: Machine, to: Machine, goal: Goal): boolean {
-    const target = partition.target.map((worker, at) =>
-      worker.machine === from ? this.workerFor(partition, to, at === 0) : worker,
+    const lead = leadOf(partition.info, partition.target);
+    const target = partition.target.map((worker) =>
+      worker.machine === from ? this.workerFor(partition, to, worker === lead) : worker,
     );
     return this.assign(partition, target, goal);
   }
@@ -180,13 +183,14 @@ export class Draft {
 
   #tally(partition: Planned, sign: 1 | -1): void {
     const { info, replicas, target } = partition;
+    const lead = leadOf(info, target);
     for (const worker of target) {
       const { machine, fileSystem } = worker;
       machine.bytes += sign * info.bytes;
       fileSystem.queueReserveBytes = Math.max(fileSystem.queueReserveBytes, info.reserveBytes ?? 0);
       for (const load of [worker, machine]) {
         load.add('replicas', info.topic, sign);
-        if (worker === target[0]) load.add('leads', info.topic, sign);
+        if (worker === lead) load.add('leads', info.topic, sign);
         if (sign > 0) this.heldBy(load).add(partition);
         else this.heldBy(load).delete(partition);
       }
@@ -206,6 +210,11 @@ function copiesOf(partition: Planned, target = partition.target): readonly Worke
 /** The best fit of a new copy on one of these workers. */
 export function fitOn({ info }: Planned, workers: readonly Worker[]): number {
   return workers.reduce((best, { isOpen, fileSystem }) => (isOpen ? Math.max(best, fileSystem.fit(info)) : best), 0);
+}
+
+/** The preferred leader among these replicas, as `preferredReplicas` chooses it. */
+export function leadOf({ leaderRacks }: PlanPartition, target: readonly Worker[]): Worker | undefined {
+  return target.find(({ machine }) => machine.isIn(leaderRacks) && !machine.isLastResort) ?? target[0];
 }
 
 export function isSame(a: readonly Worker[], b: readonly Worker[]): boolean {

@@ -1,7 +1,7 @@
 /** What each machine and worker holds, and the one order in which they are chosen for a replica, whether it is new or moves. */
 import { present } from '../../../../raft/index.ts';
 import { FileSystem, RECEIVER_FILL_MAX } from './file-system.ts';
-import type { PlanNode } from './plan.ts';
+import type { PlanNode, PlanPartition } from './plan.ts';
 
 export type Measure = 'replicas' | 'leads';
 
@@ -104,6 +104,10 @@ export class Machine extends Load {
     return Math.min(...this.fileSystems.map((each) => each.fill(bytes)));
   }
 
+  isIn(racks: readonly string[] = []): boolean {
+    return racks.some((rack) => rack === this.rack);
+  }
+
   inSameRack(others: readonly Machine[]): number {
     return others.reduce((sum, { rack }) => sum + Number(rack === this.rack), 0);
   }
@@ -123,14 +127,16 @@ export function machinesOf(nodes: readonly PlanNode[]): readonly Machine[] {
 export function bestMachine(
   candidates: readonly Machine[],
   kept: readonly Machine[],
-  topic: string,
+  { topic, leaderRacks }: Pick<PlanPartition, 'topic' | 'leaderRacks'>,
   bytes = 0,
   copiesMax = Infinity,
 ): Machine | undefined {
+  const hasLeader = kept.some((machine) => machine.isIn(leaderRacks));
   return lowest(candidates, (machine) => [
     machine.handicap,
     machine.inSameRack(kept),
     Number(machine.fill(bytes) > RECEIVER_FILL_MAX),
+    Number(!hasLeader && !machine.isIn(leaderRacks)),
     Number(machine.incomingCopies >= copiesMax),
     bytes === 0 ? 0 : (machine.bytes + bytes) / machine.weight,
     machine.count('replicas', topic),

@@ -9,7 +9,8 @@
  *
  * Without racks, replicas of one topic differ by at most one between machines and between the workers of a machine, and so do
  * leads. No two replicas of a partition share a machine, nor a rack if there are enough racks. Machines that are low on space,
- * and then those that are not live, are used only where the others do not suffice.
+ * and then those that are not live, are used only where the others do not suffice. With preferred racks, one replica is in such a rack
+ * and leads.
  */
 import { assert, present } from '../../../../raft/index.ts';
 import type { Random } from '../../../../raft/index.ts';
@@ -34,6 +35,7 @@ export function placePartitions(
   partitions: number,
   replicationFactor: number,
   random: Random,
+  leaderRacks: readonly string[] = [],
 ): readonly (readonly number[])[] {
   const machines = loadedMachines(nodes);
   assert(
@@ -44,8 +46,11 @@ export function placePartitions(
     nodes.some(({ liveness }) => liveness === 'live'),
     'no node serves',
   );
-  const sets = Array.from({ length: partitions }, () => chooseSet(machines, replicationFactor, random));
-  const leads = spreadLeads(sets.map(ableToLead), machines);
+  const sets = Array.from({ length: partitions }, () => chooseSet(machines, replicationFactor, random, leaderRacks));
+  const leads = spreadLeads(
+    sets.map((set) => ableToLead(set, leaderRacks)),
+    machines,
+  );
   // All leaders first, so that the followers can even out the replica counts.
   const leaders = leads.map((machine) => takeWorker(machine, true));
   const seconds = new Map<Machine, number>();
@@ -77,20 +82,27 @@ function takeWorker({ workers }: Machine, leads: boolean): number {
   return worker.info.node;
 }
 
-function chooseSet(machines: readonly Machine[], size: number, random: Random): readonly Machine[] {
+function chooseSet(
+  machines: readonly Machine[],
+  size: number,
+  random: Random,
+  leaderRacks: readonly string[],
+): readonly Machine[] {
   for (const machine of machines) machine.lot = random.below(1_000_000);
   const chosen: Machine[] = [];
   while (chosen.length < size) {
     const others = machines.filter((machine) => !chosen.includes(machine));
-    chosen.push(present(bestMachine(others, chosen, TOPIC), 'a machine for a replica'));
+    chosen.push(present(bestMachine(others, chosen, { topic: TOPIC, leaderRacks }), 'a machine for a replica'));
   }
   for (const machine of chosen) machine.add('replicas', TOPIC, 1);
   return chosen;
 }
 
 /** A set starts with its least handicapped machine. */
-function ableToLead(set: readonly Machine[]): readonly Machine[] {
-  return set.filter(({ handicap }) => handicap === set[0]?.handicap);
+function ableToLead(set: readonly Machine[], leaderRacks: readonly string[]): readonly Machine[] {
+  const able = set.filter(({ handicap }) => handicap === set[0]?.handicap);
+  const preferred = able.filter((machine) => machine.isIn(leaderRacks));
+  return preferred.length > 0 ? preferred : able;
 }
 
 /** For each set the machine that leads: greedy, then evened out. */

@@ -31,6 +31,8 @@ export interface PlanPartition {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
   readonly leader: number | null;
+  /** Its first replica in one of these racks is the preferred leader. Only full disks take away the last such replica. */
+  readonly leaderRacks?: readonly string[] | undefined;
   /** The size of one replica. */
   readonly bytes: number;
   /** Free space beyond `disk.free.min.bytes` that each of its replicas needs to take writes. Only queues need any. */

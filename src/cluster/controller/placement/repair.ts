@@ -1,6 +1,6 @@
 /** The goals that each partition has by itself: its number of copies, none on dead or draining nodes, and its spread over racks. */
 import { present } from '../../../../raft/index.ts';
-import { fitOn, isMovable, isSame } from './draft.ts';
+import { fitOn, isMovable, isSame, leadOf } from './draft.ts';
 import type { Draft, Planned, Work } from './draft.ts';
 import { Fit } from './file-system.ts';
 import { bestMachine, lowest } from './loads.ts';
@@ -87,6 +87,7 @@ function withLastResortsLast({ info }: Planned, target: readonly Worker[]): read
 function withEvenLeader(draft: Draft, { info, target: before }: Planned, target: readonly Worker[]): readonly Worker[] {
   const [first] = target;
   if (first === undefined || target.length <= before.length || info.move !== undefined) return target;
+  if (target.some(({ machine }) => machine.isIn(info.leaderRacks))) return target;
   const leadsOf = ({ machine }: Worker): number => machine.count('leads');
   const added = lowest(target.slice(before.length), (worker) => [leadsOf(worker)]);
   const share = draft.partitions.length / draft.machines.length;
@@ -112,8 +113,8 @@ function receiverFor(
   const kept = others.filter((worker) => whyLeaving(draft, worker) === null).map(({ machine }) => machine);
   const machine =
     candidates.find((each) => each === replaced?.machine) ??
-    bestMachine(candidates, kept, info.topic, draft.weightOf(partition), draft.options.copiesPerMachineMax);
-  return machine && draft.workerFor(partition, machine, replaced === target[0]);
+    bestMachine(candidates, kept, info, draft.weightOf(partition), draft.options.copiesPerMachineMax);
+  return machine && draft.workerFor(partition, machine, replaced === leadOf(info, target));
 }
 
 /** Autopilot fills a disk further only for a partition that cannot take writes otherwise, and never so that another one stops. */
@@ -132,7 +133,7 @@ function mostDispensable({ info }: Planned, target: readonly Worker[]): Worker {
     Number(info.isr.includes(worker.info.node)),
     Number(worker.isOpen),
     -worker.machine.inSameRack(machines),
-    Number(worker === target[0]),
+    Number(worker === leadOf(info, target)),
     -worker.machine.count('replicas', info.topic),
     -worker.machine.count('replicas'),
   ];
@@ -163,7 +164,7 @@ function leaveCrowdedRack(draft: Draft, partition: Planned): boolean {
   );
   if (better.length === 0) return false;
   const candidates = better.filter((machine) => draft.hasSpareRoom(partition, machine.workers));
-  const to = bestMachine(candidates, rest, info.topic, bytes, draft.options.copiesPerMachineMax);
+  const to = bestMachine(candidates, rest, info, bytes, draft.options.copiesPerMachineMax);
   if (to !== undefined && isMovable(partition)) return draft.move(partition, from, to, 'racks');
   if (info.pinned === true) draft.report(partition, 'racks', 'pinned');
   else if (info.leader === null) draft.report(partition, 'racks', 'no-leader');

@@ -6,7 +6,7 @@ import type { NodeId, Random } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Broker, MetadataImage, Partition, Replication, MetadataRecord } from '../../metadata/index.ts';
 import { term } from '../../../../raft/index.ts';
-import { rankSuccessors } from '../../serving/index.ts';
+import { preferring, rankSuccessors } from '../../serving/index.ts';
 import { placePartitions } from './new-partitions.ts';
 import type { LoadedNode } from './new-partitions.ts';
 import { refusal } from '../commands/refusal.ts';
@@ -29,6 +29,7 @@ export type Load = Map<NodeId, { replicas: number; leads: number }>;
 interface Surroundings {
   readonly random: Random;
   readonly lowOnSpace: (level: 'lowOnSpace') => readonly NodeId[];
+  readonly leaderRacks?: readonly string[];
 }
 
 /** Counts new partitions in; the first replica is the one that will lead. */
@@ -50,7 +51,7 @@ export function place(
   existing: readonly Partition[],
   partitions: number,
   replicationFactor: number,
-  { random, lowOnSpace }: Surroundings,
+  { random, lowOnSpace, leaderRacks }: Surroundings,
   isRetried = false,
 ): Assignments | Refusal {
   const brokers = candidates(image, replicationFactor);
@@ -84,7 +85,9 @@ export function place(
     lowOnSpace: isLive(broker) && low.includes(broker.node),
     isLastResort: hasOtherSettings(image, broker.node),
   }));
-  return placePartitions(nodes, partitions, replicationFactor, random).map((replicas) => replicas.map(nodeId));
+  return placePartitions(nodes, partitions, replicationFactor, random, leaderRacks).map((replicas) =>
+    replicas.map(nodeId),
+  );
 }
 
 /** Drained nodes are a last resort: an internal topic must be creatable at any time. */
@@ -137,6 +140,7 @@ export function partitionCreated(
   partition: number,
   replicas: readonly NodeId[],
   replication: Replication,
+  leaderRacks: readonly string[],
   termAbove = 0,
 ): MetadataRecord {
   const isr = replicas.filter((node) => isLive(image.brokers.get(node)));
@@ -145,7 +149,7 @@ export function partitionCreated(
     const stored = image.featureLevel < FeatureLevel.V5 ? replicas : isr;
     return { kind: 'partition-created', topicId, partition, replicas, isr: stored, leadership, replication };
   }
-  const leader = present(rankSuccessors({ image }, isr)[0], 'a serving replica');
+  const leader = present(rankSuccessors(preferring({ image }, leaderRacks), isr)[0], 'a serving replica');
   const leaderIncarnation = present(image.brokers.get(leader), `broker ${leader}`).incarnation;
   const leadership = { leader, leaderIncarnation, leaderTerm: term(termAbove + 1), unclean: false };
   return { kind: 'partition-created', topicId, partition, replicas, isr, leadership, replication };

@@ -6,7 +6,7 @@
  */
 import { BALANCE_START, ByteBalance } from './byte-balance.ts';
 import type { Draft } from './draft.ts';
-import type { Deviation, Load, Measure } from './loads.ts';
+import type { Deviation, Load, Machine, Measure } from './loads.ts';
 
 const GAIN_SHARE_MIN = 0.05;
 
@@ -18,14 +18,30 @@ export function deviationsOf(draft: Draft): readonly Deviation[] {
   const { machines } = draft;
   const counts = (['replicas', 'leads'] as const).flatMap((measure) => {
     const byCapacity = countDeviations(machines, measure, ({ weight }) => weight).map(sideOf);
+    const byRacks = measure === 'leads' ? sidesByRacks(draft) : null;
     // Even bytes on unequal disks mean uneven counts, so anything between an equal share and the disk's share is fine.
     return countDeviations(machines, measure).map((each, at) => ({
       ...each,
-      isUneven: each.isUneven && sideOf(each) === byCapacity[at],
+      isUneven: each.isUneven && sideOf(each) === byCapacity[at] && (byRacks === null || sideOf(each) === byRacks[at]),
     }));
   });
   const ofWorkers = machines.flatMap(({ workers }) => countDeviations(workers.filter(({ isOpen }) => isOpen)));
   return [...new ByteBalance(draft).deviations(), ...counts, ...ofWorkers];
+}
+
+/** With preferred racks, a machine's share of the leaders may also be that of the partitions which it is allowed to lead. */
+function sidesByRacks({ machines, topics }: Draft): readonly number[] | null {
+  const shares = new Map<Machine, number>();
+  for (const partitions of topics.values()) {
+    const racks = partitions[0]?.info.leaderRacks ?? [];
+    const preferred = racks.length === 0 ? [] : machines.filter((machine) => machine.isIn(racks));
+    for (const machine of preferred)
+      shares.set(machine, (shares.get(machine) ?? 0) + partitions.length / preferred.length);
+  }
+  if (shares.size === 0) return null;
+  const leads = machines.reduce((sum, machine) => sum + machine.count('leads'), 0);
+  const others = Math.max(0, leads - [...shares.values()].reduce((sum, each) => sum + each, 0)) / machines.length;
+  return countDeviations(machines, 'leads', (machine) => others + (shares.get(machine) ?? 0)).map(sideOf);
 }
 
 /** Whether something that was uneven has come closer to its share, by at least 5% of that. */

@@ -1,6 +1,15 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { idBase, isCordoned, isTransient, remergedConfigs, siblingIn, TRANSIENT } from '../../metadata/index.ts';
+import {
+  idBase,
+  isCordoned,
+  isInRacks,
+  isTransient,
+  preferredRacks,
+  remergedConfigs,
+  siblingIn,
+  TRANSIENT,
+} from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../../metadata/routing/index.ts';
@@ -29,7 +38,9 @@ export function decideRouting(
   if (tooNew !== null) return { records: [], answer: { kind: 'error', code: 'invalid', message: tooNew } };
   const implied = impliedRecords(image, change, command, context);
   if ('code' in implied) return { records: [], answer: implied };
-  const placed = implied.map((record) => withLeader(image, record, command.leader));
+  const configs = new Map(implied.flatMap((each) => (each.kind === 'config-set' ? [[each.key, each.value]] : [])));
+  const racks = preferredRacks(image, { configs });
+  const placed = implied.map((record) => withLeader(image, record, command.leader, racks));
   const records = [...placed, recordOf(change)];
   const added = records.filter(({ kind }) => kind === 'routing-changed').length;
   return { records, answer: { kind: 'done', version: version + added, changed: true } };
@@ -113,11 +124,17 @@ function queueRecords(
 }
 
 /** A node that is not among the replicas replaces the one on its machine, or else one in its rack, so the spread stays. */
-function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId | undefined): MetadataRecord {
+function withLeader(
+  image: MetadataImage,
+  record: MetadataRecord,
+  leader: NodeId | undefined,
+  racks: readonly string[],
+): MetadataRecord {
   const broker = leader === undefined ? undefined : image.brokers.get(leader);
   if (record.kind !== 'partition-created' || broker?.fenced !== false || broker.leaving) return record;
   const { topicId, partition, replicas, replication } = record;
   const { node, rack } = broker;
+  if (racks.length > 0 && !isInRacks(image, racks, node)) return record;
   const replaced = replicas.includes(node)
     ? node
     : (siblingIn(image, replicas, node) ?? replicas.find((each) => image.brokers.get(each)?.rack === rack));
@@ -128,6 +145,7 @@ function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId
     partition,
     [node, ...replicas.filter((each) => each !== replaced)],
     replication,
+    racks,
   );
 }
 

@@ -20,6 +20,7 @@ import {
   invalidTopicConfig,
   isMirroredConfig,
   listOf,
+  PREFERRED_RACKS,
   queueConfigsAboveLevel,
   isTransient,
   TRANSIENT,
@@ -155,6 +156,7 @@ const CLUSTER_WIDE: readonly string[] = [
   AUTOPILOT,
   AUTOPILOT_DEAD_MS,
   AUTOPILOT_FACTOR,
+  PREFERRED_RACKS,
 ];
 
 function invalidOwnConfig(key: string, value: string): string | null {

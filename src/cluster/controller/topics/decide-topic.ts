@@ -21,6 +21,7 @@ import {
   isSameOwner,
   nextIdBase,
   placementOf,
+  preferredRacks,
   QUEUE_MODE,
   queueConfigsAboveLevel,
   queueMode,
@@ -118,7 +119,8 @@ function createTopic(
     refuseQueue(image, configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
-  const assignments = assign(image, topic, progress, context);
+  const leaderRacks = preferredRacks(image, { configs: new Map(configs.map(({ key, value }) => [key, value])) });
+  const assignments = assign(image, topic, progress, { ...context, leaderRacks });
   if ('reason' in assignments) return assignments;
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
@@ -139,7 +141,7 @@ function createTopic(
   // Elections take offsets, so a quorum topic is imported through an ISR.
   const mode = importing === undefined ? replication : 'isr';
   for (const [index, replicas] of assignments.entries())
-    progress.records.push(partitionCreated(image, topicId, index, replicas, mode, importing?.termAbove));
+    progress.records.push(partitionCreated(image, topicId, index, replicas, mode, leaderRacks, importing?.termAbove));
   const replicationFactor = assignments[0]?.length ?? 0;
   const wanted = wantedAtCreation(image, topic, replicationFactor, context);
   const named = topic.assignments === null ? importing?.pinned?.map(({ partition }) => partition) : assignments.keys();
@@ -243,7 +245,7 @@ function assign(
   image: MetadataImage,
   topic: NewTopic,
   progress: Progress,
-  context: DecisionContext,
+  context: DecisionContext & { readonly leaderRacks: readonly string[] },
 ): Assignments | Refusal {
   const { assignments } = topic;
   if (assignments !== null) {
@@ -387,8 +389,9 @@ export function decideCreatePartitions(
     progress.partitionsLeft -= added.length;
     addLoad(progress.load, added);
     const replication = topic.partitions[0]?.replication ?? 'isr';
+    const racks = preferredRacks(image, topic);
     for (const [index, replicas] of added.entries())
-      records.push(partitionCreated(image, topic.id, topic.partitions.length + index, replicas, replication));
+      records.push(partitionCreated(image, topic.id, topic.partitions.length + index, replicas, replication, racks));
     const pins = item.assignments === null ? [] : added.map((_, index) => topic.partitions.length + index);
     records.push(...placementRecords(image, topic, { pinned: withPins(topic, pins) }));
     return done(null);
@@ -423,7 +426,10 @@ function addPartitions(
   if (tooMany !== null) return tooMany;
   const replicationFactor = topicReplicationFactor(topic);
   if (item.assignments === null)
-    return place(image, progress.load, topic.partitions, added, replicationFactor, context);
+    return place(image, progress.load, topic.partitions, added, replicationFactor, {
+      ...context,
+      leaderRacks: preferredRacks(image, topic),
+    });
   if (item.assignments.length !== added)
     return refusal('invalid-replica-assignment', `${item.assignments.length} assignments for ${added} new partitions`);
   return invalidAssignments(image, item.assignments, replicationFactor) ?? item.assignments;

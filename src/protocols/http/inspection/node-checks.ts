@@ -12,6 +12,7 @@ import { COPIES_DIFFER, integrityView } from '../integrity-view.ts';
 import { refusedSends, waitingForSpace } from '../space-view.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
+import { rackProblems } from './rack-checks.ts';
 
 export interface Measurements {
   readonly disk: DiskSample;
@@ -213,6 +214,14 @@ function differingSettings(node: ObservedNode): readonly Result[] {
     .map(({ message, fix }) => warning(message, fix));
 }
 
+/** Only the controller reports these. */
+function leaderRacks(node: ObservedNode): readonly Result[] {
+  if (node.metadataLeader !== node.options.config.node) return [];
+  return rackProblems(node.image()).map(({ problem, subjects, fix }) =>
+    warning(`${problem}: ${listed(subjects)}`, fix),
+  );
+}
+
 function redundancy(node: ObservedNode): readonly Result[] {
   const isVoterCountReported = voterCount(node).length > 0;
   return shortfallsOf(node)
@@ -383,6 +392,7 @@ export function checkNode(
       ],
       'no unsafe settings',
     ),
+    'leader-racks': leaderRacks(node),
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
     encryption: encryption(node),
     certificates: certificates(node),
