@@ -16,6 +16,7 @@ import {
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 import { retentionInForce } from '../config/index.ts';
 import type { InternalTopicSettings, NodeConfig } from '../config/index.ts';
+import { linkAllowance } from '../replication/rpc/index.ts';
 import type { RpcClient } from '../replication/rpc/index.ts';
 import type { Hosting, Partition } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
@@ -115,7 +116,7 @@ export class Coordinators {
     this.verifier = new RemoteVerifier({
       rpc,
       topic: this.transactions.topic,
-      timeout: VERIFY_TIMEOUT,
+      timeout: millis(VERIFY_TIMEOUT + linkAllowance(config.timing)),
       clock,
     });
   }

@@ -5,11 +5,11 @@ import type { Store, Timer } from '../../storage/index.ts';
 import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
-import { createPeerTransport } from '../replication/peer/index.ts';
+import { createPeerTransport, DEFAULT_PEER_TIMINGS } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { Replicas, TurnQueue } from '../replication/replica/index.ts';
-import { Rpc } from '../replication/rpc/index.ts';
+import { linkAllowance, Rpc } from '../replication/rpc/index.ts';
 import { ClusterClock } from '../replication/time/index.ts';
 import { statusPages, withStatusEndpoint } from './admin/index.ts';
 import type { Host, LogPorts, SecuredNetwork, Settings, Sizes } from './contract.ts';
@@ -119,6 +119,8 @@ export class LogHost implements Host, GroupHost {
       clusterId: CLUSTER_ID,
       empty: false,
     };
+    const allowanceMs = linkAllowance({ electionTimeoutMin: settings.electionTimeoutMs });
+    const handshake = millis(DEFAULT_PEER_TIMINGS.handshake + allowanceMs);
     const silence = millis(Math.max(2000, 2 * settings.electionTimeoutMs));
     this.transport = createPeerTransport(
       {
@@ -136,12 +138,12 @@ export class LogHost implements Host, GroupHost {
           ),
           log: this.#transportSink(),
         },
-        timings: { silence, dataKeepAlive: silence, dataSilence: millis(4 * silence) },
+        timings: { handshake, silence, dataKeepAlive: silence, dataSilence: millis(4 * silence) },
       },
       this.#peerEvents(),
     );
     this.transport.onRoom(() => this.replicas.onRoom());
-    this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
+    this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true, allowanceMs });
     this.stalls = new Stalls(this, secured.startHeartbeatThread ?? ports.startHeartbeatThread);
     this.repairs = makeRepairs(this, this.#byId);
     this.scrub = makeScrubber(this, this.#byId, settings);

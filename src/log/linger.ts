@@ -14,8 +14,9 @@ export async function linger(group: Group & { readonly isServing: boolean }, pee
   const { host, replica, settings } = group;
   const { clock } = host.ports;
   const deadline = clock.now() + 2 * settings.electionTimeoutMs;
+  const quietMs = QUIET_MS + host.rpc.allowanceMs;
   // Of two voters that close at once, at least one learns of the other by this.
-  await peers.announce(QUIET_MS);
+  await peers.announce(quietMs);
   let seen = '';
   let quietAt = 0;
   while (group.isServing && clock.now() < deadline) {
@@ -27,7 +28,7 @@ export async function linger(group: Group & { readonly isServing: boolean }, pee
     if (staying === 0 || isMajority(staying) || !isMajority(present.length + 1)) return;
     const state = `${leader} ${highWatermark}`;
     if (state !== seen || leader === null || present.includes('joining'))
-      [seen, quietAt] = [state, clock.now() + QUIET_MS];
+      [seen, quietAt] = [state, clock.now() + quietMs];
     else if (clock.now() >= quietAt) return;
     await new Promise<void>((resolve) => clock.setTimer(POLL, resolve));
   }

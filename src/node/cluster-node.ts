@@ -78,7 +78,7 @@ import { SharePartitions } from '../queue/share/index.ts';
 import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/replica/index.ts';
-import { Rpc } from '../replication/rpc/index.ts';
+import { linkAllowance, Rpc } from '../replication/rpc/index.ts';
 import { serveAutopilot } from './autopilot-wiring.ts';
 import { commitFallback } from './commit-fallback.ts';
 import { clockPeers } from './clock-wiring.ts';
@@ -233,7 +233,7 @@ export class ClusterNode implements NodeServices {
     this.operations = new NodeOperations({ ...context, serving: this.serving });
     this.halfMessages = this.#makeHalfMessages();
     this.routing = this.#makeRouting();
-    this.#forwarding = new Forwarding({ ...context, exchanges: this.routing.router });
+    this.#forwarding = new Forwarding({ ...context, exchanges: this.routing.router }, this.rpc.allowanceMs);
     this.schemas = lazySchemas(this);
     this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
@@ -255,7 +255,14 @@ export class ClusterNode implements NodeServices {
 
   #makeRpc(self: BrokerLife): Rpc {
     const mayFragment = (): boolean => this.image().featureLevel >= FeatureLevel.V3;
-    const rpc = new Rpc({ self, ports: this.options.ports, transport: this.transport, mayFragment });
+    const { ports, config } = this.options;
+    const rpc = new Rpc({
+      self,
+      ports,
+      transport: this.transport,
+      mayFragment,
+      allowanceMs: linkAllowance(config.timing),
+    });
     rpc.serve(DISCOVER_VOTERS, () => describeVoters(this.image()));
     return rpc;
   }
@@ -265,7 +272,7 @@ export class ClusterNode implements NodeServices {
     const knownController = (): NodeId | null => this.metadataLeader;
     return new ControllerClient(
       { self, clock: this.options.ports.clock, rpc, controller, knownController },
-      CLIENT_SETTINGS,
+      { ...CLIENT_SETTINGS, requestTimeout: millis(REQUEST_TIMEOUT + rpc.allowanceMs) },
     );
   }
 
@@ -515,7 +522,7 @@ export class ClusterNode implements NodeServices {
       {
         heartbeatInterval: millis(config.timing.brokerSession / 4),
         eagerInterval: EAGER_INTERVAL,
-        requestTimeout: REQUEST_TIMEOUT,
+        requestTimeout: millis(REQUEST_TIMEOUT + this.rpc.allowanceMs),
       },
     );
   }

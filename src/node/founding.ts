@@ -11,6 +11,7 @@ import type { NodeConfig } from '../config/index.ts';
 import { formatAddress } from '../platform/ports/index.ts';
 import { DEFAULT_PEER_TIMINGS } from '../replication/peer/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
+import { linkAllowance } from '../replication/rpc/index.ts';
 
 interface FoundingNode {
   readonly options: ClusterNodeOptions;
@@ -35,7 +36,7 @@ export function makeBootstrap(node: FoundingNode, self: Voter): Bootstrap {
     address: formatAddress(config.peer.advertised),
     configured: config.join.length > 0 ? [] : config.voters.map(({ node }) => node),
     clusterId: config.clusterId,
-    listenMs: config.foundingWaitMs ?? 2 * longestDialPause(config),
+    listenMs: config.foundingWaitMs ?? 2 * longestDialPause(config) + linkAllowance(config.timing),
     clock: ports.clock,
     sink: ports.log,
     image: () => node.image(),

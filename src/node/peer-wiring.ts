@@ -6,7 +6,8 @@ import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { PeerEndpoint, PeerTransport, PeerTransportOptions, Registration } from '../replication/peer/index.ts';
-import { DEFAULT_PEER_LIMITS } from '../replication/peer/index.ts';
+import { DEFAULT_PEER_LIMITS, DEFAULT_PEER_TIMINGS } from '../replication/peer/index.ts';
+import { linkAllowance } from '../replication/rpc/index.ts';
 import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import { networkFor } from '../platform/ports/index.ts';
 import { longestDialPause } from './founding.ts';
@@ -40,6 +41,7 @@ export function transportOptions(
     timings: {
       // An idle lane can be silent for two keep-alive intervals.
       keepAlive: millis(Math.min(timing.heartbeat, timing.brokerSession / 4)),
+      handshake: millis(DEFAULT_PEER_TIMINGS.handshake + linkAllowance(timing)),
       silence: timing.brokerSession,
       // While the session timeout is being raised, peers still judge this lane by the old one.
       dataKeepAlive: millis(Math.min(timing.brokerSession, 2000)),

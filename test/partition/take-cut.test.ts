@@ -33,7 +33,13 @@ async function attempt({ image = imageWith(LEADER), voters = [], unready = [], r
   };
   const ports = { clock: { now: () => 0, wallNow: () => 1000 }, log: { log: () => undefined } };
   const readImage = () => Promise.resolve(image);
-  const result = await takeCut({ ports, rpc: { call }, held: imageWith(LEADER), token: 'a', readImage } as never);
+  const result = await takeCut({
+    ports,
+    rpc: { call, allowanceMs: 0 },
+    held: imageWith(LEADER),
+    token: 'a',
+    readImage,
+  } as never);
   return { result, calls };
 }
 

@@ -12,6 +12,7 @@ import type { GroupCoordinator } from '../groups/index.ts';
 export interface GroupNode {
   readonly options: { readonly ports: Pick<Ports, 'clock' | 'log'>; readonly incarnation: string };
   readonly coordinators: { readonly groups: GroupCoordinator };
+  readonly rpc: { readonly allowanceMs: number };
   readonly queues: QueueService;
   readonly operations: NodeOperations;
   image(): MetadataImage;

@@ -138,11 +138,13 @@ interface Leadership {
 
 export class GroupDirectory {
   readonly #clock: Clock;
+  readonly #recoveryMs: number;
   readonly #led = new Map<Partition, Leadership>();
   #sweep: Timer | null = null;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, allowanceMs: number) {
     this.#clock = clock;
+    this.#recoveryMs = RECOVERY_MS + allowanceMs;
   }
 
   async serve(partition: Partition, request: GroupRequest): Promise<Result<GroupView>> {
@@ -188,7 +190,7 @@ export class GroupDirectory {
     const { leading } = partition;
     const known = this.#led.get(partition);
     if (known?.leading === leading) return known;
-    const recoveredAt = this.#clock.now() + (leading?.term === 1 ? 0 : RECOVERY_MS);
+    const recoveredAt = this.#clock.now() + (leading?.term === 1 ? 0 : this.#recoveryMs);
     const leadership = { leading, recoveredAt, groups: new Map() };
     this.#led.set(partition, leadership);
     return leadership;

@@ -74,7 +74,7 @@ export class GroupMembers {
     this.#memory = memory;
     this.#clock = node.options.ports.clock;
     this.#self = node.options.incarnation;
-    this.#directory = new GroupDirectory(this.#clock);
+    this.#directory = new GroupDirectory(this.#clock, node.rpc.allowanceMs);
     this.#call = defineCoordinatorCall(node, 'group', (partition, request) =>
       this.#directory.serve(partition, request),
     );

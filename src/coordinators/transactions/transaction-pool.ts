@@ -79,6 +79,7 @@ export class TransactionPool implements TransactionPort {
   /** How many ids were created for each coordinator partition. */
   readonly #created = new Map<number, number>();
   readonly #choice: CoordinatorChoice;
+  readonly #beginMs: number;
   readonly #spares: SpareTransactions<Begun>;
   #candidates = 0;
 
@@ -86,6 +87,7 @@ export class TransactionPool implements TransactionPort {
     const { router, coordinator } = options;
     this.#options = options;
     this.#choice = new CoordinatorChoice(options.self);
+    this.#beginMs = BEGIN_MS + router.context.streams.allowanceMs;
     this.#spares = new SpareTransactions(router.context.clock, (spare) => this.#release(spare));
     this.#begin = router.define('commit-begin', (_partition, request) => beginPooled(coordinator, request));
     this.#end = router.define('commit-end', (_partition, request) => endPooled(coordinator, request));
@@ -110,7 +112,7 @@ export class TransactionPool implements TransactionPort {
     const [identity] = identities ?? [];
     const deadline = clock.now() + REQUEST_TIMEOUT_MS;
     let reason = 'the node is shutting down';
-    for (let patienceMs = BEGIN_MS * 2 ** (identity?.attempt ?? 0); !router.closed && clock.now() < deadline;) {
+    for (let patienceMs = this.#beginMs * 2 ** (identity?.attempt ?? 0); !router.closed && clock.now() < deadline;) {
       const target = this.#coordinatorOf(identity?.coordinator ?? this.coordinator() ?? 0);
       const waitMs = Math.min(patienceMs, Math.max(1, Math.ceil(deadline - clock.now())));
       const open =
@@ -191,7 +193,7 @@ export class TransactionPool implements TransactionPort {
   /** A failure is left to the next commit, which begins its own transaction and reports what it meets. */
   async #beginSpare(target: PartitionRef, scope: Scope): Promise<Begun | null> {
     const slot = this.#take(target);
-    const begun = typeof slot === 'string' ? null : await this.#open(slot, scope, BEGIN_MS, null);
+    const begun = typeof slot === 'string' ? null : await this.#open(slot, scope, this.#beginMs, null);
     return begun?.kind === 'ok' ? begun.value : null;
   }
 

@@ -12,9 +12,12 @@ import type { Rpc } from '../../replication/rpc/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 
-/** No caller stops commits for longer. */
+/** No caller stops commits for longer, apart from `leaseAllowance`. */
 export const LEASE_MS_MAX = 5000;
 const APPLY_WAIT_MS = 1500;
+
+/** A lease spans the pause, a confirmed read of the metadata, and the call that resumes. */
+export const leaseAllowance = ({ allowanceMs }: Pick<Rpc, 'allowanceMs'>): number => 2 * allowanceMs;
 
 /** A tuple, because a report can have many thousands. `voters` is empty unless the partition elects its own leader. */
 export type LedPartition = readonly [
@@ -62,7 +65,7 @@ export const RESUME = defineMethod<{ readonly token: string }, Resumed>('backup.
 export interface ParticipantOptions {
   readonly incarnation: string;
   readonly clock: Clock;
-  readonly rpc: Pick<Rpc, 'serve'>;
+  readonly rpc: Pick<Rpc, 'serve' | 'allowanceMs'>;
   readonly hosting: Pick<Hosting, 'useAll' | 'quorumPartitions'>;
   readonly replicas: Pick<Replicas, 'pauseCommits'>;
   readonly image: () => MetadataImage;
@@ -78,10 +81,10 @@ export class CutParticipant {
     this.#options = options;
     const { rpc, untilApplied, hosting } = options;
     rpc.serve(PREPARE, async ({ metadataEnd }) =>
-      (await untilApplied(({ end }) => end >= metadataEnd, APPLY_WAIT_MS)) ? this.#report() : null,
+      (await untilApplied(({ end }) => end >= metadataEnd, APPLY_WAIT_MS + rpc.allowanceMs)) ? this.#report() : null,
     );
     rpc.serve(PAUSE, ({ token, leaseMs }) => {
-      this.#pause(token, Math.min(leaseMs, LEASE_MS_MAX));
+      this.#pause(token, Math.min(leaseMs, LEASE_MS_MAX + leaseAllowance(rpc)));
       return this.#report();
     });
     rpc.serve(RESUME, ({ token }) => {

@@ -24,6 +24,7 @@ export interface HoldsOptions {
   readonly self: NodeId;
   readonly ports: Pick<Ports, 'clock' | 'log'>;
   readonly commands: CommandPort;
+  readonly allowanceMs: number;
   readonly isLowOnSpace: () => boolean;
   /** Some partitions may no longer be held. */
   readonly onReleased: () => void;
@@ -102,7 +103,10 @@ export class Holds {
     const { commands, ports } = this.#options;
     const { id } = applied.hold;
     applied.isSubmitting = true;
-    const outcome = await commands.submit({ kind: 'change-backup', id, change }, COMMAND_TIMEOUT);
+    const outcome = await commands.submit(
+      { kind: 'change-backup', id, change },
+      millis(COMMAND_TIMEOUT + this.#options.allowanceMs),
+    );
     applied.isSubmitting = false;
     if (outcome.kind !== 'answer') return;
     if (change.kind === 'lift') ports.log.log('warn', 'backup hold lifted: the disk is low on space', { backup: id });

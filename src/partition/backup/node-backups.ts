@@ -30,7 +30,7 @@ type Changed = { readonly kind: 'applied'; readonly image: MetadataImage } | Bac
 export interface NodeBackupsOptions extends Omit<ParticipantOptions, 'clock'> {
   readonly self: NodeId;
   readonly ports: Pick<Ports, 'clock' | 'log'>;
-  readonly rpc: Pick<Rpc, 'serve' | 'call'>;
+  readonly rpc: Pick<Rpc, 'serve' | 'call' | 'allowanceMs'>;
   readonly hosting: Pick<Hosting, 'all' | 'quorumPartitions' | 'use' | 'useAll'>;
   readonly commands: CommandPort;
   readonly isLowOnSpace: () => boolean;
@@ -48,7 +48,7 @@ export class NodeBackups {
     const onReleased = (): void => {
       for (const partition of options.hosting.all()) partition.onHoldReleased();
     };
-    this.holds = new Holds({ ...options, onReleased });
+    this.holds = new Holds({ ...options, onReleased, allowanceMs: options.rpc.allowanceMs });
     options.rpc.serve(NARROW, ({ id, needed }) => {
       this.holds.narrow(id, needed);
       return null;
@@ -101,7 +101,11 @@ export class NodeBackups {
     this.#participant.stop();
   }
 
-  async #change(id: string, change: BackupChange, timeoutMs = COMMAND_TIMEOUT_MS): Promise<Changed> {
+  async #change(
+    id: string,
+    change: BackupChange,
+    timeoutMs = COMMAND_TIMEOUT_MS + this.#options.rpc.allowanceMs,
+  ): Promise<Changed> {
     const { self, commands, untilApplied, image } = this.#options;
     const outcome = await commands.submit({ kind: 'change-backup', id, change }, millis(timeoutMs));
     if (outcome.kind !== 'answer') return { kind: 'unavailable', reason: 'no controller is reachable' };

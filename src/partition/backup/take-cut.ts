@@ -12,7 +12,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Rpc, RpcResult } from '../../replication/rpc/index.ts';
-import { LEASE_MS_MAX, PAUSE, PREPARE, RESUME } from './cut-participant.ts';
+import { LEASE_MS_MAX, leaseAllowance, PAUSE, PREPARE, RESUME } from './cut-participant.ts';
 import type { LedPartition, Report, Resumed } from './cut-participant.ts';
 
 const LEASE_MS = 500;
@@ -56,7 +56,7 @@ export interface NoCut {
 
 export interface CutOptions {
   readonly ports: Pick<Ports, 'clock' | 'log'>;
-  readonly rpc: Pick<Rpc, 'call'>;
+  readonly rpc: Pick<Rpc, 'call' | 'allowanceMs'>;
   /** Has the backup's hold. */
   readonly held: MetadataImage;
   /** Unique to this attempt. */
@@ -96,7 +96,7 @@ export async function takeCut({
   const early = refusalOf(rehearsal);
   if (early !== null) return early;
   const count = rehearsal.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
-  const leaseMs = Math.min(LEASE_MS_MAX, Math.ceil(LEASE_MS + count * LEASE_MS_PER_PARTITION));
+  const leaseMs = Math.min(LEASE_MS_MAX, Math.ceil(LEASE_MS + count * LEASE_MS_PER_PARTITION)) + leaseAllowance(rpc);
   const nodes = [...prepared.keys()];
 
   const began = ports.clock.now();

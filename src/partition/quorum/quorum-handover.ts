@@ -20,7 +20,7 @@ const BACKOFF_MS = { first: 15_000, most: 600_000 };
 export interface QuorumHandoverPorts {
   readonly self: BrokerLife;
   readonly clock: Clock;
-  readonly rpc: Pick<Rpc, 'serve' | 'call'>;
+  readonly rpc: Pick<Rpc, 'serve' | 'call' | 'allowanceMs'>;
   readonly waiters: Pick<ImageWaiters, 'until'>;
   readonly hosting: Pick<Hosting, 'quorumPartitions' | 'partition'>;
   readonly image: () => MetadataImage;
@@ -128,7 +128,7 @@ export class QuorumHandover {
   }
 
   async #transferAll({ reason, transfers }: TransferRequest): Promise<null> {
-    const { hosting, clock, waiters, image } = this.#ports;
+    const { hosting, clock, waiters, image, rpc } = this.#ports;
     const started = transfers.flatMap((transfer) => {
       const partition = hosting.partition(transfer.topicId, transfer.index);
       if (partition?.leading?.term !== transfer.term || !isReady(partition.replica, transfer.to, clock.now()))
@@ -138,7 +138,10 @@ export class QuorumHandover {
       replica.input({ kind: 'transfer', to: transfer.to });
       return { replica, transfer };
     });
-    await waiters.until((latest) => started.every(({ transfer }) => isDone(latest, transfer)), SUCCESSOR_WAIT_MS);
+    await waiters.until(
+      (latest) => started.every(({ transfer }) => isDone(latest, transfer)),
+      SUCCESSOR_WAIT_MS + rpc.allowanceMs,
+    );
     for (const { replica, transfer } of started) {
       const last = this.#backoffs.get(replica)?.pauseMs;
       const pauseMs = last === undefined ? BACKOFF_MS.first : Math.min(2 * last, BACKOFF_MS.most);

@@ -37,6 +37,8 @@ export type AppendResponse =
 
 export interface SourceContext extends ForwardingContext {
   readonly append: (target: PartitionRef, request: AppendRequest, timeoutMs: number) => Promise<Result<AppendResponse>>;
+  /** See `linkAllowance`. */
+  readonly allowanceMs: number;
   /** Rises over the life of the process, and therefore within every term. */
   readonly nextSequence: () => number;
 }

@@ -16,11 +16,12 @@ export { salvageEntries } from './salvage.ts';
 export class Forwarding {
   readonly #pins: PinRelease;
 
-  constructor(context: ForwardingContext) {
+  constructor(context: ForwardingContext, allowanceMs: number) {
     const target = new ForwardTarget(context);
     let sequence = 0;
     const source: SourceContext = {
       ...context,
+      allowanceMs,
       append: context.queues.leaders.define('forward', (partition, request: AppendRequest) =>
         target.append(partition, request),
       ),

@@ -269,7 +269,11 @@ export class Lane {
       checkedBytes: checkedBytes(messages),
       maySplit: mayPark(context.image()),
     };
-    const result = await context.append(target, request, this.#stalled ? CALL_TIMEOUT_MS : STALL_MS);
+    const result = await context.append(
+      target,
+      request,
+      (this.#stalled ? CALL_TIMEOUT_MS : STALL_MS) + context.allowanceMs,
+    );
     if (result.kind === 'ok') return result.value;
     return result.isDiskFull === true ? { kind: 'no-space' } : null;
   }

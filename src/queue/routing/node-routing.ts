@@ -90,7 +90,7 @@ export class NodeRouting implements RoutingService {
   }
 
   async syncTable(): Promise<void> {
-    await this.#parts.temporaries.deferred.syncAll(SYNC_TIMEOUT_MS);
+    await this.#parts.temporaries.deferred.syncAll(SYNC_TIMEOUT_MS + this.#parts.context.streams.allowanceMs);
   }
 
   statistics(queues: readonly RoutedQueueInfo[]): ReturnType<RoutingService['statistics']> {

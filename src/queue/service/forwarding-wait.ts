@@ -68,8 +68,9 @@ export class ForwardingWait {
 
   async #waitFor({ name, partitions }: Topic, waitMs: number): Promise<void> {
     const led = partitions.filter(({ leader }) => leader !== null);
+    const timeoutMs = waitMs + RESPONSE_MS + this.#router.context.streams.allowanceMs;
     const results = await Promise.all(
-      led.map(({ topicId, index }) => this.#wait({ topicId, partition: index }, waitMs, waitMs + RESPONSE_MS)),
+      led.map(({ topicId, index }) => this.#wait({ topicId, partition: index }, waitMs, timeoutMs)),
     );
     const messages = results.reduce((sum, result) => sum + (result.kind === 'ok' ? result.value : 0), 0);
     if (messages > 0)

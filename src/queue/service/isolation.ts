@@ -40,6 +40,7 @@ export class Isolation {
   /** See `ConsumerStatus`. */
   sharesUpTo: number | undefined;
   readonly #clock: Clock;
+  readonly #startMs: number;
   readonly #onChange: () => void;
   /** The suspects that it holds, oldest first. One whose lock has ended stays until it is the oldest. */
   readonly #held = new Map<string, HeldSuspect>();
@@ -56,8 +57,9 @@ export class Isolation {
   #spentMs = 0;
   #turn: { timer: Timer; isUsed: boolean } | null = null;
 
-  constructor(clock: Clock, onChange: () => void) {
+  constructor(clock: Clock, onChange: () => void, allowanceMs: number) {
     this.#clock = clock;
+    this.#startMs = TURN_START_MS + allowanceMs;
     this.#onChange = onChange;
   }
 
@@ -143,7 +145,7 @@ export class Isolation {
       this.#turn = null;
       this.#onChange();
     };
-    const timer = this.#clock.setTimer(millis(TURN_START_MS), () => {
+    const timer = this.#clock.setTimer(millis(this.#startMs), () => {
       if (this.#turn?.isUsed !== true) return end();
       this.#turn.timer = this.#clock.setTimer(millis(TURN_MS - TURN_START_MS), end);
     });

@@ -79,6 +79,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
   readonly #lanes = new Set<ConsumerLane>();
   /** Messages are mostly settled in the order of their delivery, so it is likely to hold the next one too. */
   #lastHolder: ConsumerLane | null = null;
+  readonly #allowanceMs: number;
   readonly #isolation: Isolation;
   /** Since when it has had room without a break. */
   #roomSince: number | null = null;
@@ -109,7 +110,8 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.#resolve = resolve;
     this.#prefetch = options.prefetch;
     this.#credit = options.credit ?? Infinity;
-    this.#isolation = new Isolation(context.router.context.clock, () => this.schedule());
+    this.#allowanceMs = context.router.context.streams.allowanceMs;
+    this.#isolation = new Isolation(context.router.context.clock, () => this.schedule(), this.#allowanceMs);
     this.#noteRoom(this.#room());
     context.consumers.set(this, this.#sources);
   }
@@ -174,7 +176,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.schedule();
     const { clock } = this.#context.router.context;
     const { waiting } = (this.#draining ??= {
-      timer: clock.setTimer(millis(DRAIN_TIMEOUT_MS), () => this.#endDrain()),
+      timer: clock.setTimer(millis(DRAIN_TIMEOUT_MS + this.#allowanceMs), () => this.#endDrain()),
       waiting: [],
     });
     return new Promise((resolve) => waiting.push(resolve));
@@ -471,7 +473,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
 
   #startProbe(): void {
     for (const lane of this.#lanes) lane.next = null;
-    this.#probe ??= this.#context.router.context.clock.setTimer(millis(PROBE_TIMEOUT_MS), () => {
+    this.#probe ??= this.#context.router.context.clock.setTimer(millis(PROBE_TIMEOUT_MS + this.#allowanceMs), () => {
       this.#probe = null;
       this.schedule();
     });

@@ -38,6 +38,7 @@ interface Served {
 
 export class Rpc {
   readonly streams: Streams;
+  readonly allowanceMs: number;
   readonly #options: RpcOptions;
   readonly #served = new Map<string, Served[]>();
   readonly #pending = new Map<number, PendingCall>();
@@ -48,6 +49,7 @@ export class Rpc {
   constructor(options: RpcOptions) {
     this.#options = options;
     this.streams = new Streams(options);
+    this.allowanceMs = this.streams.allowanceMs;
   }
 
   /** Replaces an earlier handler. What the handler throws fails the call. Only a failed assertion ends the process. */
@@ -68,7 +70,7 @@ export class Rpc {
     node: NodeId,
     method: Method<Request, Response>,
     request: Request,
-    timeoutMs = method.timeoutMs,
+    timeoutMs = method.timeoutMs + this.allowanceMs,
   ): Promise<RpcResult<Response>> {
     const { name, selector, codec } = method;
     const { clock, log } = this.#options.ports;

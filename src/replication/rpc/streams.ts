@@ -34,6 +34,8 @@ export interface RpcOptions {
   readonly transport: PeerTransport;
   /** Whether the cluster is at feature level 3 or higher. */
   readonly mayFragment: () => boolean;
+  /** Added to the timeouts of methods and of calls on streams: see `linkAllowance`. Default: 0. */
+  readonly allowanceMs?: number;
 }
 
 /** A request has the type that its method declares. */
@@ -51,6 +53,7 @@ const PING: StreamMethod<null, StreamResult> = { name: 'stream.ping' };
 
 export class Streams {
   readonly turn: EndOfTurn;
+  readonly allowanceMs: number;
   readonly #options: RpcOptions;
   readonly #context: SessionContext;
   readonly #log: Pick<LogSink, 'log'>;
@@ -67,6 +70,7 @@ export class Streams {
   constructor(options: RpcOptions, main?: Streams) {
     const { self, ports, transport, mayFragment } = options;
     this.#options = options;
+    this.allowanceMs = options.allowanceMs ?? 0;
     this.#log = limitedLog(ports.log, ports.clock);
     this.turn = main?.turn ?? new EndOfTurn(ports.clock);
     this.#handlers = main === undefined ? new Map<string, Handler>() : main.#handlers;
@@ -127,8 +131,9 @@ export class Streams {
     node: NodeId,
     method: StreamMethod<Request, End>,
     request: Request,
-    timeoutMs: number,
+    nearbyMs: number,
   ): Promise<End | StreamError> {
+    const timeoutMs = nearbyMs + this.allowanceMs;
     return new Promise((resolve) => {
       const timer = this.#options.ports.clock.setTimer(millis(timeoutMs), () => {
         stream.abort();
@@ -151,8 +156,9 @@ export class Streams {
     node: NodeId,
     method: StreamMethod<Request, End>,
     request: Request,
-    timeoutMs: number,
+    nearbyMs: number,
   ): Promise<End | StreamError> {
+    const timeoutMs = nearbyMs + this.allowanceMs;
     const { ports, transport } = this.#options;
     if (this.#copies !== null && (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FeatureLevel.V7)
       return this.#copies.transfer(node, method, request, timeoutMs);

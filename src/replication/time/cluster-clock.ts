@@ -24,7 +24,7 @@ export interface ClockReport {
 }
 
 export interface ClockPeers {
-  readonly rpc: Pick<Rpc, 'call' | 'serve'>;
+  readonly rpc: Pick<Rpc, 'call' | 'serve' | 'allowanceMs'>;
   readonly log: LogSink;
   /** Nodes with the same machine id share a clock. */
   readonly machine: number;
@@ -145,7 +145,7 @@ export class ClusterClock implements Clock {
   /** Call before the transport starts. */
   start(peers: ClockPeers): void {
     this.#peers = peers;
-    this.#waitUntil = this.local.now() + AGREEMENT_WAIT_MS;
+    this.#waitUntil = this.local.now() + AGREEMENT_WAIT_MS + peers.rpc.allowanceMs;
     peers.rpc.serve(READ_CLOCK, (hasStepped) => {
       if (hasStepped) this.#pollAfter(millis(0));
       const agreed = this.#isAgreed() ? this.#clusterTime() : null;
@@ -215,7 +215,8 @@ export class ClusterClock implements Clock {
     this.#heldSince = now;
     let resolve = (): void => undefined;
     const promise = new Promise<void>((settle) => (resolve = settle));
-    const wait = this.#estimate.correction > 0 ? STEP_BACK_WAIT : STEP_WAIT;
+    const wait =
+      this.#estimate.correction > 0 ? STEP_BACK_WAIT : millis(STEP_WAIT + (this.#peers?.rpc.allowanceMs ?? 0));
     this.#unsettled = { promise, resolve, timer: this.local.setTimer(wait, () => this.#settle()) };
   }
 

@@ -21,7 +21,7 @@ export async function gather<Request, Report>(
   const reports = new Map<number, Report>();
   const asked = brokers.map(async ({ node, fenced }) => {
     const silentMs = options.ports.clock.now() - (transport.status(node)?.lastFrameAt ?? -Infinity);
-    if (fenced && node !== options.config.node && silentMs > SILENCE_MS) return;
+    if (fenced && node !== options.config.node && silentMs > SILENCE_MS + rpc.allowanceMs) return;
     const result = await rpc.call(node, method, request);
     if (result.kind === 'ok') reports.set(node, result.value);
   });

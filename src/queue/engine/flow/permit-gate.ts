@@ -108,7 +108,7 @@ export class PermitGate implements Permits, PermitHolder {
   response(): Promise<void> | null {
     if (this.#requested === 0) return null;
     const { resolvers } = (this.#waiting ??= {
-      timer: this.#host.clock.setTimer(millis(RESPONSE_MS), () => this.onGrant(0)),
+      timer: this.#host.clock.setTimer(millis(RESPONSE_MS + this.#host.allowanceMs), () => this.onGrant(0)),
       resolvers: [],
     });
     return new Promise((resolve) => resolvers.push(resolve));
@@ -138,7 +138,9 @@ export class PermitGate implements Permits, PermitHolder {
 
   /** Milliseconds until its unused permits go back. */
   nextMs(): number {
-    return this.available === 0 ? Infinity : this.#grantedAt + UNUSED_MS - this.#host.clock.now();
+    return this.available === 0
+      ? Infinity
+      : this.#grantedAt + UNUSED_MS + this.#host.allowanceMs - this.#host.clock.now();
   }
 
   close(): void {

@@ -51,6 +51,8 @@ export interface FlowHost {
   readonly partition: Pick<Partition, 'id' | 'logEnd'>;
   readonly term: number;
   readonly clock: Clock;
+  /** See `linkAllowance`. */
+  readonly allowanceMs: number;
   readonly notes: ReadonlyMap<string, Uint8Array>;
   putNote(key: string, value: Uint8Array | null): void;
   commit(mayLinger?: boolean): Promise<boolean>;

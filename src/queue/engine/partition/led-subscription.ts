@@ -48,6 +48,7 @@ import { PreparedSettlements } from './prepared-settlements.ts';
 import { ReportReader } from './report-reader.ts';
 import type { JobQuery, JobStatus } from './job-status.ts';
 import { ReportWriter } from './report-writer.ts';
+import { linkAllowance } from '../../../replication/rpc/index.ts';
 
 /** What a subscription needs from the partition's leader. */
 export interface SubscriptionHost {
@@ -142,7 +143,9 @@ export class LedSubscription implements Subscription {
       giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
       onSent: (grants) => (this.#machine.onSent(grants) ? host.wakeAfter(this.#machine.nextLockMs) : undefined),
     });
+    const allowanceMs = linkAllowance(host.partition.replica.core.config);
     this.flow = new SubscriptionFlow({
+      allowanceMs,
       partition: host.partition,
       term: host.term,
       clock: host.clock,
@@ -163,8 +166,8 @@ export class LedSubscription implements Subscription {
     });
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
-    const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS) : 0;
-    this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS), reattachMs);
+    const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS + allowanceMs) : 0;
+    this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS + allowanceMs), reattachMs);
   }
 
   /** For checkers. */

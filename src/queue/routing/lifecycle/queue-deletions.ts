@@ -119,7 +119,9 @@ export class QueueDeletions {
     if (partitions === 1) return this.#checkAndSeal(leader, check, { attempt, messages: 0, partitions, ...terms });
     const prepareOthers = async (request: PrepareRequest, waitMs: number): Promise<Result<number>> => {
       const others = Array.from({ length: partitions - 1 }, (_, index) => ({ topicId, partition: index + 1 }));
-      const results = await Promise.all(others.map((each) => this.#prepare(each, request, waitMs + RESPONSE_MS)));
+      const results = await Promise.all(
+        others.map((each) => this.#prepare(each, request, waitMs + RESPONSE_MS + this.#context.streams.allowanceMs)),
+      );
       const failed = results.find((result) => result.kind === 'error' && result.code !== 'unsupported');
       return failed ?? ok(results.reduce((sum, result) => sum + (result.kind === 'ok' ? result.value : 0), 0));
     };

@@ -294,7 +294,7 @@ export class Committer {
     const attempt: Attempt = {
       transaction: { transactionalId, producer, isTentative: isShared || mode === 'tentative' },
       identity: identities?.[0],
-      timeoutMs: isShared ? SHARED_PREPARE_MS : REQUEST_TIMEOUT_MS,
+      timeoutMs: isShared ? SHARED_PREPARE_MS + router.context.streams.allowanceMs : REQUEST_TIMEOUT_MS,
       isRepeated: false,
       hasFailed: false,
     };
@@ -307,7 +307,7 @@ export class Committer {
     attempt.hasFailed = true;
     const timers = new Set<() => void>();
     // Until its markers, a shared transaction reserves room that its commits need.
-    const waitMs = isShared ? REQUEST_TIMEOUT_MS : ABORT_WAIT_MS;
+    const waitMs = isShared ? REQUEST_TIMEOUT_MS : ABORT_WAIT_MS + router.context.streams.allowanceMs;
     await Promise.race([open.value.end(false), sleep(router.context.clock, waitMs, timers)]);
     for (const cancel of timers) cancel();
     if (error.code === 'full' && attempt.transaction?.isTentative === true) return null;

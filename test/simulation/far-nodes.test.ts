@@ -1,0 +1,57 @@
+/** Nodes that are 600 ms apart, with the timeouts raised to suit that. */
+import { expect, it } from 'vitest';
+import { Stage } from '../../chaos/workload/index.ts';
+import { openClient } from '../../src/client/index.ts';
+import { bytes, SimNodes } from '../log/harness.ts';
+import { Backup } from './restore-rig.ts';
+
+const SETTINGS = [
+  'peer.heartbeat.ms=800',
+  'election.timeout.min.ms=2400',
+  'election.timeout.max.ms=4800',
+  'broker.session.timeout.ms=8000',
+  'replica.lag.time.max.ms=12000',
+];
+
+function separate(world, machines, roundTripMs = 600) {
+  for (const from of machines)
+    for (const to of machines) if (from !== to) world.network.setLatency(from, to, { least: roundTripMs / 2, tail: 5 });
+}
+
+it('form a cluster, hand over a quorum partition, take a backup and serve a limited queue', async () => {
+  const stage = new Stage({ seed: 1, nodes: 3, settings: SETTINGS });
+  const { cluster, admin } = stage;
+  separate(
+    cluster.world,
+    cluster.numbers().map((node) => cluster.machine(node)),
+  );
+  await stage.open();
+
+  await stage.topic('t', { assignments: [[1, 2, 3]], configs: { replication: 'quorum' } });
+  await stage.wait(cluster.stop(1));
+  cluster.startDead();
+  await cluster.until(() => cluster.isReady(1) && cluster.record('t', 0).isr.length === 3, 30_000, 'node 1 is back');
+  if (cluster.leader('t', 0) !== 1) await stage.wait(admin.electLeader('t', 0, 'preferred'));
+
+  expect((await Backup.of(stage)).manifest.partitions).toHaveLength(1);
+
+  const client = openClient(cluster.client('app'), () => undefined);
+  const queue = await stage.wait(client.queue('q', { partitions: 3, maxConcurrency: 2 }));
+  await stage.wait(Promise.all([...'abcdef'].map((id) => queue.send(id, { key: id }))));
+  const done: string[] = [];
+  queue.work((job) => void done.push(job.text()));
+  await cluster.until(() => done.length === 6, 60_000, 'all jobs are done');
+  expect(done.toSorted().join('')).toBe('abcdef');
+});
+
+it('form the group of an embedded log, even if a round trip exceeds the default handshake timeout', async () => {
+  const nodes = new SimNodes('far');
+  separate(
+    nodes.world,
+    nodes.ids.map((id) => nodes.machine(id)),
+    2500,
+  );
+  const logs = await nodes.openAll({ heartbeatMs: 2500, electionTimeoutMs: 10_000 });
+  const offsets = await nodes.run(Promise.all(logs.map((log) => log.append(bytes('entry')))));
+  expect(new Set(offsets).size).toBe(3);
+});
