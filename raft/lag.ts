@@ -18,7 +18,7 @@ export function onLinkFull(state: CoreState, leader: LeaderRole, peer: NodeId, q
   progress.fullLink ??= { at: state.now, leadEnd: progress.match, leadAt: null, trail: null };
   progress.fullLink.at = state.now;
   updateTrails(state, leader);
-  if (!progress.verified || progress.inflights.appends.length > queuedAppends) return;
+  if (progress.hasMissed || progress.inflights.appends.length > queuedAppends) return;
   // It has acknowledged all that could reach it.
   progress.advancedAt = state.now;
   progress.lastContact = state.now;

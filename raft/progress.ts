@@ -75,6 +75,8 @@ export interface Progress {
   isSteady: boolean;
   /** When `match` last rose, or it had acknowledged all that a full link had carried. */
   advancedAt: Millis | null;
+  /** It has missed an append since `match` last rose: its disk may be full, or too slow. */
+  hasMissed: boolean;
   /** Null unless the link has been full in this connection and term. */
   fullLink: FullLink | null;
   snapshot: SentChunk | null;
@@ -142,6 +144,7 @@ export function createProgress(
     seriesChange: 0,
     isSteady: false,
     advancedAt: null,
+    hasMissed: false,
     fullLink: null,
     snapshot: null,
   };

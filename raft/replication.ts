@@ -197,7 +197,10 @@ export function noteContact(state: CoreState, progress: Progress): void {
 
 function noteMatch(state: CoreState, progress: Progress, end: Offset): void {
   assert(end <= state.log.end, () => `node ${progress.peer} verified ${end}, log ends at ${state.log.end}`);
-  if (end > progress.match && progress.verified) progress.advancedAt = state.now;
+  if (end > progress.match && progress.verified) {
+    progress.advancedAt = state.now;
+    progress.hasMissed = false;
+  }
   progress.verified = true;
   if (end > progress.match) progress.match = end;
   if (end >= state.durableEnd) progress.lastCaughtUp = state.now;
@@ -254,6 +257,7 @@ export function onAppendReply(state: CoreState, leader: LeaderRole, from: NodeId
       break;
     case 'diverged': {
       if (progress.kind === 'snapshot') return;
+      progress.hasMissed = progress.verified;
       const guess = nextGuess(state, reply.outcome.hint);
       // After an unclean election the follower may not even take the beginning of this log for its own: it is reset then.
       const isForeign = !hasSnapshots(state) && guess === state.log.start && progress.first === guess;

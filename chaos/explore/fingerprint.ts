@@ -47,8 +47,8 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   ...names('left out', 'config directory now due output lastProgressId electionTimeout campaigns'),
   // These only lead up to `isSteady`, which takes more rounds than a schedule has.
   ...names('left out', 'roundTime seriesRounds seriesTime lastSeriesTime seriesChange'),
-  // It only delays a departure from the ISR, which other schedules reach as well.
-  ...names('left out', 'advancedAt'),
+  // They only delay a departure from the ISR, which other schedules reach as well.
+  ...names('left out', 'advancedAt hasMissed'),
 ]);
 
 function names(kind: Kind, fields: string): readonly (readonly [string, Kind])[] {

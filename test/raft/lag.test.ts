@@ -4,7 +4,7 @@ import { Bench } from './cluster/bench.ts';
 import { lifeOf } from './cluster/configs.ts';
 
 /** `reach` says how far nodes 2 and 3 have got at a log end. Returns the first ISR that the leader proposes, and when. */
-function write(reach, { isr = [1, 2, 3], minInsyncReplicas = 1, isFull = true, queuedAppends = 0 } = {}) {
+function write(reach, { isr = [1, 2, 3], minInsyncReplicas = 1, isFull = true, queuedAppends = 0, drops = 0 } = {}) {
   const bench = new Bench({ policy: 'isr', voters: null, config: { lagMax: 2000 } });
   const replicas = [1, 2, 3].map((node) => ({ node, incarnation: lifeOf(node) }));
   const assignment = { term: 1, version: 1, leader: replicas[0], replicas, isr, minInsyncReplicas };
@@ -14,6 +14,12 @@ function write(reach, { isr = [1, 2, 3], minInsyncReplicas = 1, isFull = true, q
     const effects = [...bench.tick(10), ...bench.propose(1), ...bench.persist()];
     for (const [at, match] of reach(end, bench.core.highWatermark).entries()) {
       effects.push(...bench.acknowledge(at + 2, Math.max(0, Math.floor(match)), 0, end));
+      if (at + 2 === drops) {
+        const { progressId } = bench.core.role.progress.get(drops);
+        const outcome = { kind: 'diverged', hint: { end: 0, term: 1 } };
+        const reply = { kind: 'append-reply', term: 1, progressId, round: 0, outcome, logEnd: 0, logStart: 0 };
+        effects.push(...bench.receive(drops, reply));
+      }
       if (isFull && end % 20 === 0) effects.push(...bench.step({ kind: 'link-full', peer: at + 2, queuedAppends }));
     }
     const proposal = effects.find(({ kind }) => kind === 'propose-isr');
@@ -21,6 +27,19 @@ function write(reach, { isr = [1, 2, 3], minInsyncReplicas = 1, isFull = true, q
   }
   return null;
 }
+
+it('a new quorum leader stays while its first append waits for a full link', () => {
+  const bench = new Bench();
+  bench.win(2);
+  bench.persist();
+  for (let tick = 0; tick < 20; tick += 1) {
+    bench.step({ kind: 'link-full', peer: 2, queuedAppends: 1 });
+    bench.tick(200);
+  }
+  expect(bench.core.role.kind).toBe('leader');
+  bench.tick(1300);
+  expect(bench.core.role.kind).not.toBe('leader');
+});
 
 describe('a follower that falls behind', () => {
   const alike = (end: number) => [end / 4, end / 4 - 5];
@@ -48,6 +67,10 @@ describe('a follower that falls behind', () => {
 
   it('stays without progress while nothing has left the leader', () => {
     expect(write(() => [0, 0], { queuedAppends: Infinity })).toBe(null);
+  });
+
+  it('leaves if it drops what reaches it, although the next attempt always waits for the link', () => {
+    expect(write((end) => [end, 0], { minInsyncReplicas: 3, queuedAppends: 1, drops: 3 })?.isr).toEqual([1, 2]);
   });
 
   it('rejoins with every committed record if the minimum needs it', () => {

@@ -65,6 +65,46 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
     }));
 });
 
+it('a producer with acks=1 is not slowed by a narrow link that commits do not need', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    cluster.machine(1).disk.syncDelay = 50;
+    cluster.world.network.shape([cluster.machine(1)], [cluster.machine(3)], { roundTripMs: 20, mbit: 1 });
+    const writer = flood(stage, { acks: 1 }, 50_000);
+    await cluster.until(() => cluster.record('t', 0).isr.length === 2, 6000, 'node 3 has left the ISR');
+    expect(writer.sent / cluster.world.now()).toBeGreaterThan(3 * 125);
+    writer.isOn = false;
+    await cluster.wait(writer.done);
+  }));
+
+it('a catch-up of many partitions keeps little in memory, and serves each of them beside a quiet one', () =>
+  tell({ ...UNCACHED, sizes: { peerQueue: 1 << 20, peerFrame: 1 << 18, append: 1 << 16 } }, async (stage) => {
+    const { cluster } = stage;
+    const indexes = Array.from({ length: 24 }, (_, index) => index);
+    await stage.topic('t', { assignments: indexes.map(() => [1, 3]), configs: { 'min.insync.replicas': '1' } });
+    await stage.topic('quiet', { assignments: [[1, 3]], configs: { 'min.insync.replicas': '1' } });
+    await cluster.wait(cluster.stop(3));
+    const producer = new Producer(cluster.client('writer'), { acks: 'all' });
+    const send = (topic, partition, bytes) =>
+      cluster.wait(producer.send({ topic, partition, key: null, value: Buffer.alloc(bytes) }));
+    for (let round = 0; round < 4; round += 1) for (const index of indexes) await send('t', index, 100_000);
+    narrow(stage, 8);
+    cluster.startDead();
+    await cluster.until(() => cluster.record('quiet', 0).isr.length === 2, 10_000, 'the quiet partition is in sync');
+    const ends = () => indexes.map((index) => cluster.replica(3, 't', index)?.logEnd ?? 0);
+    const queued: number[] = [];
+    while (Math.max(...ends()) < 4) {
+      const began = cluster.world.now();
+      await send('quiet', 0, 100);
+      expect(cluster.world.now() - began).toBeLessThan(250);
+      queued.push(cluster.node(1).node.transport.status(3).queuedBytes);
+      await cluster.run(200);
+    }
+    expect(Math.min(...ends())).toBeGreaterThanOrEqual(2);
+    expect(Math.max(...queued.slice(queued.length / 2))).toBeLessThan(1 << 20);
+  }));
+
 it('a repair does not delay other streams between the same nodes', () =>
   tell(UNCACHED, async (stage) => {
     const { cluster } = stage;

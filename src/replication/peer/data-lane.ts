@@ -77,12 +77,12 @@ export class DataLane {
 
   /** See `PeerTransport.room`. */
   room(flow: FlowId, isLight: boolean): number {
-    const { queueBytesMax } = this.#options;
+    const { queueBytesMax, slackBytes } = this.#options;
     const waiting = this.#queue.bytes;
     const free = queueBytesMax - this.queuedBytes;
     if (waiting === 0 && free > 0) return free;
     const flowBytesMax = 2 * this.#window.stepBytes;
-    const hasRoom = free > 0 && (isLight || waiting < queueBytesMax / 2);
+    const hasRoom = isLight ? waiting > 0 && free + slackBytes / 2 > 0 : free > 0 && waiting < queueBytesMax / 2;
     if (hasRoom && (this.#queue.get(flow)?.bytes ?? 0) < flowBytesMax) return flowBytesMax;
     this.#lackedRoom = true;
     this.#waited.add(flow);
@@ -183,7 +183,7 @@ export class DataLane {
     const isAppend = message?.kind === 'append';
     const isCopy = isAppend ? message.prevOffset < message.highWatermark : message !== null || flow === COPY_CHANNEL;
     const frame = { bytes: builder.bytes, buffers: builder.seal(), hasData, isAppend, owner };
-    this.#queue.add(flow, frame, message?.term ?? 0, isCopy);
+    this.#queue.add(flow, frame, message?.term ?? 0, isCopy, this.#window.stepBytes);
     this.#waited.add(flow);
     // The heartbeat keeps its place behind the batches. An empty part tells the follower meanwhile that its leader is alive.
     if (isAppend && !hasData && this.#maySplit) this.#addPart(flow, false, [], 0);
@@ -224,7 +224,7 @@ export class DataLane {
   }
 
   #offerRoom(): void {
-    if (!this.#lackedRoom || this.queuedBytes >= this.#options.queueBytesMax) return;
+    if (!this.#lackedRoom || this.#lane.room === 0) return;
     this.#lackedRoom = false;
     this.#options.onRoom();
   }

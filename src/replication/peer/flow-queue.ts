@@ -1,12 +1,16 @@
 /**
  * The frames that wait for a full link. A *flow* is one group's messages, or one channel of posts, and keeps its order.
  *
- * Flows take turns by bytes (deficit round robin). One that has been empty for a round goes first, as in FQ-CoDel (RFC 8290), so a
+ * Flows take turns by bytes (deficit round robin). One with a small frame that has not used up its turn goes first,
+ * much as in FQ-CoDel (RFC 8290), so a
  * quiet partition does not wait for the busy ones. Copies get half of the bytes, however many other flows there are.
  */
 import type { GroupId } from '../../../raft/index.ts';
 import type { SentFrame } from './link-window.ts';
 import type { AttachmentOwner } from './peer-transport.ts';
+
+/** In turns. A frame is not split to leave a tiny last part. */
+const PART_MAX = 1.5;
 
 export type FlowId = GroupId | number;
 
@@ -80,11 +84,19 @@ export class FlowQueue {
     return [...this.#flows.values()].filter(({ bytes }) => bytes > 0).map(({ id }) => id);
   }
 
-  add(id: FlowId, frame: QueuedFrame, term: number, isCopy: boolean): void {
+  add(id: FlowId, frame: QueuedFrame, term: number, isCopy: boolean, turnBytes: number): void {
+    const fitsTurn = frame.bytes <= PART_MAX * turnBytes;
     let flow = this.#flows.get(id);
     if (flow === undefined) {
       flow = { id, frames: [], bytes: 0, dataFrames: 0, term, isCopy, takenBytes: 0, credit: 0 };
       this.#flows.set(id, flow);
+      (fitsTurn ? this.#fresh : isCopy ? this.#copies : this.#live).add(flow);
+    } else if (
+      fitsTurn &&
+      flow.bytes === 0 &&
+      flow.credit > 0 &&
+      (this.#live.delete(flow) || this.#copies.delete(flow))
+    ) {
       this.#fresh.add(flow);
     }
     const last = flow.frames.at(-1);
@@ -112,7 +124,7 @@ export class FlowQueue {
     for (const flow of this.#flows.values()) this.#remove(flow);
   }
 
-  /** Null if nothing waits. With `maySplit`, a piece has at most one and a half turns' bytes. */
+  /** Null if nothing waits. Without `maySplit`, every piece is a whole frame. */
   next(turnBytes: number, maySplit: boolean): Piece | null {
     while (this.bytes > 0) {
       const turns = this.#nextTurns();
@@ -154,7 +166,7 @@ export class FlowQueue {
 
   #take(flow: Flow, frame: QueuedFrame, partBytes: number): Piece {
     const from = flow.takenBytes;
-    const isLast = frame.bytes - from <= 1.5 * partBytes;
+    const isLast = frame.bytes - from <= PART_MAX * partBytes;
     const bytes = isLast ? frame.bytes - from : partBytes;
     flow.takenBytes = isLast ? 0 : from + bytes;
     flow.credit -= bytes;

@@ -6,6 +6,9 @@ import type { Part } from './frame-item.ts';
 import { FrameReader } from './frame-reader.ts';
 import { LENGTH_BYTES } from './frame.ts';
 
+/** Senders split no shorter frame. It bounds the number that are under way. */
+const FRAME_BYTES_MIN = 16 * 1024;
+
 export class PartAssembler {
   readonly #frameBytesMax: number;
   readonly #pool: ReceiveBuffers | null;
@@ -32,7 +35,8 @@ export class PartAssembler {
 
   #begin(flow: FlowId, first: Buffer): void {
     const bytes = first.length < LENGTH_BYTES ? 0 : LENGTH_BYTES + first.readUInt32BE(0);
-    if (bytes <= first.length) throw new FrameError(`a first part of ${first.length} bytes for a frame of ${bytes}`);
+    if (bytes <= Math.max(first.length, FRAME_BYTES_MIN))
+      throw new FrameError(`a first part of ${first.length} bytes for a frame of ${bytes}`);
     // A sender's queue holds less: its own bound, and one frame more.
     if (this.#bytes + bytes > 3 * this.#frameBytesMax) throw new FrameError('too many frames arrive in parts');
     const reader = new FrameReader(this.#frameBytesMax);

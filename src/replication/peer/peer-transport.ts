@@ -157,8 +157,8 @@ export interface PeerTransport {
   /** Of each connected peer. */
   links(): readonly LinkUse[];
   /**
-   * How many bytes a group, or a channel of posts, should queue next on the peer's data lane. Senders stop at 0. On a full link, half
-   * of the lane's bound is kept for those whose next message `isLight`.
+   * How many bytes a group, or a channel of posts, should queue next on the peer's data lane. Senders stop at 0. On a full link, only
+   * those that have little to send (`isLight`) may use more than half of the lane's bound.
    */
   room(node: NodeId, flow: GroupId | number, isLight?: boolean): number;
   /** Called when `room` has returned 0 for a connected peer and may be positive now; not at a reconnect, which `onConnected` tells. */

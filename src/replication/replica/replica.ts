@@ -19,6 +19,7 @@ import {
   createCore,
   lowWatermark,
   METADATA_GROUP,
+  millis,
   nextDue,
   present,
   statusOf,
@@ -51,6 +52,7 @@ import type { PeerTransport } from '../peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { catchUpBytes } from './catch-up-window.ts';
 import type { CatchUpShare } from './catch-up-window.ts';
+import { canCommit, LIGHT_BYTES, LightTail, limitsCommits } from './full-link.ts';
 import type { Notice } from './notice.ts';
 import { LowWatermarkWaits } from './low-watermark-waits.ts';
 import { bringsData, receiveAppend, suffixOf } from './received-append.ts';
@@ -66,9 +68,6 @@ import { WriteCredit } from './write-credit.ts';
 import { fromInsideGap, holeMarkRun } from './stand-in-batches.ts';
 
 type SendBatches = Extract<Effect, { kind: 'send-batches' }>;
-
-/** An append up to this size may use the room that a full link keeps for quiet groups. */
-const LIGHT_BYTES = 32 << 10;
 
 /** A batch to propose: as the client sent it; base offset and term are written into it in place. */
 export interface ProposedBatch {
@@ -111,13 +110,6 @@ function isAnnouncement({ config, role, log }: CoreState, message: Message): boo
   return message.progressId === role.progressId && message.prevOffset === log.end;
 }
 
-function canCommit({ role, assignment }: CoreState): boolean {
-  if (role.kind !== 'leader') return false;
-  return (
-    assignment === null || assignment.isr.length >= Math.min(assignment.minInsyncReplicas, assignment.replicas.length)
-  );
-}
-
 export class Replica {
   readonly group: GroupId;
   readonly log: ReplicaLog;
@@ -147,14 +139,15 @@ export class Replica {
   /** By peer, the streams that are throttled. */
   #throttled: Map<NodeId, { readonly term: Term; readonly credit: WriteCredit }> | null = null;
   #hasQuarantined = false;
-  #lastAppendBytes = 0;
+  readonly #lightTail: LightTail;
   /** Until when a full link slows the writers that do not wait for commits; null if it does not. */
-  #slowedUntil: number | null = null;
+  #slowedUntil: Millis | null = null;
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
     this.group = options.group;
     this.log = options.log;
+    this.#lightTail = new LightTail(options.recovered.logEnd);
     this.#buffers = options.group === METADATA_GROUP ? null : ReceiveBuffers.of(options.clock);
     this.#elections = options.config.policy === 'quorum' ? new ElectionLog(options.group, options.sink) : null;
     this.#snapshots = new SnapshotDriver(options, {
@@ -214,7 +207,9 @@ export class Replica {
 
   /** Instant of the next tick that matters, or null. */
   nextDue(): Millis | null {
-    return this.#closed ? null : nextDue(this.#core);
+    if (this.#closed) return null;
+    const due = nextDue(this.#core);
+    return this.#slowedUntil !== null && (due === null || this.#slowedUntil < due) ? this.#slowedUntil : due;
   }
 
   /** Tells the core that something happened and carries out what it answers. Does nothing once closed. */
@@ -226,10 +221,10 @@ export class Replica {
 
   /** See `PeerEvents.onQueued`. */
   onQueued(peer: NodeId, queuedAppends: number): void {
-    const { role, highWatermark, config } = this.#core;
-    const isAwaited = role.kind === 'leader' && (role.progress.get(peer)?.match ?? -1) >= highWatermark;
-    if (isAwaited && (this.#slowedUntil !== null || this.#sends.has(peer)))
-      this.#slowedUntil = this.#options.clock.now() + config.lagMax / 2;
+    const now = this.#options.clock.now();
+    const send = this.#sends.get(peer);
+    const fills = this.#slowedUntil !== null || (send !== undefined && this.#roomFor(send) === 0);
+    if (fills && limitsCommits(this.#core, peer, now)) this.#slowedUntil = millis(now + this.#core.config.lagMax / 2);
     this.input({ kind: 'link-full', peer, queuedAppends });
   }
 
@@ -300,25 +295,34 @@ export class Replica {
   }
 
   /** Sends what waits for `peer`; called at the end of a turn, or when its queue has room again. */
-  flushSends(): void {
-    if (this.#closed) return;
+  flushSends(): boolean {
+    if (this.#closed) return false;
+    let hadTurn = false;
     for (const wanted of [...this.#sends.values()]) {
       const { peer } = wanted;
       const room = this.#roomFor(wanted);
-      if (room <= 0) continue;
-      const effect = room < wanted.bytesMax ? { ...wanted, bytesMax: byteCount(room) } : wanted;
+      if (room === 0) continue;
+      const isScarce = room < wanted.bytesMax;
+      // What is still being read takes no room yet.
+      if (isScarce && !this.#isLight(wanted) && !this.#options.turns.mayRead(peer)) continue;
+      const effect = isScarce ? { ...wanted, bytesMax: byteCount(room) } : wanted;
       const reservation = this.#reserve(effect);
-      if (reservation === null || (reservation === undefined && !this.#fitsWindow(effect))) continue;
+      if (reservation === null || (reservation === undefined && !this.#fitsWindow(wanted))) continue;
       this.#sends.delete(peer);
       this.#sendBatches(effect, reservation);
+      hadTurn ||= isScarce;
     }
+    return hadTurn;
   }
 
-  #roomFor({ peer }: SendBatches): number {
+  #isLight({ header }: SendBatches): boolean {
+    return header.prevOffset >= this.#lightTail.start;
+  }
+
+  #roomFor(send: SendBatches): number {
     // Metadata has a lane of its own: all else needs it, and it must not wait behind a follower's catching up.
     if (this.group === METADATA_GROUP) return Infinity;
-    const isLight = this.#lastAppendBytes > 0 && this.#lastAppendBytes <= LIGHT_BYTES;
-    const room = this.#options.transport.room(peer, this.group, isLight);
+    const room = this.#options.transport.room(send.peer, this.group, this.#isLight(send));
     return room <= 0 ? 0 : Math.max(room, LIGHT_BYTES);
   }
 
@@ -475,7 +479,7 @@ export class Replica {
   #persist(effect: Persist): void {
     if (effect.quarantine === true) this.#hasQuarantined = true;
     const append = this.#bytesOf(effect.append);
-    if (append.length > 0) this.#lastAppendBytes = append.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    for (const batch of append) this.#lightTail.onAppended(batch);
     if (effect.logStart !== null) this.beforeTrim?.(effect.logStart);
     this.log.persist(
       {
@@ -524,7 +528,7 @@ export class Replica {
     const from = effect.header.prevOffset;
     const run = this.log.read(from, { end: this.log.logEnd, bytesMax, atLeastOne: true, failsAtHole: true });
     if (!(run instanceof Promise)) return this.#sendRun(effect, fromInsideGap(run, from), reservation);
-    run.then(
+    this.#options.turns.countRead(effect.peer, run).then(
       (batches) => this.#sendRun(effect, fromInsideGap(batches, from), reservation),
       (error: unknown) => {
         if (this.#closed) return;

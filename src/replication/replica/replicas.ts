@@ -51,9 +51,10 @@ export class Replicas {
     this.#clock = clock;
     this.#turns = turns;
     this.isBacklogged = isBacklogged;
-    const announce = (): void => {
+    const announce = (): boolean => {
       this.#timer?.cancel();
       if (!this.#closed) this.#tick(false);
+      return false;
     };
     turns.onRound(() => {
       if (eventTime(clock).now() >= this.#announceFrom) turns.add({ flushSends: announce, hasSends: false });

@@ -15,10 +15,12 @@ import type { CatchUpWindow } from './catch-up-window.ts';
 const GATHER_UTILIZATION = 0.7;
 const GATHER_BYTES = 64 << 10;
 const GATHER_MS = millis(5);
+/** Reads from disk for one peer, while its link is full. */
+const READS_MAX = 4;
 
 export interface Flushable {
-  /** Sends what can be sent now; what cannot stays. */
-  flushSends(): void;
+  /** Sends what can be sent now; what cannot stays. True: it has had its turn on a full link. */
+  flushSends(): boolean;
   readonly hasSends: boolean;
 }
 
@@ -33,6 +35,8 @@ export class TurnQueue {
   readonly #blocked = new Set<Flushable>();
   readonly #windows = new Map<NodeId, CatchUpWindow>();
   readonly #windowBytes: number;
+  readonly #reads = new Map<NodeId, number>();
+  #lackedRead = false;
   readonly #roundListeners: (() => void)[] = [];
   /** Set while the next round is held back. */
   #gathering: Timer | null = null;
@@ -53,6 +57,22 @@ export class TurnQueue {
     const window = this.#windows.get(peer) ?? { freeBytes: this.#windowBytes, waiting: new Set() };
     this.#windows.set(peer, window);
     return new CatchUpShare(window, () => this.add(item));
+  }
+
+  /** If not, the caller is flushed again when a read has ended. */
+  mayRead(peer: NodeId): boolean {
+    const may = (this.#reads.get(peer) ?? 0) < READS_MAX;
+    this.#lackedRead ||= !may;
+    return may;
+  }
+
+  countRead<Run>(peer: NodeId, read: Promise<Run>): Promise<Run> {
+    this.#reads.set(peer, (this.#reads.get(peer) ?? 0) + 1);
+    return read.finally(() => {
+      this.#reads.set(peer, (this.#reads.get(peer) ?? 1) - 1);
+      if (this.#lackedRead) this.onRoom();
+      this.#lackedRead = false;
+    });
   }
 
   /** Calls `listener` before the node sends batches. What it proposes or adds shares their frames and journal round. */
@@ -125,11 +145,14 @@ export class TurnQueue {
     const items = this.#waiting;
     this.#waiting = new Set();
     this.together(() => {
+      const served: Flushable[] = [];
       for (const item of items) {
-        item.flushSends();
-        if (item.hasSends) this.#blocked.add(item);
-        else this.#blocked.delete(item);
+        const hadTurn = item.flushSends();
+        if (hadTurn || !item.hasSends) this.#blocked.delete(item);
+        if (hadTurn) served.push(item);
+        else if (item.hasSends) this.#blocked.add(item);
       }
+      for (const item of served) if (item.hasSends) this.#blocked.add(item);
     });
   }
 }

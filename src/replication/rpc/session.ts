@@ -139,7 +139,7 @@ export class Session {
       return;
     }
     const channel = channelOf(this.#context, this.role);
-    while (this.#outbox.length > 0 && transport.room(this.node, channel, channel !== COPY_CHANNEL) > 0)
+    while (this.#outbox.length > 0 && transport.room(this.node, channel, true) > 0)
       if (!transport.post(this.node, this.#nextEnvelope(), channel)) return onBroken(this);
     this.#onFlushed();
     if (this.#outbox.length > 0 && transport.status(this.node)?.connected !== true) onBroken(this);
