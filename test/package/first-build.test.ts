@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { until } from '../e2e/deadline.ts';
 
 const root = resolve(import.meta.dirname, '../..');
-const { scripts, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const { bin, scripts, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const prestart = scripts.prestart.split(' ').slice(1);
 const clone = mkdtempSync(join(tmpdir(), 'flotilla-first-build-'));
 const has = (path) => existsSync(join(clone, path));
@@ -28,6 +28,11 @@ function start(args) {
   const signal = (name) => process.kill(-Number(child.pid), name);
   return { signal, output, ended: once(child, 'close').then(([code]) => ({ code, ...output })) };
 }
+
+it("the package's bin says how to build it", async () => {
+  const { code, stderr } = await start([bin.flotilla, '--version']).ended;
+  expect([code, stderr]).toEqual([78, expect.stringContaining('npm run build')]);
+});
 
 it('a build waits for another one, and takes over when that is interrupted', async () => {
   const first = start(prestart);
