@@ -207,6 +207,13 @@ export async function brokers(): Promise<string[]> {
 export const sent = connect('a:1').then((client) => client.produce('t', 1));
 // @ts-expect-error
 void connect(1);
+export const typed = connect('a:1').then(async (client) => {
+  const queue = await client.queue<number, string>('q');
+  queue.work(async (job) => { if (job.json() > 0) return 'done'; await job.reject(); });
+  queue.work((job) => client.atomically((tx) => { tx.ack(job, { result: 'done' }); }));
+  // @ts-expect-error
+  queue.work(async () => 7);
+});
 import { openLog } from 'flotilla/log';
 const machine = { initial: () => ({ total: 0 }), apply: (state: { total: number }, add: number) => (state.total += add) };
 export const total: Promise<number> = openLog({ id: 1, directory: 'd', voters: [], machine }).then((log) => log.submit(5));

@@ -1,6 +1,7 @@
 /** `flotilla/client` on plain topics: produce, groups, broadcast, and a failover in between. */
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { GroupAdmin } from '../../src/client/index.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, index) => index);
 const sorted = (numbers) => numbers.toSorted((left, right) => left - right);
@@ -51,4 +52,41 @@ it('retries a failed message in place, and the next member resumes behind the la
   await expect(client.produce('t', undefined)).rejects.toThrow('value must be');
   await expect(client.produce('t', 1, { kee: 'x' })).rejects.toThrow('no option "kee"');
   cluster.close();
+});
+
+it.each([{ group: 'g', from: 'latest' }, {}])(
+  'waits for a missing topic, and reads all of it with %j',
+  async (options) => {
+    const cluster = await startCluster({ nodes: 1, clock: 'virtual' });
+    const [errors, seen] = [[], []];
+    const client = cluster.connect({ onError: (error) => errors.push(error.code) });
+    const consumer = await cluster.until(client.consume('t', (message) => seen.push(message), options));
+    await cluster.pass(10_000);
+    expect(errors).toEqual(['UNKNOWN_TOPIC_OR_PARTITION']);
+    const { id } = await cluster.until(cluster.connect().produce('t', 'first', { key: 'k' }));
+    await cluster.until(() => seen.length === 1);
+    const { partition, timestamp } = seen[0];
+    const expected = { id, topic: 't', partition, offset: 0, timestamp, key: 'k', value: 'first', headers: {} };
+    expect(JSON.parse(JSON.stringify(seen[0]))).toEqual(expected);
+    await cluster.until(consumer.stop());
+    await expect(cluster.until(client.consume('no such name', () => 0))).rejects.toThrow(/topic/i);
+  },
+);
+
+it('commits past the marker of a transaction, but not past a message that is still being handled', async () => {
+  const cluster = await startCluster({ nodes: 1, clock: 'virtual' });
+  const client = cluster.connect();
+  await cluster.until(client.createTopic('t', { partitions: 1 }));
+  const queue = await cluster.until(client.queue('q'));
+  await cluster.until(
+    client.atomically((tx) => [tx.produce('t', 'a'), tx.produce('t', 'b'), tx.send(queue, 1)].length),
+  );
+  let finish;
+  const handler = ({ offset }) => offset === 0 || new Promise((resolve) => (finish = resolve));
+  await cluster.until(client.consume('t', handler, { group: 'g' }));
+  const groups = new GroupAdmin(cluster.simulation.client('offsets'));
+  const committed = async () => (await cluster.pass(5000), (await cluster.until(groups.offsets('g')))[0].offset);
+  expect(await committed()).toBe(1);
+  finish();
+  expect(await committed()).toBe(3);
 });

@@ -95,6 +95,11 @@ export class RecordContent {
     return this.shownFields();
   }
 
+  /** The fields that were always in the JSON stay as they were: `timestamp` is a number. */
+  toJSON(): object {
+    return { ...this.shownFields(), ...Object.fromEntries(Object.entries(this)) };
+  }
+
   protected shownFields(): object {
     const { topic, key, value, headers, timestamp } = this;
     const shown = value !== null && isUtf8(value) ? value.toString() : value;

@@ -35,7 +35,7 @@ function bytesOf(records: readonly LogRecord[]): number {
 
 export class PartitionRunner {
   readonly partition: number;
-  /** The offset after the last record whose handler succeeded. */
+  /** Every record before it has been handled. */
   position = 0;
   /** The topic that `position` belongs to. Null before the first read. */
   topicId: string | null = null;
@@ -59,6 +59,11 @@ export class PartitionRunner {
     const bytes = bytesOf(records);
     this.#context.bufferedBytes += bytes;
     if (this.#fetched.push({ records, bytes }) === 1) void this.#run();
+  }
+
+  /** Nothing before `offset` is left to fetch. Once all is handled, that passes the markers and records of transactions. */
+  skipTo(offset: number): void {
+    if (this.backlog === 0 && !this.#isCancelled) this.position = Math.max(this.position, offset);
   }
 
   /** Drops all records that have not started, also those that are pushed later. */

@@ -195,8 +195,14 @@ export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls
   readonly name: string;
   /** Runs the default export of a module in worker threads, one for each running job. The `timeout` ends the thread. */
   work(module: URL, options?: WorkOptions): Runner;
-  /** A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered. */
-  work(handler: (job: QueueMessage<Data, Result>) => Result | PromiseLike<Result>, options?: WorkOptions): Runner;
+  /**
+   * A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered.
+   * One that has settled its message itself returns nothing.
+   */
+  work(
+    handler: (job: QueueMessage<Data, Result>) => Result | void | PromiseLike<Result | void>,
+    options?: WorkOptions,
+  ): Runner;
   /** Locks messages for the caller to settle. Their locks are not renewed automatically. */
   receive(options?: ReceiveOptions): Promise<QueueMessage<Data, Result>[]>;
   /** Discards a waiting message, such as a delayed one. False if it is finished or, without `running`, a worker holds it. */

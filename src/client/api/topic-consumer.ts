@@ -35,8 +35,12 @@ export interface ConsumerPlan {
   readonly onError: ErrorListener;
 }
 
+/** Empty if the topic does not exist. One that was just created may not be known on every node, so that is asked twice. */
 export async function startOffsets(kafka: KafkaClient, topic: string, from: OffsetPlace): Promise<readonly number[]> {
-  const { partitions } = await kafka.retry(() => kafka.topic(topic));
+  const find = async (): Promise<KnownTopic | undefined> =>
+    kafka.metadata.topics.get(topic) ?? (await kafka.retry(() => kafka.refresh([topic]))).topics.get(topic);
+  const { partitions = [] } = (await find()) ?? (await kafka.sleep(MISSING_TOPIC_MS).then(find)) ?? {};
+  if (partitions.length === 0) return [];
   const all = partitions.map(({ index }) => ({ topic, partition: index }));
   return (await resolveOffsets(kafka, all, from, { isolation: 'committed' })).map(({ offset }) => offset);
 }
@@ -112,17 +116,18 @@ export class TopicConsumer extends BackgroundTask {
     const { topic } = this.#plan;
     const known = (): Promise<KnownTopic> => this.#fetcher.topic(topic);
     await this.#fetcher.retry(() => this.#fetcher.refresh([topic]));
+    if (this.#idKnownTo(this.#fetcher) === null) return this.#untilTopicExists(this.#fetcher);
     this.#follow((await known()).id);
     await this.#read(async () => (await known()).partitions.map(({ index }) => index), null);
   }
 
   /** Joining again meanwhile would rebalance the members that read other topics. */
-  async #untilTopicExists(): Promise<void> {
+  async #untilTopicExists(kafka: KafkaClient): Promise<void> {
     const message = `topic ${this.#plan.topic} does not exist; the consumer waits until it is created`;
     this.onError(new ClientError('refused', message, { code: 'UNKNOWN_TOPIC_OR_PARTITION' }));
-    while (!this.#interrupted() && this.#idKnownTo(this.kafka) === null) {
+    while (!this.#interrupted() && this.#idKnownTo(kafka) === null) {
       await this.wakeup.wait(MISSING_TOPIC_MS);
-      await this.kafka.refresh([this.#plan.topic]);
+      await kafka.refresh([this.#plan.topic]);
     }
   }
 
@@ -130,7 +135,7 @@ export class TopicConsumer extends BackgroundTask {
     const { topic, group } = this.#plan;
     const assigned = await member.join();
     this.#follow(this.#idKnownTo(this.kafka));
-    if (this.#topicId === null) return this.#untilTopicExists();
+    if (this.#topicId === null) return this.#untilTopicExists(this.kafka);
     const offsets = new Map<number, number>();
     for (const committed of await new GroupAdmin(this.kafka).offsets(group ?? '', true))
       if (committed.topic === topic) offsets.set(committed.partition, committed.offset);
@@ -175,6 +180,7 @@ export class TopicConsumer extends BackgroundTask {
         const polled = isFull ? [] : await consumer.poll();
         if (this.#hasNewTopic()) return;
         for (const { partition, records } of polled) this.#runner(partition).push(records);
+        for (const runner of this.#active) runner.skipTo(consumer.position(this.#plan.topic, runner.partition) ?? 0);
       }
     } finally {
       this.#consumer = null;

@@ -3,7 +3,10 @@ import type { Thread, ThreadListener } from '../ports/index.ts';
 
 export async function startNodeThread(script: string, data: unknown, listener: ThreadListener): Promise<Thread> {
   const threads = await import('node:worker_threads');
-  const thread = new threads.Worker(script, { eval: true, workerData: data });
+  // With `eval`, the thread would skip the modules of `--import`.
+  const thread = new threads.Worker(new URL(`data:text/javascript,${encodeURIComponent(script)}`), {
+    workerData: data,
+  });
   let thrown: unknown;
   thread.on('message', (message) => listener.onMessage(message));
   thread.on('error', (error) => (thrown ??= error));

@@ -132,11 +132,14 @@ describe.concurrent('a handler in a thread', () => {
     await expect(worker.done).rejects.toThrow('inside a handler thread');
   });
 
-  it.each(['commonjs', 'module'])('prints, and lets a %s program end after a timeout', async (type) => {
-    const file = join(cluster.dataDir, `${type}.cjs`);
-    writeFileSync(file, 'exports.default = (job) => { while (job.json()); console.log(1); console.log(2); };');
-    const load = type === 'module' ? 'await import' : 'require';
-    const program = `(async () => {
+  it.each(['commonjs', 'module'])(
+    'prints, sees preloaded modules, and lets a %s program end after a timeout',
+    async (type) => {
+      const file = join(cluster.dataDir, `${type}.cjs`);
+      writeFileSync(file, 'exports.default = (job) => { while (job.json()); console.log(1); console.log(two); };');
+      const preload = '--import=data:text/javascript,globalThis.two=2';
+      const load = type === 'module' ? 'await import' : 'require';
+      const program = `(async () => {
       const client = await (${load}('flotilla/client')).connect('${cluster.bootstrap}');
       const queue = await client.queue('${type}', { keepResults: '1h' });
       queue.work((${load}('node:url')).pathToFileURL(${JSON.stringify(file)}), { timeout: '1s' });
@@ -144,9 +147,10 @@ describe.concurrent('a handler in a thread', () => {
       await queue.result(await queue.send(false));
       await client.close();
     })()`;
-    const { stdout } = await promisify(execFile)(process.execPath, [`--input-type=${type}`, '-e', program], {
-      timeout: 60_000,
-    });
-    expect(stdout).toBe('1\n2\n');
-  });
+      const { stdout } = await promisify(execFile)(process.execPath, [preload, `--input-type=${type}`, '-e', program], {
+        timeout: 60_000,
+      });
+      expect(stdout).toBe('1\n2\n');
+    },
+  );
 });
