@@ -58,6 +58,7 @@ export const PROTOCOLS = {
       'amqp.max.message.bytes': {
         kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
         default: '16777216',
+        compared: 'data',
         doc: 'Largest AMQP message body. `max.message.bytes` of the queue applies too.',
       },
     },
@@ -78,6 +79,7 @@ export const PROTOCOLS = {
       'beanstalk.max.job.bytes': {
         kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
         default: '65535',
+        compared: 'data',
         doc: 'Largest job body. `max.message.bytes` of the tube applies too.',
       },
     },
@@ -93,6 +95,7 @@ export const PROTOCOLS = {
       'openwire.max.message.bytes': {
         kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
         default: '16777216',
+        compared: 'data',
         doc: 'Largest JMS message body, after decompression. `max.message.bytes` of the queue applies too.',
       },
     },
@@ -123,6 +126,7 @@ export const PROTOCOLS = {
       'rocketmq.max.message.bytes': {
         kind: { kind: 'whole', least: 1024, most: 15 << 20, unit: 'bytes' },
         default: '4194304',
+        compared: 'data',
         doc: 'Largest message body or batch, before and after decompression.',
       },
     },
@@ -154,6 +158,7 @@ export const PROTOCOLS = {
       'stomp.max.message.bytes': {
         kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
         default: '16777216',
+        compared: 'data',
         doc: 'Largest frame body. `max.message.bytes` of the queue applies too.',
       },
       'stomp.websocket.origins': {

@@ -21,6 +21,11 @@ it('leaves out defaults, addresses and secrets', () => {
   });
 });
 
+it('reports the size limits of the protocols that are served', () => {
+  const { values } = report('protocols=amqp', 'amqp.max.message.bytes=1KiB', 'stomp.max.message.bytes=1KiB');
+  expect(values).toEqual({ protocols: 'amqp', 'amqp.max.message.bytes': '1024' });
+});
+
 it('does not count ACLs that anonymous clients bypass', () => {
   expect(report('authorizer=true').guards).toContain('acls');
   expect(report('authorizer=true', 'super.users=User:ANONYMOUS').guards).toEqual([]);
