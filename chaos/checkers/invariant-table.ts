@@ -140,6 +140,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   N8: 'no move exceeds its limit on disk use, rate, concurrency or frequency',
   N9: 'the cluster survives as many failures as its status says, and a healthy one of three nodes survives one',
   N10: 'racks and balance give no replica to a node that joined with other settings',
+  N11: 'when a move that Autopilot chose ends, it has stopped no partition that took writes before',
   L1: 'a controller is elected within ten elections after faults end',
   L2: 'partitions have leaders within a session timeout plus five seconds after faults end',
   L3: 'requests complete within their timeouts, and writes succeed after faults end',

@@ -8,14 +8,27 @@ import { violated } from '../workload/index.ts';
 import { anyOf, drain, setClusterConfig, untilReady, victimsOf } from './change-context.ts';
 import type { ChangeContext } from './change-context.ts';
 import { settle } from './goals.ts';
-import { COPY_RATE, DEAD_MS, INTERVAL_MS, NEGLIGIBLE_BYTES, partitionsOf, REST_MS, RETENTION } from './growth-stage.ts';
+import {
+  COPY_RATE,
+  DEAD_MS,
+  INTERVAL_MS,
+  NEGLIGIBLE_BYTES,
+  partitionsOf,
+  REST_MS,
+  RETENTION,
+  STALE_MS,
+} from './growth-stage.ts';
 import type { GrowthStage } from './growth-stage.ts';
 import { loseQuorum, moveByHand } from './operator.ts';
 import { absence, outage, partialLinks, powerLoss } from './outages.ts';
 import type { GrowthChange } from './shape.ts';
-import { checkSurvived, claimedFailures } from './survival.ts';
+import { neededBytes } from './stopped-writes.ts';
+import { checkSurvived, claimedFailures, untilServing } from './survival.ts';
 
 const HOUR_MS = 3_600_000;
+const TIGHT_QUEUE = { partitions: 4, configs: { 'queue.mode': 'queue', 'segment.bytes': String(1 << 20) } };
+/** About the size of the largest partitions. */
+const TIGHT_SLACK_BYTES = 4 * NEGLIGIBLE_BYTES;
 
 export const CHANGES: Readonly<Record<GrowthChange, (context: ChangeContext) => Promise<boolean>>> = {
   join,
@@ -30,6 +43,7 @@ export const CHANGES: Readonly<Record<GrowthChange, (context: ChangeContext) => 
   'operator-move': moveByHand,
   'lose-quorum': loseQuorum,
   'fill-disk': fillDisk,
+  'tight-disks': tightDisks,
   'stall-copy': (context) => obstructCopy(context, false),
   'fill-receiver': (context) => obstructCopy(context, true),
   'rolling-restart': (context) => calmly(context, 'a rolling restart', rollingRestart),
@@ -137,6 +151,29 @@ async function fillDisk({ stage, random }: ChangeContext): Promise<boolean> {
   stage.fill(full, 0.9);
   stage.fill(tight, 0.8);
   await stage.cluster.run(2 * INTERVAL_MS);
+  return true;
+}
+
+/** N11. Nodes die, and their repair finds disks that have little more space than their queues need, although they are far from 85% full. */
+async function tightDisks(context: ChangeContext): Promise<boolean> {
+  const { stage, random } = context;
+  if (stage.mode === 'off' || stage.receivers().length < 4 || stage.filledAt.size > 0) return false;
+  await untilServing(stage);
+  if (!stage.image().topicsByName.has('tight')) await stage.topic('tight', TIGHT_QUEUE);
+  await settle(stage);
+  if ((await destroyTolerated(context)).length === 0) return false;
+  const needed = Math.max(...partitionsOf(stage.image()).map((each) => neededBytes(stage, each)));
+  const disks = [...stage.present].map((node) => {
+    const { disk } = stage.cluster.machine(node);
+    return { node, disk, capacityBytes: disk.capacityBytes };
+  });
+  stage.note('the disks shrink to what their queues need');
+  for (const { node, disk } of disks)
+    disk.capacityBytes -= stage.spareOf(node) - needed - TIGHT_SLACK_BYTES / 2 - random.below(TIGHT_SLACK_BYTES);
+  await stage.cluster.run(2 * DEAD_MS);
+  stage.note('the disks have their sizes again');
+  for (const { disk, capacityBytes } of disks) disk.capacityBytes = capacityBytes;
+  await stage.cluster.run(STALE_MS);
   return true;
 }
 

@@ -10,10 +10,13 @@ export const DEAD_MS = 6000;
 /** A partition is balanced at most once in this time, which is an hour with the default settings. */
 export const REST_MS = 4 * DEAD_MS;
 export const INTERVAL_MS = 500;
+/** A step may have been planned from facts that are this old. */
+export const STALE_MS = 4 * INTERVAL_MS;
 export const NEGLIGIBLE_BYTES = 20_000;
 /** Bytes per second. */
 export const COPY_RATE = 80_000;
 const GIB = 2 ** 30;
+const RESERVE_BYTES = GIB / 16;
 /** The founders of a cluster with mixed settings keep records for ever. */
 export const RETENTION = 'log.retention.ms';
 /** A setting that must agree, and that the workload does not depend on. */
@@ -64,7 +67,7 @@ export class GrowthStage extends Stage {
       'autopilot.stable.ms=1000',
       `autopilot.interval.ms=${INTERVAL_MS}`,
       `autopilot.balance.min.bytes=${NEGLIGIBLE_BYTES}`,
-      `disk.free.min.bytes=${GIB / 16}`,
+      `disk.free.min.bytes=${RESERVE_BYTES}`,
       ...(shape.upgraded ? ['feature.level.initial=5'] : []),
       ...(shape.replicas > 0 ? [`default.replication.factor=${shape.replicas}`] : []),
     ];
@@ -151,6 +154,12 @@ export class GrowthStage extends Stage {
   fillOf(node: number): number {
     const { disk } = this.cluster.machine(node);
     return disk.usedBytes() / disk.capacityBytes;
+  }
+
+  /** The free bytes beyond `disk.free.min.bytes`. */
+  spareOf(node: number): number {
+    const { disk } = this.cluster.machine(node);
+    return disk.capacityBytes - disk.usedBytes() - RESERVE_BYTES;
   }
 
   /** A node without a rack is a rack of its own. */

@@ -1,4 +1,4 @@
-/** Judges every step of Autopilot as it appears in the metadata: N2, N5 to N8 and N10. */
+/** Judges every step of Autopilot as it appears in the metadata: N2, N5 to N8, N10 and N11. */
 import {
   addingReplicas,
   controllerTolerance,
@@ -11,23 +11,14 @@ import {
 import type { MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
 import { checked } from '../activity.ts';
 import { violated } from '../workload/index.ts';
-import {
-  COPY_RATE,
-  DEAD_MS,
-  hasUnevenBytes,
-  hasUnevenCount,
-  INTERVAL_MS,
-  partitionsOf,
-  REST_MS,
-} from './growth-stage.ts';
+import { COPY_RATE, DEAD_MS, hasUnevenBytes, hasUnevenCount, partitionsOf, REST_MS, STALE_MS } from './growth-stage.ts';
 import type { GrowthStage, NamedPartition } from './growth-stage.ts';
 import type { GrowthMarker } from './markers.ts';
+import { StoppedWrites } from './stopped-writes.ts';
 
 const COPIES_MAX = 4;
 const RECEIVER_FILL_MAX = 0.75;
 const REPAIR_FILL_MAX = 0.85;
-/** A step may have been planned from facts that are this old. */
-const STALE_MS = 4 * INTERVAL_MS;
 /** What one sender may exceed its rate by: the throttle's burst, and one batch. */
 const BURST_BYTES = 0.2 * COPY_RATE + 6000;
 
@@ -55,13 +46,16 @@ export class MoveChecks {
   /** By partition, until its first move: the nodes that did not serve when it was created. */
   readonly #createdWithout = new Map<string, readonly number[]>();
   readonly #inflows = new Map<number, Inflow>();
+  readonly #writes: StoppedWrites;
 
   constructor(stage: GrowthStage) {
     [this.#stage, this.#image, this.#voters] = [stage, stage.image(), stage.image().voters];
+    this.#writes = new StoppedWrites(stage);
     const { cluster } = stage;
     const earlier = cluster.world.afterEvent;
     cluster.world.afterEvent = (machine) => {
       earlier?.(machine);
+      this.#writes.sample();
       const image = cluster.node(cluster.numberOn(machine))?.node.image();
       if (image !== undefined && image.end > this.#image.end) this.#check(image);
     };
@@ -84,6 +78,7 @@ export class MoveChecks {
       const isByHand = each.name === this.#stage.movesByHand && is?.goal === undefined;
       const starts = !isByHand && target.join() !== (was?.target ?? old.replicas).join();
       if (is === undefined && (was !== undefined || starts)) this.#checkCompletion(image, each, old);
+      if (is === undefined || is.target.join() !== was?.target.join()) this.#writes.onEnd(image, each.name);
       if (starts) this.#checkStart(before, each, old, target);
     }
     for (const node of this.#stage.present) this.#checkInflow(node, partitions);
@@ -164,6 +159,7 @@ export class MoveChecks {
         violated('N7', `the pinned partition ${what}`);
     }
     this.#checkSettings(receivers, goal, what);
+    if (receivers.length > 0) this.#writes.onStart(before, this.#image, name, receivers, what);
     const staying = old.replicas.filter((node) => !this.#missed.has(node) && isSound(before.brokers.get(node)));
     const repairMax = staying.length < requiredReplicas(before, topic, old) ? 1 : REPAIR_FILL_MAX;
     const fillMax = goal === 'copies' || goal === 'drains' ? repairMax : RECEIVER_FILL_MAX;

@@ -19,6 +19,7 @@ const WEIGHTS = {
   'operator-move': 2,
   'lose-quorum': 2,
   'fill-disk': 1,
+  'tight-disks': 2,
   'stall-copy': 2,
   'fill-receiver': 2,
   'rolling-restart': 1,
