@@ -139,6 +139,9 @@ export class VoterDiscovery {
       log.log('warn', 'cannot join yet: join must name the peer port of a running node', {
         address: formatAddress(seed.endpoint),
         reason: found,
+        ...(config.peer.tls === null && {
+          hint: 'if the cluster has peer.tls=require, add its TLS and security settings',
+        }),
       });
     }
     seed.timer = clock.setTimer(RETRY, () => void this.#poll(seed));

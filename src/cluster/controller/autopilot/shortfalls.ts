@@ -3,6 +3,7 @@ import {
   autopilotMode,
   autopilotState,
   countMachines,
+  hasOtherSettings,
   isPinned,
   wantedReplicas,
   wantedVoters,
@@ -19,7 +20,7 @@ export interface Shortfall {
   readonly degrades: boolean;
 }
 
-type Found = Omit<Shortfall, 'degrades'>;
+type Found = Omit<Shortfall, 'degrades'> & { readonly degrades?: false };
 
 const NAMES_SHOWN = 3;
 const cache = new WeakMap<MetadataImage, readonly Found[]>();
@@ -35,7 +36,7 @@ export function shortfalls(
   const isStrict = autopilotMode(image) !== 'off' || autopilotState(image).initialMode !== 'off';
   const degrading = found.map((each) => ({
     ...each,
-    degrades: isStrict && each.kind !== 'pinned-racks',
+    degrades: isStrict && each.kind !== 'pinned-racks' && each.degrades !== false,
   }));
   // A shared configuration may name a factor for topics that this cluster never creates.
   return [...degrading, ...unmetDefaults(image, factors).map((each) => ({ ...each, degrades: false }))];
@@ -62,13 +63,17 @@ function replicaShortfalls(image: MetadataImage): readonly Found[] {
   const machines = countMachines(image, open);
   const hasRacks = [...image.brokers.values()].some(({ rack }) => rack !== null);
   const [few, pinnedFew, crowded, pinned]: [string[], string[], string[], string[]] = [[], [], [], []];
+  const agreeing = open.filter((node) => !hasOtherSettings(image, node));
+  // Nothing moves a replica to a node with other settings only for its rack.
+  let isMovable = false;
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
       const replicas = partition.reassignment?.original ?? partition.replicas;
       if (replicas.length < wantedReplicas(topic, partition, replicas.length, machines))
         (isPinned(topic, partition.index) ? pinnedFew : few).push(topic.name);
-      if (hasRacks && spreadOverRacks(image, replicas, open) !== null)
-        (isPinned(topic, partition.index) ? pinned : crowded).push(topic.name);
+      if (!hasRacks || spreadOverRacks(image, replicas, open) === null) continue;
+      (isPinned(topic, partition.index) ? pinned : crowded).push(topic.name);
+      isMovable ||= !isPinned(topic, partition.index) && spreadOverRacks(image, replicas, agreeing) !== null;
     }
   }
   const sharing = 'replicas that share a rack, although another rack could take one';
@@ -85,7 +90,9 @@ function replicaShortfalls(image: MetadataImage): readonly Found[] {
       'a pin and fewer replicas than wanted',
       'run `flotilla partition unpin TOPIC`, or set the number with `flotilla topic alter TOPIC --replication-factor N`',
     ),
-    ...about('racks', crowded, sharing, fixOf(image, '`flotilla cluster rebalance`')),
+    ...about('racks', crowded, sharing, fixOf(image, '`flotilla cluster rebalance`')).map((each): Found =>
+      isMovable ? each : { ...each, degrades: false },
+    ),
     ...about('pinned-racks', pinned, `pinned ${sharing}`, 'move them, or run `flotilla partition unpin TOPIC`'),
   ];
 }
