@@ -40,6 +40,7 @@ export interface SeenNode {
   readonly waitingForSpace: QuorumView['waitingForSpace'];
   readonly quarantine: QuorumView['quarantine'];
   readonly integrity: QuorumView['integrity'];
+  readonly links: QuorumView['links'];
 }
 
 interface NodeStatus {
@@ -157,6 +158,7 @@ export class ClusterAccess {
           waitingForSpace: quorum?.waitingForSpace,
           quarantine: quorum?.quarantine,
           integrity: quorum?.integrity,
+          links: quorum?.links,
         },
       ];
     });

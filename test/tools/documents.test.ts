@@ -176,7 +176,7 @@ describe('documents', () => {
   });
 
   it('docs/operate/monitoring.md lists every metric', () => {
-    const source = ['node-metrics', 'node-sizes', 'integrity-view', 'autopilot-view'].map((name) =>
+    const source = ['node-metrics', 'node-sizes', 'integrity-view', 'autopilot-view', 'link-view'].map((name) =>
       read(`src/protocols/http/${name}.ts`),
     );
     const all = source.join('').match(/(?<=\b(?:gauge|counter|histogram)\(\s*')\w+/g) ?? [];

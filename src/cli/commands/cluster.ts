@@ -18,6 +18,7 @@ import type { Shown } from '../output.ts';
 import { CLEAR_SCREEN, refreshUntilInterrupted } from '../refresh.ts';
 import { terminalWidth } from '../terminal-text.ts';
 import { damageFacts, scrubFacts } from './integrity-facts.ts';
+import { linkTable } from './link-table.ts';
 import { hasWorkers, toleranceFacts } from './membership.ts';
 import { requirePartition } from './partition.ts';
 import { leaderView, REPLICA_FIT, REPLICA_HEADERS, replicaRow, replicaStates } from './replica-states.ts';
@@ -30,6 +31,7 @@ interface SeenBroker extends BrokerStatus {
   readonly reachable: boolean;
   readonly quarantine?: QuorumView['quarantine'];
   readonly integrity?: QuorumView['integrity'];
+  readonly links?: QuorumView['links'];
 }
 
 interface SeenStatus extends ClusterStatusView {
@@ -55,6 +57,7 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
     reachable: nodes.get(broker.node)?.reach === 'answers',
     quarantine: nodes.get(broker.node)?.quarantine,
     integrity: nodes.get(broker.node)?.integrity,
+    links: nodes.get(broker.node)?.links,
   }));
   const findings = brokers.map(({ node, admin, fenced, leaders }) => {
     const seen = nodes.get(node);
@@ -91,7 +94,7 @@ function namesText({ count, first }: BoundedList<PartitionName>, isStale: boolea
 }
 
 /** The table of a status: nodes, then what is wrong. */
-export function statusTable(status: SeenStatus, isStale = false): string {
+export function statusTable(status: SeenStatus, isStale = false, isWide = false): string {
   const ifWorkers = <Cell>(cell: Cell): readonly Cell[] => (hasWorkers(status) ? [cell] : []);
   const headers = [
     'node',
@@ -140,24 +143,28 @@ export function statusTable(status: SeenStatus, isStale = false): string {
     ...(status.warnings ?? []).map((line) => ['warning', line] as const),
     ['verdict', `${status.verdict}${status.reasons.length === 0 ? '' : `: ${status.reasons.join('; ')}`}`],
   ]);
-  return `${head}\n\n${table(headers, rows, { drop: ['version', 'admin', 'metadata lag', 'replicas', 'leaders', 'kafka'] })}\n\n${tail}`;
+  const nodes = table(headers, rows, { drop: ['version', 'admin', 'metadata lag', 'replicas', 'leaders', 'kafka'] });
+  return [head, nodes, (isWide ? linkTable(status.brokers) : null) ?? [], tail].flat().join('\n\n');
 }
 
-async function statusShown({ majority }: ClusterAccess, status: SeenStatus): Promise<Shown> {
+async function statusShown({ majority }: ClusterAccess, status: SeenStatus, isWide = false): Promise<Shown> {
   const isStale = terminalWidth() !== null && (status.health?.state === 'unknown' || (await majority.isLost()));
-  return { value: status, items: status.brokers, table: () => statusTable(status, isStale) };
+  return { value: status, items: status.brokers, table: () => statusTable(status, isStale, isWide) };
 }
 
 /** Exits 10 unless healthy. `watch`: again every so many seconds, until Ctrl-C. */
-export async function clusterStatus(context: CliContext, options: { readonly watch?: number }): Promise<number> {
+export async function clusterStatus(
+  context: CliContext,
+  options: { readonly watch?: number; readonly wide?: boolean },
+): Promise<number> {
   const { access } = context;
   if (options.watch === undefined) {
     const status = await seenStatus(access);
-    await show(context, await statusShown(access, status));
+    await show(context, await statusShown(access, status, options.wide));
     return status.verdict === 'healthy' ? EXIT.ok : EXIT.unhealthy;
   }
   await refreshUntilInterrupted(context, options.watch * 1000, async () => {
-    const shown = await statusShown(access, await seenStatus(access));
+    const shown = await statusShown(access, await seenStatus(access), options.wide);
     if (context.format !== 'table') return render({ ...shown, items: [shown.value] }, context.format);
     const heading = await access.majority.heading();
     return CLEAR_SCREEN + (await render({ ...shown, table: () => heading + shown.table() }, 'table'));

@@ -12,7 +12,7 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { byteRate, bytes, count, counted, duration, short } from '../state/format.ts';
+import { byteRate, bytes, count, counted, duration, roundTrip, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import type { Live } from '../state/live.ts';
 
@@ -45,8 +45,17 @@ function linkOf({ nodes }: Cluster, one: number, other: number): MapLink {
   if (isBlamed || peers.length < 2 || peers.some(({ connected }) => !connected)) return { state: 'broken', label: '' };
   const lag = peers.reduce((sum, peer) => sum + peer.lag, 0);
   const isBusy = ends.some(({ live }) => (live?.rates.recordsIn ?? 0) > 0);
+  const links = peers.flatMap(({ link }) => link ?? []);
+  const isFull = links.some((link) => link.isFull);
+  const roundTrips = links.flatMap(({ roundTripMs }) => roundTripMs ?? []);
+  const use = [
+    ...(roundTrips.length > 0 ? [roundTrip(Math.max(...roundTrips))] : []),
+    ...(links.length > 0 ? [byteRate(Math.max(...links.map((link) => link.sentBytesPerSecond)))] : []),
+    ...(isFull ? ['full'] : []),
+  ];
   return {
-    state: lag >= SLOW_LAG ? 'slow' : isBusy ? 'busy' : 'idle',
+    use: use.join(' · '),
+    state: lag >= SLOW_LAG || isFull ? 'slow' : isBusy ? 'busy' : 'idle',
     label: lag > 0 || nodes.length <= 3 ? `lag ${short(lag)}` : '',
   };
 }

@@ -8,7 +8,7 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { bytes, count, counted, visible } from '../state/format.ts';
+import { byteRate, bytes, count, counted, roundTrip, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import type { Live } from '../state/live.ts';
 import { usePlace } from '../state/router.ts';
@@ -100,6 +100,12 @@ function Overview({ node }: Pick<NodeProps, 'node'>): VNode {
                 cell: ({ connected }) => (
                   <Badge tone={connected ? 'ok' : 'bad'}>{connected ? 'connected' : 'not connected'}</Badge>
                 ),
+              },
+              { title: 'Round trip', kind: 'number', cell: ({ link }) => roundTrip(link?.roundTripMs) },
+              {
+                title: 'Sending',
+                kind: 'number',
+                cell: ({ link }) => `${byteRate(link?.sentBytesPerSecond)}${link?.isFull ? ' (full)' : ''}`,
               },
               { title: 'Records behind this node', kind: 'number', cell: ({ lag }) => count(lag) },
             ]}

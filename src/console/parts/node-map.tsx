@@ -14,11 +14,15 @@ export interface MapNode {
 export interface MapLink {
   readonly state: 'idle' | 'busy' | 'slow' | 'broken';
   readonly label: string;
+  /** The round trip, and the rate of the busier direction. */
+  readonly use?: string;
 }
 
 const [WIDTH, HEIGHT] = [600, 320];
 /** With more nodes, only troubled links are drawn, and no notes. */
 const DETAILED_MAX = 7;
+/** With more nodes, links cross, so only troubled ones show their use without the pointer. */
+const LABELLED_MAX = 3;
 
 function position(at: number, total: number): { x: number; y: number } {
   if (total === 1) return { x: WIDTH / 2, y: HEIGHT / 2 };
@@ -47,12 +51,18 @@ export function NodeMap({
       role="group"
       aria-label={nodes.map(({ id, title }) => `node ${id}: ${title}`).join('; ')}
     >
-      {links.map(({ one, other, state, label }) => (
+      {links.map(({ one, other, state, label, use }) => (
         <g key={`${one.id}-${other.id}`} class={`link ${state}`}>
           <line x1={one.x} y1={one.y} x2={other.x} y2={other.y} />
           {isDetailed && (
             <text x={(one.x + other.x) / 2} y={(one.y + other.y) / 2 + 4}>
               {label}
+            </text>
+          )}
+          {use && <title>{`nodes ${one.id} and ${other.id}: ${use}`}</title>}
+          {use && (nodes.length <= LABELLED_MAX || (isDetailed && state === 'slow')) && (
+            <text x={(one.x + other.x) / 2} y={(one.y + other.y) / 2 + 18}>
+              {use}
             </text>
           )}
         </g>

@@ -17,6 +17,7 @@ export const short = (value: Maybe): string => (value == null ? UNKNOWN : SHORT.
 export const counted = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 export const rate = (value: Maybe): string => (value == null ? UNKNOWN : `${SHORT.format(value)}/s`);
 export const byteRate = (value: Maybe): string => (value == null ? UNKNOWN : `${bytes(value)}/s`);
+export const roundTrip = (ms: Maybe): string => (ms == null ? UNKNOWN : `${ms.toFixed(ms < 10 ? 1 : 0)} ms`);
 
 export function bytes(value: Maybe): string {
   if (value == null) return UNKNOWN;

@@ -160,6 +160,19 @@ export interface IntegrityView {
 }
 
 /** The metadata group as the answering node knows it; whole only from the leader. */
+/** The direction from the answering node to a connected peer. The rate and `isFull` are those of the last second. */
+export interface LinkView {
+  readonly peer: number;
+  /** With the time in queues of the network. Null until it has been measured. */
+  readonly roundTripMs: number | null;
+  readonly leastRoundTripMs: number | null;
+  readonly sentBytesPerSecond: number;
+  /** Null until the link has been full. */
+  readonly capacityBytesPerSecond: number | null;
+  readonly queuedBytes: number;
+  readonly isFull: boolean;
+}
+
 export interface QuorumView {
   readonly node: number;
   readonly role: string;
@@ -180,6 +193,8 @@ export interface QuorumView {
   readonly quarantine?: BoundedList<QuarantineEntry>;
   /** Absent in responses of older releases. */
   readonly integrity?: IntegrityView;
+  /** Absent in responses of older releases. */
+  readonly links?: readonly LinkView[];
   readonly members: readonly QuorumMember[];
 }
 

@@ -57,6 +57,7 @@ import { sizeMetrics } from './node-sizes.ts';
 import type { ObservedNode } from './observed-node.ts';
 import { refusedSends, waitingForSpace, writeFailure } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
+import { linkMetrics, linkViews } from './link-view.ts';
 
 function namesOf(partitions: readonly PartitionName[]): BoundedList<PartitionName> {
   return boundedList(partitions.map(({ topic, partition }) => ({ topic, partition })));
@@ -119,6 +120,7 @@ export class NodeView implements AdminView {
   metrics(): readonly MetricSample[] {
     return [
       ...nodeMetrics(this.#node, this.status(), writeFailure(this.#node) === null),
+      ...linkMetrics(this.#node),
       ...autopilotMetrics(this.#node),
       ...integrityMetrics(this.#node),
       ...workloadMetrics(this.#node, this.#lag),
@@ -262,6 +264,7 @@ export class NodeView implements AdminView {
       waitingForSpace: waitingForSpace(this.#node),
       quarantine: boundedList(this.#node.options.store.status().quarantine),
       integrity: integrityView(this.#node),
+      links: linkViews(this.#node),
       members: [...voters.map(({ node }) => member(node, 'voter')), ...others.map((node) => member(node, 'observer'))],
     };
   }

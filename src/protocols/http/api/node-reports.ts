@@ -10,6 +10,7 @@ import { LIST_MAX } from '../admin-view.ts';
 import type { AdminView } from '../admin-view.ts';
 import { replicaFaults } from '../health-facts.ts';
 import { integrityView } from '../integrity-view.ts';
+import { linkViews } from '../link-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import { NodeConnections } from './node-connections.ts';
 import { nodeFacts, sessionPage } from './node-sessions.ts';
@@ -103,12 +104,14 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
     bytes += partition.replica.log.sizeBytes;
     for (const [peer, lag] of followerLags(partition)) lags.set(peer, (lags.get(peer) ?? 0) + lag);
   }
+  const links = linkViews(node);
   const peers = [...node.image().brokers.keys()]
     .filter((peer) => peer !== node.options.config.node)
     .map((peer) => ({
       node: peer,
       connected: node.transport.status(peer)?.connected === true,
       lag: lags.get(peer) ?? 0,
+      link: links.find((link) => link.peer === peer) ?? null,
     }));
   const { damaged, mismatches, repairedRanges, scrubAgeMs, problems } = integrityView(node);
   const { freeBytes } = node.options.store.status();

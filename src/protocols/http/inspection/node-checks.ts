@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import type { UnrepairableLoss } from '../../../cluster/controller/index.ts';
 import { countMachines, isLive, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
-import { openListeners, plaintextLogins, settingWarnings } from '../../../config/index.ts';
+import { isLoopback, openListeners, plaintextLogins, settingWarnings } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import { shortfallsOf } from '../autopilot-view.ts';
@@ -13,6 +13,7 @@ import { refusedSends, waitingForSpace } from '../space-view.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
 import { rackProblems } from './rack-checks.ts';
+import { timeoutAdvice } from './link-checks.ts';
 
 export interface Measurements {
   readonly disk: DiskSample;
@@ -110,6 +111,26 @@ function peers(node: ObservedNode): readonly Result[] {
       message: `no connection to node ${broker.node} at ${formatAddress(broker.peer)}`,
       fix: `start node ${broker.node}, or correct its advertised.host and open its peer port to the other nodes`,
     }));
+}
+
+/** A busy host inflates single samples, so the least round trip counts. On loopback, nothing else can make it long. */
+function links(node: ObservedNode): readonly Result[] {
+  const { brokers } = node.image();
+  const [longest] = node.transport
+    .links()
+    .filter(({ peer }) => !isLoopback(brokers.get(peer)?.peer.host ?? ''))
+    .flatMap(({ peer, leastRoundTripMs: ms }) => (ms === null ? [] : { peer, ms }))
+    .sort((left, right) => right.ms - left.ms);
+  if (longest === undefined) return [];
+  const distance = `${Math.ceil(longest.ms)} ms to node ${longest.peer}`;
+  const lines = timeoutAdvice(node.options.config.timing, longest.ms);
+  if (lines.length === 0) return [passed(`the timeouts suit the longest round trip, ${distance}`)];
+  return [
+    warning(
+      `the timeouts are too short for the round trip of ${distance}`,
+      `set ${lines.join(', ')} on every node, and restart one node at a time`,
+    ),
+  ];
 }
 
 /** Flush policies depend on the node's own settings, so each node checks every topic. */
@@ -382,6 +403,7 @@ export function checkNode(
     'disk-space': [diskSpace(node, disk), ...queueSpace(node), ...repairSpace(unrepairable)],
     'file-limit': [fileLimit(node, descriptorLimit)],
     peers: orPassed(peers(node), 'connected to all other nodes'),
+    links: links(node),
     settings: orPassed(
       [
         ...voterCount(node),

@@ -33,6 +33,20 @@ export const NodeSummary = Type.Object({
       node: Count,
       connected: Type.Boolean(),
       lag: Type.Integer({ description: 'Records that the peer lacks, over the partitions that this node leads.' }),
+      link: Type.Optional(
+        nullable(
+          Type.Object({
+            peer: Count,
+            roundTripMs: nullable(Type.Number()),
+            leastRoundTripMs: nullable(Type.Number()),
+            sentBytesPerSecond: Count,
+            capacityBytesPerSecond: nullable(Count, 'Null until the link has been full.'),
+            queuedBytes: Count,
+            isFull: Type.Boolean(),
+          }),
+          'The direction from this node to the peer. Null while it is not connected, and absent from older releases.',
+        ),
+      ),
     }),
   ),
 });
