@@ -82,6 +82,11 @@ export class JournalFiles {
     return this.#spares.length > 0;
   }
 
+  /** The space that it will take for a spare, if it has none beside the file to write to. A wipe makes one even on a full disk. */
+  get missingSpareBytes(): number {
+    return this.#spares.length > (this.#active === null ? 1 : 0) ? 0 : Math.min(RESERVED_BYTES, this.#fileBytes);
+  }
+
   /** Paths of the files that hold what no checkpoint covers yet, in the order in which they were written. */
   get used(): readonly string[] {
     return [...this.#full, ...(this.#active === null ? [] : [this.#active])].map(({ path }) => path);

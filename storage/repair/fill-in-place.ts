@@ -82,10 +82,11 @@ async function withSpace(
   at: number,
   write: () => Promise<void>,
 ): Promise<void> {
-  const { space, ports } = environment;
+  const { space, ports, journal } = environment;
   const window = await FileWindow.open(ports, segment.path);
   if (await window.use(() => isAllocated(window, at, at + bytes))) return write();
-  if (log.group !== METADATA_GROUP) return space.writeAbove('repair', bytes, space.reserveBytes / 2, write);
+  const leftBytes = space.reserveBytes / 2 + (space.reserveBytes > 0 ? journal.files.missingSpareBytes : 0);
+  if (log.group !== METADATA_GROUP) return space.writeAbove('repair', bytes, leftBytes, write);
   environment.charge(bytes);
   return write();
 }

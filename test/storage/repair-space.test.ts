@@ -38,7 +38,7 @@ it('a large batch is overwritten without free space, unless the file may be spar
     overwriteAtRest(copy.disk, copy.segments[0], 200_000, Buffer.alloc(100_000));
   });
   await leave(copy, 50_000);
-  await expect(copy.heal(copies)).rejects.toThrow(/at least 1100000 are needed/);
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1165536 are needed/);
   expect([copy.holes, copy.store.space.waiting()]).toEqual([[[2, 3]], ['repair']]);
 });
 
@@ -53,7 +53,7 @@ it('reports the lack of space for the part of an unlisted hole that a peer has',
     overwriteAtRest(copy.disk, copy.segments[0], 301_000, Buffer.alloc(99_000));
   });
   await leave(copy, 50_000);
-  await expect(copy.heal(copies)).rejects.toThrow(/at least 1100000 are needed/);
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1165536 are needed/);
 });
 
 it('leaves half of the reserve, also if the disk has filled since it was measured', async () => {
@@ -63,5 +63,21 @@ it('leaves half of the reserve, also if the disk has filled since it was measure
   await copy.restart(() => removeAtRest(copy.disk, copy.segments.toSorted()[0]));
   await leave(copy, 50_000_000);
   copy.disk.capacityBytes = copy.disk.usedBytes() + 1_100_000;
-  await expect(copy.heal(copies)).rejects.toThrow(/at least 1200000 are needed/);
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1265536 are needed/);
+});
+
+it('leaves half of the reserve beside the spare file that the journal makes after a start', async () => {
+  const copies = await ListedCopy.many(2, BATCHES.slice(0, 2), { segmentBytesMax: 20_000 });
+  const [copy] = copies;
+  copy.limits = { freeBytesMin: 2_000_000, journalFileBytes: 500_000 };
+  await copy.restart(() => {
+    for (const path of copy.disk
+      .paths()
+      .filter((each) => each.endsWith('.journal'))
+      .slice(1))
+      removeAtRest(copy.disk, path);
+    removeAtRest(copy.disk, copy.segments.toSorted()[0]);
+  });
+  await leave(copy, 1_500_000);
+  await expect(copy.heal(copies)).rejects.toThrow(/at least 1520000 are needed/);
 });
