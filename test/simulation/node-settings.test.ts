@@ -222,13 +222,14 @@ it('a new node that differs gets only the copies that no other can take, and lea
   expect(rig.warnings()).toBe('');
 });
 
-it('a rack whose only node differs does not degrade the status', async () => {
+it('a rack whose only node differs gets no vote, and does not degrade the status', async () => {
   const rig = await found((node) => [...LARGE, `rack=${node === 3 ? 'b' : 'a'}`], on('balance'));
   const { cluster, admin } = rig;
   await cluster.wait(admin.createTopic({ name: 't', partitions: 1, replicationFactor: 3, configs: {} }));
   await rig.start(4, ['rack=c']);
   await cluster.run(10_000);
   expect([heldBy(cluster, 4), statusOf(cluster).verdict]).toEqual([0, 'healthy']);
+  expect(cluster.image().assignedVoters).toEqual([1, 2, 3]);
   expect((await goalOf(cluster, 'racks')).obstacle).toContain('add message.max.bytes');
 });
 

@@ -74,6 +74,24 @@ it('lets retention drop a lost dead letter, and forwards the others', () =>
     expect(await letters(await run(client.queue(name)))).toBe('ac');
   }));
 
+it('erases dead letters that no list proves', () =>
+  withMessages('queue', {}, { ttl: 20_000 }, async ({ stage, cluster, at, partition, erase }) => {
+    await cluster.run(10_000);
+    const { disk } = cluster.machine(1);
+    const { path, position } = storedBatches(stage, 1, 'q').find(({ baseOffset }) => baseOffset === at.a);
+    await cluster.wait(cluster.stop(1));
+    removeAtRest(disk, path.replace(/log$/, 'batches'));
+    overwriteAtRest(disk, path, position, Buffer.alloc(40));
+    await startAgain(stage, 'q');
+    await cluster.run(30_000);
+    expect(leaderOf(stage, 'q').repairs.lasting(partition().replica.group)).toMatchObject({
+      isLost: true,
+      hasUnproven: true,
+    });
+    expect(await erase()).toBe(3);
+    expect(partition().logStart).toBeGreaterThan(at.c);
+  }));
+
 it('serves the other subscriptions while a new one waits at the hole', () =>
   withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, sender, receiver, letters }) => {
     expect(await letters(receiver)).toBe('abc');

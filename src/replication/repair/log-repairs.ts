@@ -86,6 +86,8 @@ export interface LastingDamage {
   readonly holes: readonly Hole[];
   /** Every replica answered in those attempts, so none has a copy that a list proves. */
   readonly isLost: boolean;
+  /** An operator may still restore some of the records. */
+  readonly hasUnproven: boolean;
 }
 
 /** More than the last resort waits for. */
@@ -142,15 +144,15 @@ export class LogRepairs {
     const log = this.#usableLog(group);
     const maySplitBatch =
       from === log?.logStart ? log.integrity.startsInHole : hole.base < from && from <= followerStart;
-    const isLost = this.lasting(group).isLost && this.#damage.get(group)?.hasUnproven === false;
-    return this.isUnfilled(group, hole) && (!maySplitBatch || isLost);
+    const { isLost, hasUnproven } = this.lasting(group);
+    return this.isUnfilled(group, hole) && (!maySplitBatch || (isLost && !hasUnproven));
   }
 
   lasting(group: GroupId): LastingDamage {
     const { failures = 0, answered = 0 } = this.#damage.get(group) ?? {};
     const holes =
       failures < LASTING_ATTEMPTS ? [] : this.#holesOf(group).filter((hole) => this.isUnfilled(group, hole));
-    return { holes, isLost: answered >= LASTING_ATTEMPTS };
+    return { holes, isLost: answered >= LASTING_ATTEMPTS, hasUnproven: this.#damage.get(group)?.hasUnproven === true };
   }
 
   /** Call when the log's holes have changed, or it was opened with some. */

@@ -89,7 +89,9 @@ export function nextVoterChange(
   if (grown.length < wanted && grown.length % 2 === 0) grown.pop();
   if (grown.length > assigned.length) return { reason: 'voters-missing', nodes: grown };
   if (!assigned.every((node) => isSound(image.brokers.get(node)))) return null;
-  const nodes = spreadOverRacks(image, assigned, candidates, controller);
+  // As the controller, a node with other settings would apply its own defaults to new topics.
+  const agreeing = candidates.filter((node) => !hasOtherSettings(image, node));
+  const nodes = spreadOverRacks(image, assigned, agreeing, controller);
   return nodes === null ? null : { reason: 'voters-share-rack', nodes };
 }
 

@@ -22,7 +22,7 @@ export interface BulkHost {
     readonly clock: Clock;
     readonly state: { readonly applied: number; readonly pager: Pick<Pager, 'hasDirty' | 'buffersRows'> };
     dropUndecidable(end: number): void;
-    isLost(location: number): boolean;
+    isLost(location: number, isForGood: boolean): boolean;
     useFloor(): void;
     confirmLeadership(id: number): Promise<boolean>;
   };
@@ -142,9 +142,10 @@ export class BulkRuns implements BulkSteps {
     const isRefused = forwarding.refusedForSpace();
     return ({ first, last, cause, location }) => {
       const offsets = Array.from({ length: last - first + 1 }, (_, at) => first + at);
-      if (this.#host.leader.isLost(location)) return offsets;
       // Their caller was told that they have moved, so they belong to their target.
-      return cause === 'redrive' || cause === 'commit' ? [] : offsets.filter(isRefused);
+      const hasMoved = cause === 'redrive' || cause === 'commit';
+      if (this.#host.leader.isLost(location, hasMoved)) return offsets;
+      return hasMoved ? [] : offsets.filter(isRefused);
     };
   }
 

@@ -68,7 +68,7 @@ export interface SubscriptionHost {
   /** Drops a batch below `end` that no replica has, and that so never gets the verdict on its ids. */
   dropUndecidable(end: number): void;
   /** Whether all replicas have answered that they lack this batch. */
-  isLost(location: number): boolean;
+  isLost(location: number, isForGood: boolean): boolean;
   commit(mayLinger?: boolean): Promise<boolean>;
   /** Like `commit`, but the record waits for the node's next round. */
   commitUnawaited(): Promise<boolean>;

@@ -555,9 +555,10 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     if (isLost && !this.closed) this.dedupe?.dropLost(holes, end);
   }
 
-  isLost(location: number): boolean {
-    const { holes, isLost } = this.#options.lastingDamage();
-    return isLost && holes.some(({ base, end }) => base <= location && location < end);
+  /** @param isForGood accepting the loss could not restore it either */
+  isLost(location: number, isForGood: boolean): boolean {
+    const { holes, isLost, hasUnproven } = this.#options.lastingDamage();
+    return isLost && !(isForGood && hasUnproven) && holes.some(({ base, end }) => base <= location && location < end);
   }
 
   close(): void {
