@@ -4,7 +4,7 @@
  * The lane puts probes between its frames. The peer responds to each with the time at which it read it. That gives:
  *
  * - the bytes in flight: those after the last probe that was answered;
- * - the link's capacity: two probes of one write arrive as far apart as the bytes between them take. The median counts, because a
+ * - the link's capacity: two probes of one write arrive as far apart as the bytes between them take. A low quantile counts, because a
  *   stalled peer reads several at once. A busy peer always does, so a lack of CPU does not look like a narrow link;
  * - the time that a probe was queued on its way out: its one-way delay above the least one. The clocks need not agree, and a queue
  *   in the other direction does not count.
@@ -22,7 +22,9 @@ const SPACING = { min: 16 * KIB, max: 1024 * KIB } as const;
 const PAIR_BYTES_MIN = SPACING.min / 2;
 /** A shorter gap counts as this share of the queue time. The window then at most doubles in a round trip. */
 const GAP_MIN_SHARE = 1 / 16;
-const SAMPLES = 5;
+const SAMPLES = 11;
+/** The share of the samples that lie below the capacity which sizes the window. Too large a window costs more than too small a one. */
+const CAPACITY_QUANTILE = 1 / 4;
 /** A full link runs empty once in this many round trips, which costs less than one of them. */
 const DRAIN_ROUND_TRIPS = 64;
 /** The least round trip is that of the last one or two such periods in which the lane was ever empty. */
@@ -49,8 +51,8 @@ interface Probe {
   readonly isUnloaded: boolean;
 }
 
-function median(values: readonly number[]): number | null {
-  return values.toSorted((left, right) => left - right)[values.length >> 1] ?? null;
+function quantile(values: readonly number[], share: number): number | null {
+  return values.toSorted((left, right) => left - right)[Math.floor(share * values.length)] ?? null;
 }
 
 function addSample(values: number[], value: number): void {
@@ -94,7 +96,7 @@ export class LinkWindow {
   }
 
   get roundTripMs(): number | null {
-    return median(this.#roundTrips);
+    return quantile(this.#roundTrips.slice(-3), 1 / 2);
   }
 
   get leastRoundTripMs(): number | null {
@@ -103,7 +105,7 @@ export class LinkWindow {
   }
 
   get bytesPerSecond(): number | null {
-    const capacity = median(this.#capacities);
+    const capacity = quantile(this.#capacities, 1 / 2);
     return capacity === null ? null : 1000 * capacity;
   }
 
@@ -155,7 +157,7 @@ export class LinkWindow {
     const pathBytes = queuedMs > 0 ? probe.inFlight * (1 - queuedMs / roundTrip) : probe.inFlight;
     // Without a queue, the lane may just have had little to send.
     this.#pathBytes = queuedMs < queueMs ? Math.max(this.#pathBytes, pathBytes) : pathBytes;
-    const queueBytes = Math.max(QUEUE_BYTES_MIN, (median(this.#capacities) ?? 0) * queueMs);
+    const queueBytes = Math.max(QUEUE_BYTES_MIN, (quantile(this.#capacities, CAPACITY_QUANTILE) ?? 0) * queueMs);
     this.#size = Math.max(WINDOW_MIN, this.#pathBytes + queueBytes);
 
     if (this.#drainTo !== null && probe.position >= this.#drainTo) [this.#drainTo, this.#isDrained] = [null, true];
@@ -187,7 +189,7 @@ export class LinkWindow {
   }
 
   #noteCapacity(bytes: number, gapMs: number, gapMinMs: number): void {
-    const atLeast = Math.max(bytes / gapMinMs, median(this.#capacities) ?? 0);
+    const atLeast = Math.max(bytes / gapMinMs, quantile(this.#capacities, CAPACITY_QUANTILE) ?? 0);
     addSample(this.#capacities, gapMs > gapMinMs ? bytes / gapMs : atLeast);
   }
 }
