@@ -25,6 +25,13 @@ import {
 } from './mirror/index.ts';
 import { campaign, FAULT_NAMES, shrinkRun, smallerShapes } from './nemesis/index.ts';
 import type { CampaignShape, FixedShape, RunResult, ShapeOptions, Shrinkable, ShrinkOptions } from './nemesis/index.ts';
+import {
+  drawRegionsShape,
+  REGIONS_MARKERS,
+  REGIONS_STEPS,
+  regionsCampaign,
+  smallerRegionsShapes,
+} from './regions/index.ts';
 import { Recorder } from './report/index.ts';
 import type { NodeRecorder, SizeSeries } from './report/index.ts';
 import { drawRotShape, ROT_FAULT_NAMES, ROT_MARKERS, rotCampaign, smallerRotShapes } from './rot/index.ts';
@@ -67,6 +74,13 @@ export const OWN_PROFILES = {
     smallerShapes: smallerLastingShapes,
     faults: SIMULATED_FAULT_NAMES,
     markers: LASTING_MARKERS,
+  },
+  regions: {
+    run: regionsCampaign,
+    draw: drawRegionsShape,
+    smallerShapes: smallerRegionsShapes,
+    faults: REGIONS_STEPS,
+    markers: REGIONS_MARKERS,
   },
   mirror: {
     run: mirrorCampaign,

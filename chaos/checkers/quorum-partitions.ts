@@ -1,6 +1,6 @@
 /** P16 and L15: the in-sync list and the preferred leader of quorum partitions, from feature level 5. */
 import { lastPosition, millis } from '../../raft/index.ts';
-import { isOfflineReplica, partitionVoters } from '../../src/cluster/metadata/index.ts';
+import { isOfflineReplica, partitionVoters, preferredReplicas } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
 import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
@@ -48,9 +48,10 @@ export async function preferredLeadersElected(cluster: SimCluster): Promise<void
     const image = cluster.image();
     const [running] = cluster.nodes();
     const isImpaired = [...(image?.brokers.values() ?? [])].some(({ demotion }) => demotion !== undefined);
-    const partitions = [...quorumPartitions(image)].flatMap(([topic, { index, leader, replicas, isr }]) =>
-      leader !== replicas[0] && isr.length === replicas.length ? { topic, partition: index } : [],
-    );
+    const partitions = [...quorumPartitions(image)].flatMap(([topic, record]) => {
+      const isAway = image !== null && record.leader !== preferredReplicas(image, record)[0];
+      return isAway && record.isr.length === record.replicas.length ? { topic, partition: record.index } : [];
+    });
     const [first] = partitions;
     if (first === undefined && image !== null) checked('L15', [...quorumPartitions(image)].length);
     if (first === undefined || running === undefined || isImpaired) return;

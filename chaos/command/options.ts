@@ -13,6 +13,8 @@ import { drawShape, FAULT_NAMES, LEFT_OUT, PROFILE_NAMES } from '../nemesis/inde
 import type { FixedShape } from '../nemesis/index.ts';
 import { GROWTH_NODES_MAX, invalidGrowthShape } from '../growth/index.ts';
 import type { GrowthShape } from '../growth/index.ts';
+import { invalidRegionsShape, REGIONS_NODES_MIN } from '../regions/index.ts';
+import type { RegionsShape } from '../regions/index.ts';
 import { OWN_PROFILES, ownProfile } from '../seed.ts';
 import type { AnyShape, OwnProfile, OwnShape, SeedShape } from '../seed.ts';
 import { invalidYearShape } from '../year/index.ts';
@@ -168,7 +170,8 @@ function readShape(text: (key: string) => string | undefined): SeedShape {
   const shape = text('shape');
   const own = ownProfile({ profile, shape: shape === undefined ? {} : readFixed(shape) } as SeedShape);
   checkNames('fault', faults ?? [], own?.faults ?? FAULT_NAMES);
-  const nodes = whole('--nodes', text('nodes'), 1, profile === 'growth' ? GROWTH_NODES_MAX : NODES_MAX);
+  const nodesMin = profile === 'regions' ? REGIONS_NODES_MIN : 1;
+  const nodes = whole('--nodes', text('nodes'), nodesMin, profile === 'growth' ? GROWTH_NODES_MAX : NODES_MAX);
   const milliseconds = whole('--ms', text('ms'), 1, 3_600_000);
   return {
     ...(profile === undefined ? {} : { profile: profile as AnyShape['profile'] }),
@@ -206,6 +209,7 @@ function readOwnShape(text: string, profile: OwnProfile<AnyShape>): Partial<OwnS
   if (known.profile === 'log') checkLogShape(shape as Partial<LogShape>);
   let invalid = known.profile === 'year' ? invalidYearShape(shape as Partial<YearShape>) : null;
   if (known.profile === 'growth') invalid = invalidGrowthShape(shape as Partial<GrowthShape>);
+  if (known.profile === 'regions') invalid = invalidRegionsShape(shape as Partial<RegionsShape>);
   if (invalid !== null) throw new UsageError(`invalid --shape: ${invalid}`);
   return shape;
 }

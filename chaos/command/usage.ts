@@ -47,7 +47,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   --html [FILE]  with --seed: write its timeline (run-SEED.html)
   --profile P  ${[...PROFILE_NAMES, ...Object.keys(OWN_PROFILES)].join(', ')}
   --faults a,b  inject only these faults (see below)
-  --nodes N  cluster size, 1 to 7 (growth: 9)
+  --nodes N  cluster size, 1 to 7 (growth: up to 9; regions: at least 3)
   --ms N  inject faults for N simulated milliseconds
   --shape JSON  fix random parameters, such as {"flush":"os"}
   --jobs N  worker processes (default: one per core)

@@ -8,13 +8,13 @@ export interface Disruption {
   readonly topic: string | null;
   /** Who lost the leadership, left the ISR, or was demoted or fenced. */
   readonly node: number | null;
-  /** Who leads the partition afterwards. */
-  readonly leader: number | null;
+  /** As it is afterwards. */
+  readonly partition: Partition | null;
   readonly text: string;
 }
 
-/** Less than two metadata commits take, so that no change is undone unseen. */
-const POLL_MS = 5;
+/** A change that is undone within this time may be missed. An election is not, because terms only rise. */
+const POLL_MS = 20;
 
 /** Reports each disruption from now on. */
 export function watchDisruptions(cluster: SimCluster, report: (disruption: Disruption) => void): void {
@@ -31,7 +31,7 @@ export function watchDisruptions(cluster: SimCluster, report: (disruption: Disru
 }
 
 function* disruptions(before: MetadataImage, after: MetadataImage): Generator<Disruption> {
-  const ofCluster = { topic: null, leader: null };
+  const ofCluster = { topic: null, partition: null };
   if (after.term > before.term)
     yield { ...ofCluster, kind: 'election', node: null, text: `a controller was elected for term ${after.term}` };
   for (const [node, { fenced, demotion }] of after.brokers) {
@@ -52,10 +52,11 @@ function* partitionDisruptions(topic: string, was: Partition, now: Partition): G
   const { leader, leaderTerm, index } = now;
   if (was.leader !== null && (leaderTerm > was.leaderTerm || leader !== was.leader)) {
     const text = `the leadership of ${topic}-${index} went from node ${was.leader} to ${leader ?? 'none'} in term ${leaderTerm}`;
-    yield { kind: 'election', topic, node: was.leader, leader, text };
+    yield { kind: 'election', topic, node: was.leader, partition: now, text };
   }
+  const staying = now.reassignment?.target ?? now.replicas;
   for (const node of was.isr) {
-    if (!now.isr.includes(node) && now.replicas.includes(node))
-      yield { kind: 'isr-shrink', topic, node, leader, text: `node ${node} left the ISR of ${topic}-${index}` };
+    if (!now.isr.includes(node) && staying.includes(node))
+      yield { kind: 'isr-shrink', topic, node, partition: now, text: `node ${node} left the ISR of ${topic}-${index}` };
   }
 }

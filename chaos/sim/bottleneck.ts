@@ -17,6 +17,8 @@ export interface LinkShape {
   readonly socketBytes?: number | undefined;
   /** How long the router's queue takes to drain when it is full. Default 50. */
   readonly queueMs?: number | undefined;
+  /** The most bytes that arrive at once. Default: what the link carries in 4 ms. Larger packets take fewer events. */
+  readonly packetBytes?: number | undefined;
 }
 
 /** The sending side of a connection. */
@@ -46,13 +48,15 @@ export class Bottleneck {
   #emptyAt = 0;
   #isArmed = false;
 
-  constructor(scheduler: Scheduler, { roundTripMs, mbit = Infinity, socketBytes = 4 << 20, queueMs = 50 }: LinkShape) {
+  constructor(scheduler: Scheduler, shape: LinkShape) {
+    const { roundTripMs, mbit = Infinity, socketBytes = 4 << 20, queueMs = 50, packetBytes } = shape;
     this.#scheduler = scheduler;
     this.latency = { least: roundTripMs / 2, tail: roundTripMs * JITTER };
     this.bytesPerMs = mbit * BYTES_PER_MS_AT_ONE_MBIT;
     this.socketBytes = socketBytes;
     this.#queueMs = queueMs;
-    this.#packetBytes = Math.min(PACKET_BYTES_MAX, Math.max(PACKET_BYTES_MIN, Math.floor(PACKET_MS * this.bytesPerMs)));
+    this.#packetBytes =
+      packetBytes ?? Math.min(PACKET_BYTES_MAX, Math.max(PACKET_BYTES_MIN, Math.floor(PACKET_MS * this.bytesPerMs)));
   }
 
   /** How long a packet that enters the router's queue now waits there. */
