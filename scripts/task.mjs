@@ -47,6 +47,7 @@ const TASKS = {
   'jobs:dedupe': ['bin', 'bench/dedupe.ts', 'send 10 million deduplication ids'],
   'jobs:rate-limit': ['bin', 'bench/rate-limit.ts', 'measure a rate limit across workers and a failover'],
   'library:calls': ['all', 'test/e2e/library-calls/main.ts', 'run every documented library call as a plain script'],
+  'links:layouts': ['none', 'bench/links/layouts.ts', 'time both replication modes across simulated zones and sites'],
   'links:sharing': ['none', 'bench/links/sharing.ts', 'time quiet sends beside bulk traffic on simulated links'],
   'log:open': ['all', 'bench/log-open.ts', 'time and size of opening flotilla/log from the tarball'],
   'fault:fixture': ['none', 'test/e2e/compatibility/write-fault-fixture.ts', 'archive the state that faults leave'],
