@@ -10,6 +10,7 @@
  */
 import { nodeId } from '../../raft/index.ts';
 import type { ClusterNode } from '../../src/node/index.ts';
+import { DEFAULT_PEER_LIMITS } from '../../src/replication/peer/index.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
@@ -23,6 +24,8 @@ const ENDS_MAX = 100;
 const PLANNED_MAX = 500;
 /** Bytes that a process holds for others; see {@link heldBytes}. */
 const HELD_MAX: Readonly<Record<Holder, number>> = { peers: 16 << 20, clients: 64 << 20, disk: 32 << 20 };
+/** A link with a bandwidth is meant to fill, so the transport's own bound applies to each. */
+const NARROW_LINK_MAX = DEFAULT_PEER_LIMITS.dataQueueBytesMax + DEFAULT_PEER_LIMITS.frameBytesMax;
 const SWEEP_MS = 1000;
 /**
  * Records of metadata that are committed in a virtual second, over some of them: more is a node that asks for one change after the other,
@@ -120,7 +123,22 @@ export class Bounds {
   }
 
   #judgeHeld(number: number, node: ClusterNode): void {
-    const held = heldBytes(node, this.#cluster.numbers());
+    const cluster = this.#cluster;
+    const { index } = cluster.machine(number);
+    const narrow = [...cluster.world.network.links.all()].filter(
+      (link) => link.from === index && link.bottleneck !== null,
+    );
+    const isNarrow = (peer: number): boolean => narrow.some(({ to }) => cluster.numberOn(to) === peer);
+    const numbers = cluster.numbers();
+    for (const peer of numbers.filter(isNarrow)) {
+      const bytes = heldBytes(node, [peer]).peers;
+      if (bytes > NARROW_LINK_MAX)
+        violated('L6', `node ${number} holds ${bytes} bytes for node ${peer}, ${NARROW_LINK_MAX} are allowed`);
+    }
+    const held = heldBytes(
+      node,
+      numbers.filter((peer) => !isNarrow(peer)),
+    );
     for (const holder of ['peers', 'clients', 'disk'] as const) {
       const bytes = held[holder];
       this.most[holder] = Math.max(this.most[holder], bytes);
