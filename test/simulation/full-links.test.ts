@@ -65,6 +65,25 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
     }));
 });
 
+it('a producer with acks=1 that is far ahead of the link is slowed, but not stopped', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    cluster.machine(1).disk.syncDelay = 1;
+    narrow(stage, 4);
+    const writer = flood(stage, { acks: 1 }, 50_000);
+    await cluster.run(1000);
+    expect(writer.sent).toBeGreaterThan(2_000_000);
+    for (let second = 0; second < 3; second += 1) {
+      const before = writer.sent;
+      await cluster.run(1000);
+      expect(writer.sent - before).toBeGreaterThanOrEqual(150_000);
+      expect(writer.sent - before).toBeLessThanOrEqual(550_000);
+    }
+    writer.isOn = false;
+    await cluster.wait(writer.done);
+  }));
+
 it('a producer with acks=1 is not slowed by a narrow link that commits do not need', () =>
   tell({}, async (stage) => {
     const { cluster } = stage;

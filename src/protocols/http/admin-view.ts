@@ -159,7 +159,6 @@ export interface IntegrityView {
   readonly scrubbing: boolean;
 }
 
-/** The metadata group as the answering node knows it; whole only from the leader. */
 /** The direction from the answering node to a connected peer. The rate and `isFull` are those of the last second. */
 export interface LinkView {
   readonly peer: number;
@@ -173,6 +172,7 @@ export interface LinkView {
   readonly isFull: boolean;
 }
 
+/** The metadata group as the answering node knows it; whole only from the leader. */
 export interface QuorumView {
   readonly node: number;
   readonly role: string;

@@ -51,6 +51,7 @@ export class DataLane {
   #wantsProbe = false;
   #probedAt = -Infinity;
   #deliveredAtTick = 0;
+  #tickedAt = 0;
   #fullAt = -Infinity;
   #period = { since: 0, sentBytes: 0, bytesPerSecond: 0 };
 
@@ -80,8 +81,10 @@ export class DataLane {
     const { queueBytesMax, slackBytes } = this.#options;
     const waiting = this.#queue.bytes;
     const free = queueBytesMax - this.queuedBytes;
-    if (waiting === 0 && free > 0) return free;
     const flowBytesMax = 2 * this.#window.stepBytes;
+    // An append commits as a whole, so it stays short even if a full link has emptied the queue for a moment.
+    if (waiting === 0 && free > 0)
+      return this.#isFull ? Math.min(free, Math.max(0, this.#freeBytes) + flowBytesMax) : free;
     const hasRoom = isLight ? waiting > 0 && free + slackBytes / 2 > 0 : free > 0 && waiting < queueBytesMax / 2;
     if (hasRoom && (this.#queue.get(flow)?.bytes ?? 0) < flowBytesMax) return flowBytesMax;
     this.#lackedRoom = true;
@@ -137,6 +140,7 @@ export class DataLane {
     const { sentBytes, deliveredBytes } = this.#window;
     const isMoving = deliveredBytes > this.#deliveredAtTick;
     this.#deliveredAtTick = deliveredBytes;
+    this.#tickedAt = now;
     const elapsed = now - this.#period.since;
     if (elapsed >= USE_PERIOD_MS)
       this.#period = { since: now, sentBytes, bytesPerSecond: (1000 * (sentBytes - this.#period.sentBytes)) / elapsed };
@@ -162,8 +166,12 @@ export class DataLane {
       sentBytesPerSecond: this.#period.bytesPerSecond,
       capacityBytesPerSecond: this.#fullAt === -Infinity ? null : bytesPerSecond,
       queuedBytes: this.queuedBytes,
-      isFull: this.#options.clock.now() - this.#fullAt < USE_PERIOD_MS,
+      isFull: this.#isFull,
     };
+  }
+
+  get #isFull(): boolean {
+    return this.#tickedAt - this.#fullAt < USE_PERIOD_MS;
   }
 
   get #freeBytes(): number {

@@ -1,5 +1,6 @@
 /** What a replica has to know to share a full link: whether it has little to send, and whether its writers must slow down. */
-import type { CoreState, NodeId, Offset } from '../../../raft/index.ts';
+import { millis, offset } from '../../../raft/index.ts';
+import type { CoreState, Millis, NodeId, Offset } from '../../../raft/index.ts';
 import type { StoredBatch } from '../../../storage/index.ts';
 
 export const LIGHT_BYTES = 32 << 10;
@@ -48,4 +49,23 @@ export function limitsCommits(core: CoreState, peer: NodeId, now: number): boole
     if (other !== peer && match >= highWatermark && hasRoom) withRoom += 1;
   }
   return withRoom < neededFollowers(core);
+}
+
+export interface Slowdown {
+  readonly until: Millis;
+  /** The high watermark when it began, and how far writes had been acknowledged. */
+  readonly committed: Offset;
+  readonly acknowledged: Offset;
+}
+
+/** Starts or extends it. */
+export function slowDown(core: CoreState, current: Slowdown | null, now: number): Slowdown {
+  const { committed = core.highWatermark, acknowledged = core.durableEnd } = current ?? {};
+  return { committed, acknowledged, until: millis(now + core.config.lagMax / 2) };
+}
+
+/** Acknowledgements advance half as fast as commits until those have caught up. A full stop would make writers time out and retry. */
+export function slowedAckEnd({ highWatermark, durableEnd }: CoreState, { committed, acknowledged }: Slowdown): Offset {
+  const paced = acknowledged + Math.floor((highWatermark - committed) / 2);
+  return offset(Math.min(durableEnd, Math.max(highWatermark, paced)));
 }

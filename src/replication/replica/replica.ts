@@ -19,7 +19,6 @@ import {
   createCore,
   lowWatermark,
   METADATA_GROUP,
-  millis,
   nextDue,
   present,
   statusOf,
@@ -52,7 +51,8 @@ import type { PeerTransport } from '../peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { catchUpBytes } from './catch-up-window.ts';
 import type { CatchUpShare } from './catch-up-window.ts';
-import { canCommit, LIGHT_BYTES, LightTail, limitsCommits } from './full-link.ts';
+import { canCommit, LIGHT_BYTES, LightTail, limitsCommits, slowDown, slowedAckEnd } from './full-link.ts';
+import type { Slowdown } from './full-link.ts';
 import type { Notice } from './notice.ts';
 import { LowWatermarkWaits } from './low-watermark-waits.ts';
 import { bringsData, receiveAppend, suffixOf } from './received-append.ts';
@@ -140,8 +140,8 @@ export class Replica {
   #throttled: Map<NodeId, { readonly term: Term; readonly credit: WriteCredit }> | null = null;
   #hasQuarantined = false;
   readonly #lightTail: LightTail;
-  /** Until when a full link slows the writers that do not wait for commits; null if it does not. */
-  #slowedUntil: Millis | null = null;
+  /** Set while a full link slows the writers that do not wait for commits. */
+  #slowdown: Slowdown | null = null;
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -181,10 +181,9 @@ export class Replica {
   get durableEnd(): Offset {
     return this.#core.durableEnd;
   }
-  /** How far writes that need only this replica are acknowledged. Those that fill a link wait for their commit. */
+  /** How far writes that need only this replica are acknowledged. Those that fill a link follow the commits. */
   get localAckEnd(): Offset {
-    const { durableEnd, highWatermark } = this.#core;
-    return this.#slowedUntil !== null && highWatermark < durableEnd ? highWatermark : durableEnd;
+    return this.#slowdown === null ? this.#core.durableEnd : slowedAckEnd(this.#core, this.#slowdown);
   }
   get leads(): boolean {
     return this.#core.role.kind === 'leader';
@@ -209,7 +208,7 @@ export class Replica {
   nextDue(): Millis | null {
     if (this.#closed) return null;
     const due = nextDue(this.#core);
-    return this.#slowedUntil !== null && (due === null || this.#slowedUntil < due) ? this.#slowedUntil : due;
+    return this.#slowdown !== null && (due === null || this.#slowdown.until < due) ? this.#slowdown.until : due;
   }
 
   /** Tells the core that something happened and carries out what it answers. Does nothing once closed. */
@@ -223,8 +222,8 @@ export class Replica {
   onQueued(peer: NodeId, queuedAppends: number): void {
     const now = this.#options.clock.now();
     const send = this.#sends.get(peer);
-    const fills = this.#slowedUntil !== null || (send !== undefined && this.#roomFor(send) === 0);
-    if (fills && limitsCommits(this.#core, peer, now)) this.#slowedUntil = millis(now + this.#core.config.lagMax / 2);
+    const fills = this.#slowdown !== null || (send !== undefined && this.#roomFor(send) === 0);
+    if (fills && limitsCommits(this.#core, peer, now)) this.#slowdown = slowDown(this.#core, this.#slowdown, now);
     this.input({ kind: 'link-full', peer, queuedAppends });
   }
 
@@ -381,8 +380,8 @@ export class Replica {
   /** After a step, when nothing of it is half done any more: owner and ticks are told. */
   #settle(): void {
     this.#updateShares();
-    if (this.#slowedUntil !== null && (this.#core.now >= this.#slowedUntil || !canCommit(this.#core))) {
-      this.#slowedUntil = null;
+    if (this.#slowdown !== null && (this.#core.now >= this.#slowdown.until || !canCommit(this.#core))) {
+      this.#slowdown = null;
       this.#notices.push({ kind: 'durable' });
     }
     this.#deliverNotices();

@@ -161,7 +161,7 @@ export class Streams {
     const timeoutMs = nearbyMs + this.allowanceMs;
     const { ports, transport } = this.#options;
     if (this.#copies !== null && (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FeatureLevel.V7)
-      return this.#copies.transfer(node, method, request, timeoutMs);
+      return this.#copies.transfer(node, method, request, nearbyMs);
     const half = millis(timeoutMs / 2);
     return new Promise((resolve) => {
       let ping: CallerStream<never> | null = null;

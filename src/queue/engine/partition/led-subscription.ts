@@ -167,7 +167,7 @@ export class LedSubscription implements Subscription {
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
     const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS + allowanceMs) : 0;
-    this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS + allowanceMs), reattachMs);
+    this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS), reattachMs);
   }
 
   /** For checkers. */
