@@ -158,7 +158,7 @@ export class LinkWindow {
     // Without a queue, the lane may just have had little to send.
     this.#pathBytes = queuedMs < queueMs ? Math.max(this.#pathBytes, pathBytes) : pathBytes;
     const queueBytes = Math.max(QUEUE_BYTES_MIN, (quantile(this.#capacities, CAPACITY_QUANTILE) ?? 0) * queueMs);
-    this.#size = Math.max(WINDOW_MIN, this.#pathBytes + queueBytes);
+    this.#size = Math.max(WINDOW_MIN, Math.floor(this.#pathBytes + queueBytes));
 
     if (this.#drainTo !== null && probe.position >= this.#drainTo) [this.#drainTo, this.#isDrained] = [null, true];
     else if (isFull && this.#drainTo === null && this.#probes.length > 0 && this.#isBaseOld(queueMs, now))

@@ -89,6 +89,14 @@ describe('a full link', () => {
     expect(await slowestSend(rig, one, two, 10)).toBeLessThan(200);
   });
 
+  it('offers a window of whole bytes just after it has run empty', async () => {
+    const { rig, one, two } = await pair({ roundTripMs: 20, mbit: 10 });
+    one.transport.send(two.id, DATA_GROUP, appendOf(0, MIB), [BYTES]);
+    await rig.until(() => two.attachments.length === 1);
+    const room = one.transport.room(two.id, DATA_GROUP);
+    expect([Number.isInteger(room), room < MIB / 4]).toEqual([true, true]);
+  });
+
   it('is shared by bytes, and copies get half of it', async () => {
     const { rig, one, two } = await pair({ roundTripMs: 20, mbit: 50 });
     flood(one, two, ['large', 'other']);
