@@ -29,6 +29,8 @@ export const COPY_CHANNEL = 2;
 
 /** Upper bound of what a part takes besides its bytes and the name of its group. */
 const PART_HEADER_BYTES = 32;
+/** Of the lane's bound, for each channel. */
+const POSTS_SHARE = 1 / 16;
 /** The period of the figures in {@link LinkUse}. */
 const USE_PERIOD_MS = 1000;
 const NO_BYTES = new Uint8Array(0);
@@ -86,7 +88,9 @@ export class DataLane {
     if (waiting === 0 && free > 0)
       return this.#isFull ? Math.min(free, Math.max(0, this.#freeBytes) + flowBytesMax) : free;
     const hasRoom = isLight ? waiting > 0 && free + slackBytes / 2 > 0 : free > 0 && waiting < queueBytesMax / 2;
-    if (hasRoom && (this.#queue.get(flow)?.bytes ?? 0) < flowBytesMax) return flowBytesMax;
+    // Posts are in memory anyway, and a session without room stops the deliveries to its consumers.
+    const flowLimit = typeof flow === 'number' ? Math.max(flowBytesMax, POSTS_SHARE * queueBytesMax) : flowBytesMax;
+    if (hasRoom && (this.#queue.get(flow)?.bytes ?? 0) < flowLimit) return flowBytesMax;
     this.#lackedRoom = true;
     this.#waited.add(flow);
     return 0;
