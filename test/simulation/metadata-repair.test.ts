@@ -35,7 +35,7 @@ function flipBatch(stage, node, index) {
 }
 
 /** Creates a topic before the snapshots, one before the checkpoint and one after it, and stops all nodes. */
-async function prepare(stage, { snapshots = [], end = 'stop' } = {}) {
+async function prepare(stage, { snapshots = [], end = 'stop', last = null } = {}) {
   const { cluster } = stage;
   const topic = (name) =>
     stage.topic(name, { replicationFactor: Math.min(3, cluster.numbers().length) }).then(() => cluster.run(300));
@@ -47,7 +47,9 @@ async function prepare(stage, { snapshots = [], end = 'stop' } = {}) {
   await topic('b');
   for (const { store } of cluster.nodes()) await cluster.wait(store.checkpoint());
   await topic('c');
-  await cluster.wait(Promise.all(cluster.numbers().map((node) => cluster[end](node))));
+  const first = cluster.numbers().filter((node) => node !== last);
+  await cluster.wait(Promise.all(first.map((node) => cluster[end](node))));
+  if (last !== null) await cluster.wait(Promise.resolve(cluster[end](last)));
 }
 
 /** Also shows that the repair is durable. */
@@ -76,7 +78,8 @@ describe.each(['stop', 'kill'])('after a %s', (end) => {
       ['a snapshot, from batches', 'snapshot', [1, 2, 4]],
     ])('is repaired on two voters and an observer: %s', (_name, kind, snapshots) =>
       tell({ nodes: 4, voters: 3 }, async (stage) => {
-        await prepare(stage, { snapshots, end });
+        // The intact node must have the records of the others' shutdown, or those would have no copy.
+        await prepare(stage, { snapshots, end, last: 3 });
         for (const node of [1, 2, 4]) harm(stage, node, kind, damage);
         await expectHealed(stage);
       }),

@@ -6,8 +6,11 @@ import { warnOfRemoval } from '../../src/cli/commands/membership.ts';
 import { readLayout } from '../../src/cli/placement/layout.ts';
 import { planFor } from '../../src/cli/placement/plans.ts';
 import { AdminClient, Producer } from '../../src/client/index.ts';
+import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import { checkNode } from '../../src/protocols/http/inspection/node-checks.ts';
 import { CLUSTER, goalOf, heldBy, on, partitionsOf, settle, statusOf } from './autopilot-rig.ts';
+
+await preloadProtocols([{ name: 'beanstalk' }]);
 
 const DAY = 86_400_000;
 const FOR_EVER = ['log.retention.ms=-1'];

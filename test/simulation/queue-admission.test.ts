@@ -52,13 +52,15 @@ it.each([1, 2])('a burst of mixed priorities waits for a consumer that has room 
   tell({}, async (stage) => {
     await stage.topic('q', { partitions, configs: { 'queue.mode': 'queue', 'queue.max.length': '100' } });
     const rig = new Rig(stage);
+    await stage.cluster.until(() => rig.node().image().topicsByName.has('q'), 1000, 'the node knows the queue');
     let received = 0;
-    rig.queues.consume({
+    const consumer = rig.queues.consume({
       sources: [{ topic: 'q' }],
       prefetch: Infinity,
       onDeliveries: ({ length }) => (received += length),
       onEnd: () => undefined,
     });
+    expect(consumer.kind).toBe('ok');
     await stage.cluster.run(200);
     const burst = numbers(1200).map((value, at) =>
       rig.queues.publish('q', { key: null, value: Buffer.from(value), headers: optionHeaders({ priority: at % 10 }) }),
