@@ -64,7 +64,7 @@ function otherValue({ type, default: usual }: ConfigDefinition): string {
 }
 
 /** By these the controller goes, not the partition. */
-const CONTROLLERS_OWN = ['unclean.leader.election.enable'];
+const CONTROLLERS_OWN = ['unclean.leader.election.enable', 'leader.preferred.racks'];
 /** Set for the cluster or a topic, not for one broker. */
 const NOT_OF_ONE_BROKER = ['flush', 'min.insync.replicas', ...CONTROLLERS_OWN];
 
