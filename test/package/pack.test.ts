@@ -48,7 +48,7 @@ describe('the tarball', () => {
     expect(
       own.filter(
         (path) =>
-          !/^(dist\/(bin|lib)\/|deploy\/|package\.json$|LICENSE$|NOTICE$|docs\/((console|timeline)\.png$|licences\/))|\.md$/.test(
+          !/^(dist\/(bin|lib)\/|deploy\/|scripts\/flotilla\.cjs$|package\.json$|LICENSE$|NOTICE$|docs\/((console|timeline)\.png$|licences\/))|\.md$/.test(
             path,
           ),
       ),
