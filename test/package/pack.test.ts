@@ -48,7 +48,8 @@ describe('the tarball', () => {
     expect(
       own.filter(
         (path) =>
-          !/^(dist\/(bin|lib)\/|deploy\/|scripts\/flotilla\.cjs$|package\.json$|LICENSE$|NOTICE$|docs\/((console|timeline)\.png$|licences\/))|\.md$/.test(
+          path !== 'scripts/flotilla.cjs' &&
+          !/^(dist\/(bin|lib)\/|deploy\/|package\.json$|LICENSE$|NOTICE$|docs\/((console|timeline)\.png$|licences\/))|\.md$/.test(
             path,
           ),
       ),
