@@ -1,5 +1,6 @@
 /** An epilogue of a campaign: a new topic sees the steps of `quiet-elections.ts`, and must keep what it has committed (P1, P2, D1). */
 import type { Random } from '../../raft/index.ts';
+import { AdminClient } from '../../src/client/index.ts';
 import { readBack, recovered, sameReplicas } from '../checkers/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { pick, shuffled } from './harm.ts';
@@ -27,7 +28,7 @@ export async function quietOutage(stage: Stage, random: Random, mayLosePower: bo
     [second, third, first],
     [third, second, first],
   ];
-  await stage.topic(TOPIC, { assignments });
+  await stage.topic(TOPIC, { assignments }, new AdminClient(stage.cluster.client('quiet-admin')));
   history.starts.add(TOPIC, null);
   const writer = stage.writer({ topic: TOPIC, idempotent: true });
   const write = (): void => assignments.forEach((_, partition) => writer.send(partition));

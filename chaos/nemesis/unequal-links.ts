@@ -5,7 +5,7 @@
  *   L16  a move to the far node completes, it rejoins after a restart, and the cluster becomes healthy, all while the writes go on
  */
 import type { Random } from '../../raft/index.ts';
-import { ReassignmentAdmin } from '../../src/client/index.ts';
+import { AdminClient, ReassignmentAdmin } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 import { checked } from '../activity.ts';
 import { describeCluster, inSyncBound, readBack, recovered, sameReplicas } from '../checkers/index.ts';
@@ -26,8 +26,9 @@ const WELL_MS = 15_000;
 export async function unequalLinks(stage: Stage, random: Random): Promise<void> {
   const { cluster, history, patience } = stage;
   const [far = 1, ...near] = shuffled({ random }, cluster.numbers());
+  const admin = new AdminClient(cluster.client('distant-admin'));
   for (const replication of MODES)
-    await stage.topic(`steady-${replication}`, { assignments: [near.slice(0, 3)], configs: { replication } });
+    await stage.topic(`steady-${replication}`, { assignments: [near.slice(0, 3)], configs: { replication } }, admin);
   await recovered(cluster, { patience });
   // Earlier faults may have left something that only an operator ends.
   const wasHealthy = clusterProblem(cluster) === null;

@@ -98,10 +98,11 @@ export abstract class BareStage<Home extends WorkloadHome = WorkloadHome> {
   abstract undecided(): Promise<readonly string[]>;
 
   /** Creates a topic, one partition on three replicas unless told otherwise. */
-  async topic(name: string, shape: Partial<Omit<NewTopic, 'name'>> = {}): Promise<void> {
+  /** After faults, pass a new `admin`: a connection from before a power loss fails its next request. */
+  async topic(name: string, shape: Partial<Omit<NewTopic, 'name'>> = {}, admin = this.admin): Promise<void> {
     const topic = { partitions: 1, replicationFactor: Math.min(3, this.machines.length), configs: {}, ...shape };
     const placed = topic.assignments === undefined ? {} : { partitions: null, replicationFactor: null };
-    await this.wait(this.admin.createTopic({ name, ...topic, ...placed }));
+    await this.wait(admin.createTopic({ name, ...topic, ...placed }));
     this.topics.push(name);
   }
 

@@ -93,8 +93,8 @@ export class Stage extends BareStage<SimCluster> {
   }
 
   /** Also waits until it is led. */
-  override async topic(name: string, shape: Partial<Omit<NewTopic, 'name'>> = {}): Promise<void> {
-    await super.topic(name, shape);
+  override async topic(name: string, shape: Partial<Omit<NewTopic, 'name'>> = {}, admin = this.admin): Promise<void> {
+    await super.topic(name, shape, admin);
     const led = (): boolean =>
       this.cluster
         .image()
