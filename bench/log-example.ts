@@ -4,21 +4,15 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 export type ModuleFormat = 'mjs' | 'cjs';
 
 export interface ExampleRun {
-  /** From before the import until `openLog` has resolved. */
-  readonly openMs: number;
   readonly submitted: number;
   readonly queried: number;
-  /** Resident memory after the query. */
-  readonly rssBytes: number;
 }
 
 const program = (format: ModuleFormat): string => `async function main(id, voters) {
-  const started = process.hrtime.bigint();
   const { openLog } = ${format === 'mjs' ? "await import('flotilla/log')" : "require('flotilla/log')"};
   const counter = await openLog({
     id,
@@ -26,25 +20,24 @@ const program = (format: ModuleFormat): string => `async function main(id, voter
     voters,
     machine: { initial: () => ({ total: 0 }), apply: (state, { add }) => (state.total += add) },
   });
-  const openMs = Number(process.hrtime.bigint() - started) / 1e6;
   console.log('open');
   const submitted = await counter.submit({ add: 5 });
   const queried = await counter.query((state) => state.total);
-  console.log(JSON.stringify({ openMs, submitted, queried, rssBytes: process.memoryUsage.rss() }));
+  console.log(JSON.stringify({ submitted, queried }));
   process.stdin.resume().on('end', () => counter.close());
 }
 main(Number(process.argv[2]), process.argv.slice(3));
 `;
 
 /**
- * The processes start one after the other, `pauseMs` apart, so that they do not compete for the CPU while they open.
+ * The processes start one after the other.
  * Each has to exit by itself after `close`. `whileOpen` runs when all have their results.
  */
 export async function runExample(
   folder: string,
   format: ModuleFormat,
   ports: readonly number[],
-  { pauseMs = 0, whileOpen }: { readonly pauseMs?: number; readonly whileOpen?: () => void } = {},
+  { whileOpen }: { readonly whileOpen: () => void },
 ): Promise<readonly ExampleRun[]> {
   const file = join(folder, `log-example.${format}`);
   writeFileSync(file, program(format));
@@ -69,10 +62,9 @@ export async function runExample(
       const node = start(id);
       nodes.push(node);
       await node.nextLine();
-      await sleep(pauseMs);
     }
     const runs = await Promise.all(nodes.map(async ({ nextLine }) => JSON.parse(await nextLine()) as ExampleRun));
-    whileOpen?.();
+    whileOpen();
     for (const { child } of nodes) child.stdin.end();
     const codes = await Promise.all(nodes.map(async ({ exited }) => (await exited)[0] as unknown));
     if (codes.some((code) => code !== 0)) throw new Error(`the example exited with ${codes.join(', ')}`);

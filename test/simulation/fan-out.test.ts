@@ -1,4 +1,4 @@
-/** Fan-outs whose copies together exceed a node's buffers. `npm run task -- fan-out` measures real processes. */
+/** Fan-outs whose copies together exceed a node's buffers. */
 import { expect, it } from 'vitest';
 import { textHeader } from '../../src/message/index.ts';
 import { readEnvelope, ROUTING_HEADERS } from '../../src/queue/routing/envelope.ts';

@@ -170,6 +170,15 @@ describe('documents', () => {
     expect(named.filter((name) => !listed.includes(`\n  ${name} `))).toEqual([]);
   });
 
+  it('name every task that `npm run task` lists', () => {
+    const listed = execFileSync(process.execPath, [join(root, 'scripts/task.mjs')], { encoding: 'utf8' });
+    const tasks = listed.match(/(?<=^ {2})[a-z][\w:-]*/gm) ?? [];
+    const pages = documents().filter((path) => path !== 'CHANGELOG.md');
+    const named = pages.flatMap((path) => read(path).match(/(?<=`|task -- )[a-z][\w:-]*/g) ?? []);
+    expect(tasks).toContain('bench');
+    expect(tasks.filter((name) => !named.includes(name))).toEqual([]);
+  });
+
   it.each(tables)('%s has the whole table %s', (page, header, rows) => {
     expect(rows.length).toBeGreaterThan(0);
     expect(rowsUnder(read(page), header)).toEqual(rows);
