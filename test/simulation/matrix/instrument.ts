@@ -14,11 +14,11 @@ const HELPERS = `
 function $all(id, items) {
   const size = items == null ? 0 : (items.length ?? items.size);
   if (size === undefined) return $all(id, Array.from(items));
-  if (!ArrayBuffer.isView(items)) $visits[id] += size;
+  if (!ArrayBuffer.isView(items)) $visits[id] += size, $total[0] += size;
   return items;
 }
 function $searched(id, items) {
-  if (Array.isArray(items)) $visits[id] += items.length;
+  if (Array.isArray(items)) $visits[id] += items.length, $total[0] += items.length;
   return items;
 }
 `;
@@ -35,7 +35,7 @@ function scanOf(node, parent): readonly [unknown, string] | null {
   return type === 'CallExpression' && SEARCHES.has(callee.property?.name) ? [callee.object, '$searched'] : null;
 }
 
-/** The result has `globalThis.visitCounters`: the `names` of the product's functions, and their `counts`. */
+/** The result has `globalThis.visitCounters`: the `names` of the product's functions, their `counts`, and the `total` of all visits. */
 export function instrument(bundle: string): string {
   // esbuild puts a comment with the path before the code of each file.
   const files = [...bundle.matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)];
@@ -52,9 +52,9 @@ export function instrument(bundle: string): string {
     if (FUNCTIONS.has(node.type) && PRODUCT.test(path)) {
       const own = (node.id ?? parent.key ?? parent.id)?.name;
       id = names.push(own === undefined && outer >= 0 ? names[outer] : `${path} ${own ?? '(anonymous)'}`) - 1;
-      if (node.body.type === 'BlockStatement') insertions.push([node.body.start + 1, `$visits[${id}]++;`]);
-      else wrap = [node.body, `($visits[${id}]++,`, ')'];
-    } else if (id >= 0 && LOOPS.has(node.type)) wrap = [node.body, `{$visits[${id}]++;`, '}'];
+      if (node.body.type === 'BlockStatement') insertions.push([node.body.start + 1, `$visits[${id}]++,$total[0]++;`]);
+      else wrap = [node.body, `($visits[${id}]++,$total[0]++,`, ')'];
+    } else if (id >= 0 && LOOPS.has(node.type)) wrap = [node.body, `{$visits[${id}]++,$total[0]++;`, '}'];
     else if (id >= 0 && !isInChain) {
       const scan = scanOf(node, parent);
       if (scan !== null) wrap = [scan[0], ` ${scan[1]}(${id},`, ')'];
@@ -73,7 +73,7 @@ export function instrument(bundle: string): string {
   visit(parseAst(bundle), null, -1, false);
   insertions.sort(([left], [right]) => left - right);
   const parts = insertions.map(([at, text], index) => bundle.slice(insertions[index - 1]?.[0] ?? 0, at) + text);
-  const counters = `const $visits = new Float64Array(${names.length});
-globalThis.visitCounters = { counts: $visits, names: ${JSON.stringify(names)} };`;
+  const counters = `let $visits = new Float64Array(${names.length}), $total = new Float64Array(1);
+globalThis.visitCounters = { counts: $visits, total: $total, countIn: (counts) => ($visits = counts), names: ${JSON.stringify(names)} };`;
   return counters + HELPERS + parts.join('') + bundle.slice(insertions.at(-1)?.[0]);
 }

@@ -1,8 +1,10 @@
 /** Measures and prints the cells of the cost matrix. It runs in the instrumented bundle that `main.ts` makes. */
+import { checkWords, chosen, WORDS } from './choice.ts';
 import { DIMENSIONS } from './dimensions.ts';
 import type { Shape } from './dimensions.ts';
 import { OPERATIONS } from './operations.ts';
 import { Rig } from './rig.ts';
+import { byFunction, counters, grownFunctions } from './visits.ts';
 
 const GROWTH_MAX = 2;
 /** Followers have applied an operation by then. */
@@ -16,10 +18,8 @@ type Cost = Record<(typeof METRICS)[number], number> & { readonly byFunction: Re
 
 /** By function, since the last call. */
 function takeVisits(): Map<string, number> {
-  const { names, counts } = Reflect.get(globalThis, 'visitCounters');
-  const visits = new Map<string, number>();
-  for (const [id, count] of counts.entries())
-    if (count > 0) visits.set(names[id], (visits.get(names[id]) ?? 0) + count);
+  const { counts } = counters();
+  const visits = byFunction(counts);
   counts.fill(0);
   return visits;
 }
@@ -44,10 +44,10 @@ async function measure(shape: Shape, operations: readonly string[]): Promise<Map
     if (operations.every((each) => costs.has(each))) break;
     const items = await operation(rig, { restart, hold });
     await rig.cluster.run(APPLY_MS);
-    const byFunction = new Map([...takeVisits()].map(([key, count]) => [key, count / items]));
-    const visits = [...byFunction.values()].reduce((sum, count) => sum + count, 0);
+    const shares = new Map([...takeVisits()].map(([key, count]) => [key, count / items]));
+    const visits = [...shares.values()].reduce((sum, count) => sum + count, 0);
     const held = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0) / items;
-    costs.set(name, { visits, read: rig.takeBytesRead() / items, held, byFunction });
+    costs.set(name, { visits, read: rig.takeBytesRead() / items, held, byFunction: shares });
     buffers.clear();
   }
   return costs;
@@ -58,22 +58,7 @@ function weigh(cost: Cost, metric: (typeof METRICS)[number], { messageBytes }: S
   return metric === 'visits' ? cost.visits : Math.max(1, cost[metric] / Math.max(messageBytes, LEAST_BYTES[metric]));
 }
 
-function grownFunctions(small: Cost, large: Cost, count: number): string[] {
-  return [...large.byFunction]
-    .map(([name, after]) => ({ name, after, before: small.byFunction.get(name) ?? 0 }))
-    .sort((left, right) => right.after - right.before - (left.after - left.before))
-    .slice(0, count)
-    .map(({ name, after, before }) => `      ${before.toFixed(0)} -> ${after.toFixed(0)}  ${name}`);
-}
-
-const words = process.argv.slice(2);
-const unknown = words.find((word) => !(word in DIMENSIONS || word in OPERATIONS));
-if (unknown !== undefined) {
-  console.error(`${unknown} is not one of: ${Object.keys({ ...DIMENSIONS, ...OPERATIONS }).join(', ')}`);
-  process.exit(64);
-}
-const chosen = (all: object): string[] =>
-  Object.keys(all).filter((name) => words.includes(name) || !words.some((word) => word in all));
+checkWords(DIMENSIONS, OPERATIONS);
 
 let [cells, failures] = [0, 0];
 for (const dimension of chosen(DIMENSIONS)) {
@@ -88,8 +73,8 @@ for (const dimension of chosen(DIMENSIONS)) {
     );
     const isWithin = growths.every((growth) => growth <= GROWTH_MAX);
     console.log(`${isWithin ? 'ok  ' : 'OVER'} ${`${dimension} ${operation}`.padEnd(22)}${columns.join('').trimEnd()}`);
-    if (growths[0] > GROWTH_MAX || words.includes(operation))
-      console.log(grownFunctions(small, large, words.includes(operation) ? 30 : 6).join('\n'));
+    if (growths[0] > GROWTH_MAX || WORDS.includes(operation))
+      console.log(grownFunctions(small.byFunction, large.byFunction, WORDS.includes(operation) ? 30 : 6));
     cells += 1;
     if (!isWithin) failures += 1;
   }

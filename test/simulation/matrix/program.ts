@@ -8,12 +8,13 @@ import { build } from 'esbuild';
 import { V8_FLAGS } from '../../../chaos/sim/v8-flags.ts';
 import { instrument } from './instrument.ts';
 
-const PROGRAM = 'dist/run/test/simulation/matrix/measure.js';
-
-/** Resolves to the exit code. */
+/** Resolves to the exit code. The first argument `turns` selects the second matrix. */
 export async function runMatrix(args: readonly string[], onOutput: (text: string) => void): Promise<number> {
+  const isTurns = args[0] === 'turns';
+  const entry = `test/simulation/matrix/${isTurns ? 'turns/' : ''}measure`;
+  const program = `dist/run/${entry}.js`;
   const { outputFiles } = await build({
-    entryPoints: ['test/simulation/matrix/measure.ts'],
+    entryPoints: [`${entry}.ts`],
     bundle: true,
     write: false,
     platform: 'node',
@@ -21,9 +22,11 @@ export async function runMatrix(args: readonly string[], onOutput: (text: string
     format: 'esm',
     packages: 'external',
   });
-  mkdirSync(dirname(PROGRAM), { recursive: true });
-  writeFileSync(PROGRAM, instrument(outputFiles[0].text));
-  const child = spawn(process.execPath, [...V8_FLAGS, PROGRAM, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  mkdirSync(dirname(program), { recursive: true });
+  writeFileSync(program, instrument(outputFiles[0].text));
+  const child = spawn(process.execPath, [...V8_FLAGS, program, ...args.slice(isTurns ? 1 : 0)], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', onOutput);
   const [code] = await once(child, 'close');
   return code ?? 1;
