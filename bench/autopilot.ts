@@ -12,7 +12,7 @@ import { AdminClient, Producer } from '../src/client/index.ts';
 import { reportOf } from '../src/cluster/controller/autopilot/report.ts';
 import { snapshotOf } from '../src/cluster/controller/autopilot/situation.ts';
 import { planInSlices } from '../src/cluster/controller/placement/index.ts';
-import { WorkBudget } from '../storage/index.ts';
+import { Scheduler } from '../storage/index.ts';
 
 const TURN_MS_MAX = 50;
 /** As in storage/work-budget.ts. */
@@ -36,9 +36,10 @@ function cpuMs(): number {
 /** A turn is one event with its promise jobs. Virtual time stands still in it, so the work budget is told of the CPU time instead. */
 function measureTurns(cluster: SimCluster, node: number): readonly Turn[] {
   const turns: Turn[] = [];
-  const budget = WorkBudget.of(present(cluster.node(node), 'the controller').node.options.ports.clock);
+  const scheduler = Scheduler.of(present(cluster.node(node), 'the controller').node.options.ports.clock);
+  const budget = scheduler.background;
   let [since, wallSince, plans] = [cpuMs(), performance.now(), false];
-  Object.defineProperty(budget, 'checksPerSlice', { get: () => (cpuMs() - since < SLICE_MS ? Infinity : 1) });
+  Object.defineProperty(scheduler, 'checksPerSlice', { get: () => (cpuMs() - since < SLICE_MS ? Infinity : 1) });
   const run = budget.run.bind(budget);
   budget.run = (steps) => {
     const next = steps.next.bind(steps);

@@ -1,70 +1,69 @@
-/**
- * Limits the time that client requests and compaction take in one turn of the event loop, so heartbeats and replication keep running.
- *
- * A slice starts with the first look at {@link WorkBudget.exhausted} in a turn. Work that finds the slice used up waits in a FIFO queue
- * for a later one. Jobs of more than one step also run one at a time, because each may hold a whole decompressed batch.
- */
-import { millis } from '../raft/index.ts';
-import type { Clock } from './clock.ts';
+/** One party's claim on the event loop: a client connection, replication, or background work. The `Scheduler` serves them. */
+import type { Scheduler } from './scheduler.ts';
 import type { Steps } from './steps.ts';
+import type { WorkGroup } from './work-group.ts';
 
-const SLICE_MS = 10;
-/** After a slice this long, the next one starts from a timer, so that overdue timers and input come first. */
-const OVERRUN_MS = 50;
+export interface Waiter {
+  readonly wake: () => void;
+  /** It continues in a promise job. */
+  readonly isAsync: boolean;
+}
 
-const BUDGETS = new WeakMap<Clock, WorkBudget>();
-
-/** One per event loop; see {@link WorkBudget.of}. */
 export class WorkBudget {
-  /** So many calls of {@link exhausted} count as a whole slice. For the simulator, where work takes no time. */
-  checksPerSlice = Infinity;
-  readonly #clock: Clock;
-  #sliceStart: number | null = null;
-  #checks = 0;
-  readonly #waiting: { readonly wake: () => void; readonly takesSlice: boolean }[] = [];
-  /** Resolves when the last long job in the queue has ended. */
-  #longJobs: Promise<unknown> = Promise.resolve();
+  readonly group: WorkGroup;
+  /** The time that was charged to it since it was made. */
+  usedMs = 0;
+  /** The number of the last slice in which the scheduler woke it. */
+  wokenIn = -1;
+  readonly #scheduler: Scheduler;
+  #position = 0;
+  readonly #waiters: Waiter[] = [];
+  /** Stays true while the scheduler runs one of its waiters. */
+  #isInLine = false;
+  /** Includes the jobs that wait for the group's long job. */
+  #waiting = 0;
+  #waitingSince = 0;
+  #waitedMs = 0;
 
-  /** The budget of the event loop that `clock` stands for. All parts of a node share it. */
-  static of(clock: Clock): WorkBudget {
-    const budget = BUDGETS.get(clock) ?? new WorkBudget(clock);
-    BUDGETS.set(clock, budget);
-    return budget;
+  constructor(scheduler: Scheduler, group: WorkGroup) {
+    this.#scheduler = scheduler;
+    this.group = group;
   }
 
-  private constructor(clock: Clock) {
-    this.#clock = clock;
+  get position(): number {
+    return Math.max(this.#position, this.group.baseline);
   }
 
-  /** Ask before each unit of work. When true, continue from {@link later} or {@link nextSlice}. */
+  get isWaiting(): boolean {
+    return this.#waiting > 0;
+  }
+
+  /** How long some of its work has waited for the scheduler since it was made, up to now. */
+  get waitedMs(): number {
+    return this.#waitedMs + (this.isWaiting ? this.#scheduler.now() - this.#waitingSince : 0);
+  }
+
+  /**
+   * Ask before each unit of work. When true, continue from {@link later} or {@link nextSlice}.
+   * Otherwise the time from now on is charged to this budget, until another one asks, the callback returns or {@link leave} is called.
+   */
   exhausted(): boolean {
-    this.#checks += 1;
-    if (this.#sliceStart !== null) return this.#usedMs() >= SLICE_MS;
-    this.#sliceStart = this.#clock.now();
-    this.#clock.defer(this.#endSlice);
-    return false;
+    return !this.#scheduler.enter(this);
   }
 
-  /** Like {@link exhausted}, but also true once work that began at `since` has had its share of a slice among those that wait. */
-  exceedsShare(since: number): boolean {
-    const { length } = this.#waiting;
-    return this.exhausted() || (length > 0 && this.#clock.now() - since >= SLICE_MS / length);
+  /** The work is done for now, although the current callback goes on. */
+  leave(): void {
+    this.#scheduler.leave(this);
   }
 
-  /** Calls back when it is its turn and a slice has time left. */
+  /** Calls back when it is this budget's turn, after its earlier callbacks. */
   later(callback: () => void): void {
-    this.#wait(callback, false);
+    this.#wait({ wake: callback, isAsync: false });
   }
 
-  /** {@link later} for async functions. They continue in a microtask, so nobody else is woken in the same turn. */
+  /** {@link later} for async functions. */
   nextSlice(): Promise<void> {
-    return new Promise((wake) => this.#wait(wake, true));
-  }
-
-  #wait(wake: () => void, takesSlice: boolean): void {
-    this.#waiting.push({ wake, takesSlice });
-    // Only the end of a slice wakes the queue.
-    if (this.#sliceStart === null) this.exhausted();
+    return new Promise((wake) => this.#wait({ wake, isAsync: true }));
   }
 
   /** Runs a job within the budget. Returns the result itself when the job took one step and there was time for it. */
@@ -73,43 +72,56 @@ export class WorkBudget {
     return this.#afterFirst(steps.next(), steps);
   }
 
+  /** For the scheduler. */
+  charge(ms: number): void {
+    this.usedMs += ms;
+    this.#position = this.position + ms;
+    this.group.charge(ms);
+  }
+
+  /** For the scheduler, which has taken this budget from the line. Call {@link rejoin} after the waiter has run. */
+  takeWaiter(): Waiter | undefined {
+    this.#countWaiting(-1);
+    return this.#waiters.shift();
+  }
+
+  /** For the scheduler. */
+  rejoin(): void {
+    this.#isInLine = this.#waiters.length > 0;
+    if (this.#isInLine) this.#scheduler.enqueue(this);
+  }
+
+  #wait(waiter: Waiter): void {
+    this.#countWaiting(1);
+    this.#waiters.push(waiter);
+    if (!this.#isInLine) this.rejoin();
+  }
+
+  #countWaiting(change: 1 | -1): void {
+    const now = this.#scheduler.now();
+    if (this.isWaiting) this.#waitedMs += now - this.#waitingSince;
+    if (change < 0) this.group.waits.record(now - this.#waitingSince);
+    this.#waitingSince = now;
+    this.#waiting += change;
+  }
+
   #afterFirst<Result>(first: IteratorResult<void, Result>, steps: Steps<Result>): Result | Promise<Result> {
-    if (first.done === true) return first.value;
-    const result = this.#longJobs.then(() => this.#runLong(steps));
-    // The caller handles a rejection. The queue keeps neither it nor the result.
-    const forget = (): void => undefined;
-    this.#longJobs = result.then(forget, forget);
-    return result;
+    return first.done === true ? first.value : this.#runLong(steps);
   }
 
   async #runLong<Result>(steps: Steps<Result>): Promise<Result> {
-    for (;;) {
-      if (this.exhausted()) await this.nextSlice();
-      const step = steps.next();
-      if (step.done === true) return step.value;
+    const earlier = this.group.beginLongJob(this.position);
+    try {
+      if (earlier !== null) this.#countWaiting(1);
+      await earlier;
+      if (earlier !== null) this.#countWaiting(-1);
+      for (;;) {
+        if (this.exhausted()) await this.nextSlice();
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      }
+    } finally {
+      this.group.endLongJob();
     }
   }
-
-  #usedMs(): number {
-    return this.#clock.now() - (this.#sliceStart ?? 0) + (SLICE_MS * this.#checks) / this.checksPerSlice;
-  }
-
-  readonly #endSlice = (): void => {
-    const overran = this.#waiting.length > 0 && this.#usedMs() >= OVERRUN_MS;
-    if (overran) this.#clock.setTimer(millis(1), this.#runWaiting);
-    else this.#runWaiting();
-  };
-
-  readonly #runWaiting = (): void => {
-    this.#sliceStart = null;
-    this.#checks = 0;
-    if (this.#waiting.length === 0) return;
-    this.#sliceStart = this.#clock.now();
-    // Deferred from a microtask, the slice ends in the next turn: after the woken work has run and sockets have been polled.
-    void Promise.resolve().then(() => this.#clock.defer(this.#endSlice));
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      next.wake();
-      if (next.takesSlice || this.exhausted()) return;
-    }
-  };
 }

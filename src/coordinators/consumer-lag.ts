@@ -4,7 +4,7 @@
  * High watermarks come from local in-sync replicas, or else from one ListOffsets request per leader.
  */
 import type { NodeId } from '../../raft/index.ts';
-import { WorkBudget } from '../../storage/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import type { Topic } from '../cluster/metadata/index.ts';
 import { API_TABLE } from '../kafka-wire/index.ts';
 import { kafkaMethod } from '../replication/legacy-rpc/index.ts';
@@ -73,7 +73,7 @@ export class ConsumerLag {
 
   async #commits(): Promise<readonly Commits[]> {
     const { topicsByName } = this.#groups.options.image();
-    const budget = WorkBudget.of(this.#groups.options.clock);
+    const budget = Scheduler.of(this.#groups.options.clock).background;
     const all: Commits[] = [];
     for (const { image } of this.#groups.partitions().filter((each) => each.unavailable() === 0)) {
       for (const group of image.groupIds()) {

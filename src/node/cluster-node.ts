@@ -12,7 +12,7 @@
  */
 import { METADATA_GROUP, millis, present } from '../../raft/index.ts';
 import type { Millis, NodeId, Term, Voter } from '../../raft/index.ts';
-import { describeFailure, SMALL_WRITE_BYTES, WorkBudget } from '../../storage/index.ts';
+import { describeFailure, SMALL_WRITE_BYTES, Scheduler } from '../../storage/index.ts';
 import type { LogFailure } from '../../storage/index.ts';
 import {
   BrokerLifecycle,
@@ -434,7 +434,7 @@ export class ClusterNode implements NodeServices {
       self: config.node,
       incarnation,
       store,
-      budget: WorkBudget.of(ports.clock),
+      budget: Scheduler.of(ports.clock).replication,
       deferral: { clock: ports.clock, sliceReplicas: config.thresholds?.assignmentSlice },
       sink: ports.log,
       hooks: {

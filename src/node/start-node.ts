@@ -5,7 +5,7 @@
  * environment, 65 damaged or foreign data) and the next step, never a stack trace.
  */
 import { incarnation as toIncarnation, millis } from '../../raft/index.ts';
-import { openStore, quarantineDirectory, ReceiveBuffers, WorkBudget } from '../../storage/index.ts';
+import { openStore, quarantineDirectory, ReceiveBuffers, Scheduler } from '../../storage/index.ts';
 import type { Store, StoreOptions, StoreRefusal } from '../../storage/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
@@ -105,7 +105,7 @@ export async function openDataDirectory(
 
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
   const ports = { ...machine, clock: new ClusterClock(machine.clock) };
-  WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
+  Scheduler.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
   const options = {
     ...storeOptions(config, ports),
     checkedLogsMax: config.thresholds?.assignmentSlice ?? AT_ONCE_MAX,

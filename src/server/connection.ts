@@ -6,8 +6,8 @@
  * ```
  * The socket is not read while request memory is full, or while a request waits and the read-ahead is buffered.
  */
-import { WorkBudget } from '../../storage/index.ts';
-import type { Sendable } from '../../storage/index.ts';
+import { Scheduler } from '../../storage/index.ts';
+import type { Sendable, WorkBudget } from '../../storage/index.ts';
 import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
 import type { Principal, Security } from '../security/index.ts';
@@ -76,8 +76,6 @@ export interface ConnectionOptions {
 /** What extends the deadline of a request: see `requestMs`. */
 const BYTES_PER_MS = 32;
 const PROGRESS_BYTES = 32_000;
-/** A connection may start so many requests at a time even if the node's work budget is used up. */
-const REQUESTS_PER_TURN = 32;
 /** A client that is gone may block others for this long while its last requests wait. Those are then dropped. */
 const GONE_MS = 1000;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
@@ -99,6 +97,8 @@ export class ClientConnection implements ConnectionInfo {
   readonly limits: ConnectionLimits;
   /** For a session that needs more than {@link hold}. */
   readonly account: RequestAccount;
+  /** Its claim on the event loop. */
+  readonly budget: WorkBudget;
   clientName = '';
   /** The connection's quotas, once it has any. The time of the read loop is charged to them. */
   meter: { readonly isWaiting: boolean; readonly waitsForBuffer?: boolean; timed?(work: () => void): void } | null =
@@ -127,9 +127,7 @@ export class ClientConnection implements ConnectionInfo {
   /** The read loop has stopped for another reason than a lack of input. */
   #isWaiting = false;
   #isYielding = false;
-  #busySince = 0;
-  /** Requests since the last look at the work budget. One turn can bring many chunks. */
-  #unchecked = 0;
+  #isSettling = false;
   #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
@@ -148,6 +146,7 @@ export class ClientConnection implements ConnectionInfo {
     this.protocol = options.protocol;
     this.remote = socket.remote;
     this.limits = { ...options.limits };
+    this.budget = Scheduler.of(clock).client();
     this.connectedAt = clock.wallNow();
     this.activeAt = this.#openedAt = clock.now();
     this.login = new ClientLogin(security, socket, (message) => this.#onLoginEnded(message));
@@ -164,7 +163,8 @@ export class ClientConnection implements ConnectionInfo {
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
       client: () => `${this.protocol} ${this.login.caller.host} ${this.principal}`,
       waitsForNode: () =>
-        this.#isYielding ||
+        this.#isSettling ||
+        this.budget.isWaiting ||
         this.#session.waitsForBudget?.() === true ||
         (!this.isGone && this.meter?.waitsForBuffer === true),
       isThrottled: () => !this.isGone && this.meter?.isWaiting === true,
@@ -263,6 +263,15 @@ export class ClientConnection implements ConnectionInfo {
       if (this.#cause === null) this.#regulateInput();
     }
     this.#isAdvancing = false;
+    this.budget.leave();
+  }
+
+  /** Ask before a request starts. True: it is another's turn, and the connection advances when it is this one's again. */
+  yields(): boolean {
+    if (this.#isYielding) return true;
+    this.#isYielding = this.budget.exhausted();
+    if (this.#isYielding) this.budget.later(this.#endYield);
+    return this.#isYielding;
   }
 
   /** One write. `written` is called when the operating system has the bytes, or with `isGone` when it never will. */
@@ -479,13 +488,14 @@ export class ClientConnection implements ConnectionInfo {
   readonly #startRequests = (): void => {
     const session = this.#session;
     const { account } = this;
-    if (!this.#isYielding) this.#yieldToClock();
-    for (let count = 1; this.#cause === null; count += 1) {
+    const isScheduled = session.startQueued === undefined;
+    if (!this.#isSettling) this.#yieldToClock();
+    while (this.#cause === null) {
       this.#isWaiting = true;
-      if (this.#isYielding || (this.#unchecked >= REQUESTS_PER_TURN && this.#yields(count <= REQUESTS_PER_TURN + 1)))
-        return;
+      if (this.#isSettling || (isScheduled && this.#isYielding)) return;
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
+        if (isScheduled && this.#bufferedBytes > 0 && this.yields()) return;
         this.#next = session.read();
         if (this.#cause !== null) return;
         // The start of a large publish makes the session wait for its quota, so that no more of it is received.
@@ -496,7 +506,6 @@ export class ClientConnection implements ConnectionInfo {
       }
       if (!session.start(this.#next)) return this.#chargeNext();
       this.#dropNext();
-      this.#unchecked += 1;
     }
   };
 
@@ -504,24 +513,20 @@ export class ClientConnection implements ConnectionInfo {
   #yieldToClock(): void {
     const { clock } = this.#options.shared;
     const settling = clock.settling?.() ?? null;
-    this.#isYielding = settling !== null;
-    void settling?.then(() => WorkBudget.of(clock).later(() => this.#endYield()));
+    this.#isSettling = settling !== null;
+    void settling?.then(() =>
+      this.budget.later(() => {
+        this.#isSettling = false;
+        this.advance();
+      }),
+    );
   }
 
-  #endYield(): void {
+  readonly #endYield = (): void => {
     this.#isYielding = false;
+    if (this.#cause === null) this.#session.startQueued?.();
     this.advance();
-  }
-
-  #yields(isFirstCheck: boolean): boolean {
-    const { clock } = this.#options.shared;
-    const budget = WorkBudget.of(clock);
-    this.#unchecked = 0;
-    if (isFirstCheck) this.#busySince = clock.now();
-    this.#isYielding = budget.exceedsShare(this.#busySince);
-    if (this.#isYielding) budget.later(() => this.#endYield());
-    return this.#isYielding;
-  }
+  };
 
   #chargeNext(): void {
     if (this.#nextBytes > 0 || this.#cause !== null) return;

@@ -47,6 +47,11 @@ export interface Session<Request = unknown> {
   start(request: Request): boolean;
   /** The memory that a decoded request takes. It is charged while the request waits. */
   sizeOf(request: Request): number;
+  /**
+   * For a session whose `start` only queues the request. It is read without asking the scheduler, and asks `connection.yields()`
+   * before it runs a request. This is called when that wait is over.
+   */
+  startQueued?(): void;
   /** True: `read` is not called now. */
   isBusy?(): boolean;
   /** Bytes of incomplete requests that the session has taken out of `input`. At most one request of the largest size. */

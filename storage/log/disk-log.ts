@@ -30,7 +30,7 @@ import type {
 } from '../replica-log.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
 import type { SpaceAccount, SpaceUse } from '../space-account.ts';
-import { WorkBudget } from '../work-budget.ts';
+import { Scheduler } from '../scheduler.ts';
 import type { FileRegion } from '../zero-copy.ts';
 import { FileMoves } from './compaction/file-moves.ts';
 import type { FileMove } from './compaction/file-moves.ts';
@@ -133,7 +133,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
       set,
       this.#tail,
       this,
-      WorkBudget.of(environment.clock),
+      Scheduler.of(environment.clock).anyClient,
       environment.readAhead,
       (error) => this.#onFault(error),
     );

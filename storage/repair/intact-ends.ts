@@ -13,7 +13,7 @@ import type { FileWindow } from '../segment/file-window.ts';
 import { headerAt } from '../segment/header-search.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { Steps } from '../steps.ts';
-import { WorkBudget } from '../work-budget.ts';
+import { Scheduler } from '../scheduler.ts';
 import { searchHoles } from './hole-search.ts';
 import type { Extent } from './hole-search.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -44,7 +44,10 @@ export async function withoutIntactEnds(
     }
   const previous = head.length > MARGIN ? head.at(head.length - MARGIN).previous : lost.previous;
   const isTail = run !== head && run.last.to === lost.to && run.last.end === lost.end;
-  return unknownEntry(previous, isTail ? await WorkBudget.of(environment.clock).run(rewind(segment, lost, run)) : lost);
+  return unknownEntry(
+    previous,
+    isTail ? await Scheduler.of(environment.clock).replication.run(rewind(segment, lost, run)) : lost,
+  );
 }
 
 /** The prefix that the entries of `tail` after its margin extend to `last`. */

@@ -9,7 +9,7 @@ import type { OffsetRange } from '../log-integrity.ts';
 import { hasTombstoneOrMarker } from '../log/compaction/cleaning.ts';
 import { BATCH_HEADER_BYTES } from '../segment/batch-header.ts';
 import type { Segment } from '../segment/segment.ts';
-import { WorkBudget } from '../work-budget.ts';
+import { Scheduler } from '../scheduler.ts';
 import { Donations, selfDonor } from './donations.ts';
 import type { Piece, PieceSource } from './donations.ts';
 import type { RepairedLog } from './repaired-log.ts';
@@ -96,6 +96,6 @@ export class LastResort {
   }
 
   async #hasTombstoneOrMarker(batch: Buffer): Promise<boolean> {
-    return WorkBudget.of(this.#target.environment.clock).run(hasTombstoneOrMarker(batch));
+    return Scheduler.of(this.#target.environment.clock).replication.run(hasTombstoneOrMarker(batch));
   }
 }

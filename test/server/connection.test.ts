@@ -1,7 +1,7 @@
 /** What every protocol gets from the server layer, shown with a protocol of lines. */
 import { expect, it, vi } from 'vitest';
 import { Admission } from '../../src/server/index.ts';
-import { WorkBudget } from '../../storage/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { FakeConnection } from '../protocols/kafka/server/fake-connection.ts';
 import { keepingSink } from '../replication/replica/fake-transport.ts';
@@ -276,7 +276,7 @@ it('lets a client with a small backlog of its own go on while others keep the re
 it('spreads a long pipeline over turns, and serves another client in between', async () => {
   const { clock, connect } = node();
   const [busy, other] = [connect(), connect()];
-  clock.creep = 5;
+  clock.creep = 0.15;
   busy.send('a\n'.repeat(1000));
   other.send('b\n');
   expect([busy.started.length < 200, other.started]).toEqual([true, ['b']]);
@@ -287,11 +287,9 @@ it('spreads a long pipeline over turns, and serves another client in between', a
 it('also yields when each chunk holds only a few requests', async () => {
   const { clock, connect } = node();
   const client = connect();
-  const exhausted = vi.spyOn(WorkBudget.of(clock), 'exhausted');
-  exhausted.mockImplementation(() => WorkBudget.prototype.exhausted.call(WorkBudget.of(clock)) || true);
+  Scheduler.of(clock).checksPerSlice = 20;
   for (let chunk = 0; chunk < 30; chunk += 1) client.send('a\n'.repeat(10));
   expect(client.started.length).toBeLessThanOrEqual(32);
-  exhausted.mockRestore();
   await clock.advance(10);
   expect(client.started).toHaveLength(300);
 });
@@ -300,8 +298,8 @@ it('gives each of many long pipelines a short turn, so that other work does not 
   const { clock, connect } = node();
   const busy = Array.from({ length: 20 }, () => connect());
   const started = () => busy.reduce((sum, client) => sum + client.started.length, 0);
-  const budget = WorkBudget.of(clock);
-  clock.creep = 1;
+  const budget = Scheduler.of(clock).background;
+  clock.creep = 0.03;
   for (const client of busy) client.send('a\n'.repeat(2000));
   const before = started();
   let waitedFor = Infinity;

@@ -1,6 +1,6 @@
 /** Scattered messages are indexed and delivered in slices, beside the node's other work. */
 import { expect, it } from 'vitest';
-import { WorkBudget } from '../../storage/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
 
@@ -10,13 +10,13 @@ const MIXED = Array.from({ length: COUNT }, (_, id) => ({ text: `${id}`, key: `k
 function withQueue(configs, plot) {
   return tell({ nodes: 3 }, async (stage) => {
     const rig = await QueueRig.create(stage, { 'queue.order': 'key', ...configs });
-    await plot(rig, stage.cluster, WorkBudget.of(rig.leader.clock));
+    await plot(rig, stage.cluster, Scheduler.of(rig.leader.clock).replication);
   });
 }
 
 /** Every slice is used up at once, and the next comes `delayMs` later. */
 function slowDown(budget, { clock }, delayMs = 20) {
-  budget.checksPerSlice = 1;
+  Scheduler.of(clock).checksPerSlice = 1;
   const later = budget.later.bind(budget);
   budget.later = (callback) => clock.setTimer(delayMs, () => later(callback));
 }
@@ -118,7 +118,7 @@ it('applies retention only to indexed messages', () =>
     const rig = await QueueRig.create(stage, configs);
     const { leader, cluster } = rig;
     const subscription = await cluster.wait(leader.subscribe('g', 0));
-    slowDown(WorkBudget.of(leader.clock), leader, 200);
+    slowDown(Scheduler.of(leader.clock).replication, leader, 200);
     const batch = MIXED.slice(0, 1000).map(({ priority }) => ({ text: 'x'.repeat(700), priority }));
     for (let count = 0; count < 3; count += 1) void rig.send(batch);
     await cluster.until(() => leader.partition.logStart >= 2000, 30_000, 'the log start has moved');

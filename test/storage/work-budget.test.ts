@@ -6,13 +6,13 @@ import { CleanedTransactions } from '../../storage/log/compaction/cleaned-transa
 import { cleanBatch, seeKeys } from '../../storage/log/compaction/cleaning.ts';
 import { KeyOffsets } from '../../storage/log/compaction/key-offsets.ts';
 import { firstRecordFrom } from '../../storage/segment/record-times.ts';
-import { WorkBudget } from '../../storage/work-budget.ts';
+import { Scheduler } from '../../storage/scheduler.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 
 it('runs long jobs one at a time, lets timers and short jobs in between, and survives a failing job', async () => {
   const clock = new TestClock();
   clock.creep = 1;
-  const budget = WorkBudget.of(clock);
+  const budget = Scheduler.of(clock).background;
   let trace = '';
   function* job(name, steps) {
     for (let step = 0; step < steps; step += 1) {

@@ -7,7 +7,7 @@
  * One loop makes every change to the state, so commands, restores and snapshots never overlap. Any error in it stops the replica.
  */
 import { millis } from '../../../raft/index.ts';
-import { WorkBudget } from '../../../storage/index.ts';
+import { Scheduler } from '../../../storage/index.ts';
 import type { Timer } from '../../../storage/index.ts';
 import type { CommittedBatch, Group, StoredSnapshot } from '../contract.ts';
 import { LogError } from '../errors.ts';
@@ -100,7 +100,7 @@ export class MachineRunner<State> {
     this.submitter = new Submitter(group, this.#pending, outcomes, settings.sessionTimeoutMs);
     this.queries = new Queries(group, this.#pending);
     this.named = new NamedQueries(group, machine, this.queries);
-    const budget = WorkBudget.of(group.host.ports.clock);
+    const budget = Scheduler.of(group.host.ports.clock).replication;
     this.#environment = {
       machine,
       guard: new Guard(),

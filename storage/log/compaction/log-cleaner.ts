@@ -10,7 +10,7 @@ import { InTurn } from '../../repair/in-turn.ts';
 import { CompactionNeedsSpace, CompactionStopped } from '../../replica-log.ts';
 import type { AbortedRange, CompactionLimits, CompactionNeed } from '../../replica-log.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
-import { WorkBudget } from '../../work-budget.ts';
+import { Scheduler } from '../../scheduler.ts';
 import { compact, isCovered, needOf } from './compaction.ts';
 import type { Compactable } from './compaction.ts';
 import type { FileMove, FileMoves } from './file-moves.ts';
@@ -151,7 +151,7 @@ export class LogCleaner {
       set,
       formatVersion: this.#environment.formatVersion,
       space: this.#environment.space,
-      budget: WorkBudget.of(this.#environment.clock),
+      budget: Scheduler.of(this.#environment.clock).background,
       settled: () => pipeline.barrier(() => undefined),
       terms: () => this.#log.facts,
       record: () => this.#log.record,

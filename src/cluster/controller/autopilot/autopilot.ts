@@ -3,7 +3,7 @@
  * See docs/internals/autopilot.md.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { longNow } from '../../../platform/ports/index.ts';
@@ -126,7 +126,7 @@ export class Autopilot {
     if (image.featureLevel < FeatureLevel.V6 || autopilotMode(image) === 'off') return [];
     const situation = this.#situation(await DiskReports.gather(this.#ports.rpc, image));
     if (nodesIn(situation, 'settling', 'absent').length > 0) return [];
-    const budget = WorkBudget.of(this.#ports.clock);
+    const budget = Scheduler.of(this.#ports.clock).background;
     return budget.run(unrepairableLosses(await budget.run(snapshotOf(situation))));
   }
 
@@ -158,7 +158,7 @@ export class Autopilot {
   }
 
   #reportOf(round: Round): AutopilotReport | Promise<AutopilotReport> {
-    return WorkBudget.of(this.#ports.clock).run(reportOf(round));
+    return Scheduler.of(this.#ports.clock).background.run(reportOf(round));
   }
 
   #remember(round: Round, report: AutopilotReport): AutopilotReport {
@@ -170,7 +170,7 @@ export class Autopilot {
   async #plan(mode: AutopilotMode, limits: Partial<typeof LIMITS>): Promise<Round> {
     const situation = this.#situation(await DiskReports.gather(this.#ports.rpc, this.#policy.image()));
     const { negligibleBytes } = this.#settings;
-    const budget = WorkBudget.of(this.#ports.clock);
+    const budget = Scheduler.of(this.#ports.clock).background;
     const snapshot = await budget.run(snapshotOf(situation));
     const wait = whyNotBalancing(situation);
     const goals: Goal[] = ['copies', 'drains', 'racks'];

@@ -1,6 +1,6 @@
 /** The HTTP API, the console and RabbitMQ's management API. This is a bundle of its own, which a node loads on first use. */
 import { Type } from '@sinclair/typebox';
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import { ClusterTimeline } from '../../../cluster/metadata-log/index.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
@@ -91,7 +91,7 @@ export function httpApi({
 }: ApiOptions): LoadedApi {
   const { ports } = node.options;
   const sessions = new Sessions(ports);
-  const timeline = new ClusterTimeline(node.history, WorkBudget.of(ports.clock));
+  const timeline = new ClusterTimeline(node.history, Scheduler.of(ports.clock).background);
   const schemaWorker = ports.worker?.('schema-formats.js', CODEC_MS_MAX);
   const services = { node, view, faultController, sessions, timeline, schemaWorker, clients: new CallerClients(node) };
   const routes = [

@@ -1,7 +1,8 @@
 /**
  * The routes behind `explain`, `cluster status --at`, `doctor`, `top` and `partition verify`. Unlike the status routes, they may wait.
  */
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
+import type { WorkBudget } from '../../../../storage/index.ts';
 import { imageAt, partitionEvents } from '../../../cluster/metadata-log/index.ts';
 import type { PartitionEvent } from '../../../cluster/metadata-log/index.ts';
 import type { ClusterEvent } from '../../../cluster/metadata/index.ts';
@@ -61,7 +62,7 @@ export class Inspection {
     this.#descriptorLimit = descriptorLimit;
     this.#disk = new DiskProbe(ports, config.dataDirectory);
     this.#eventLoop = new EventLoopProbe(ports.clock);
-    this.#budget = WorkBudget.of(ports.clock);
+    this.#budget = Scheduler.of(ports.clock).background;
   }
 
   routes(): readonly Route[] {

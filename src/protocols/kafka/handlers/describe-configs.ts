@@ -3,7 +3,7 @@
  * asked for, it is told once: the answer is a thousand times longer than the question.
  */
 import { withRetentionInForce } from '../../../config/index.ts';
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import { nodeId } from '../../../../raft/index.ts';
 import {
   configLayers,
@@ -166,7 +166,7 @@ export function describeConfigsHandler(
       }));
       return { errorCode: 0, errorMessage: null, resourceType, resourceName, configs };
     };
-    const budget = WorkBudget.of(broker.clock);
+    const budget = Scheduler.of(broker.clock).current;
     const results = [];
     for (const resource of asked.values()) {
       if (budget.exhausted()) await budget.nextSlice();

@@ -11,7 +11,7 @@
  * KIP-74: each read is bounded by the partition's and the request's limit, but the first partition that has anything
  * gives its first batch whatever its size.
  */
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import { byteCount, millis } from '../../../../raft/index.ts';
 import type { DivergedRead, Partition, PartitionRead, PartitionRefusal } from '../../../partition/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
@@ -170,7 +170,7 @@ async function readAll(
   let some = false;
   /** More is there than was read, for want of memory or because a read from disk has an end: no news would tell of it. */
   let isMore = false;
-  const budget = WorkBudget.of(fetching.broker.clock);
+  const budget = Scheduler.of(fetching.broker.clock).current;
   const mustYield = (): boolean => outcomes.length >= UNBUDGETED_TARGETS && budget.exhausted();
   for (const target of fetching.targets) {
     if (fetching.access !== undefined) {

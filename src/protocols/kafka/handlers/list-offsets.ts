@@ -12,7 +12,8 @@
  *
  * A time is looked up below what latest would answer.
  */
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
+import type { WorkBudget } from '../../../../storage/index.ts';
 import type { Isolation, Partition, PartitionRefusal } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
@@ -131,7 +132,7 @@ async function listAll(
   request: ListOffsetsRequest,
   context: RequestContext,
 ): Promise<HandlerResult<ListOffsetsResponse>> {
-  const budget = WorkBudget.of(broker.clock);
+  const budget = Scheduler.of(broker.clock).current;
   if (isolationOf(request.isolationLevel) === 'committed') await loadProducers(broker, request, budget);
   const topics = [];
   for (const { name, partitions } of request.topics) {

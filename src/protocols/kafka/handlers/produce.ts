@@ -7,8 +7,8 @@
  * the same producer sent after it. After the timeout, what waits for an acknowledgement no longer keeps the request's bytes.
  */
 import { millis } from '../../../../raft/index.ts';
-import { WorkBudget } from '../../../../storage/index.ts';
-import type { SharedBuffer } from '../../../../storage/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
+import type { SharedBuffer, WorkBudget } from '../../../../storage/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { ADMIN_CLIENT_ID } from '../../../message/index.ts';
 import { admitClientBatch } from '../../../partition/index.ts';
@@ -252,6 +252,7 @@ function deniedTopic(name: string | undefined, { access }: RequestContext): Retu
 interface Producing {
   readonly broker: BrokerView;
   readonly context: RequestContext;
+  readonly budget: WorkBudget;
   readonly acks: Acknowledgement;
   readonly verification: ProduceVerification | null;
   readonly pending: PendingProduce;
@@ -295,15 +296,14 @@ function produceOne(producing: Producing, topic: Topic | null, asked: Asked, set
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
   const steps = admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs);
-  const admission = WorkBudget.of(broker.clock).run(steps);
+  const admission = producing.budget.run(steps);
   if (!(admission instanceof Promise)) return append(target, admission);
   // The partition may have been moved or deleted in the meantime.
   return admission.then((result) => append(targetOf(broker, topic, asked, context), result));
 }
 
 function* produceAll(producing: Producing, request: ProduceRequest): Appends {
-  const { broker, context, pending } = producing;
-  const budget = WorkBudget.of(broker.clock);
+  const { broker, context, budget, pending } = producing;
   const refusedRequest = deniedTransaction(request, context) ?? refusedWhole(request);
   for (const [topicAt, { name, topicId, partitionData }] of request.topicData.entries()) {
     const topic = findTopic(broker, name, topicId, context.version >= 13);
@@ -329,7 +329,11 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
       transactionalId === null
         ? null
         : new ProduceVerification(verifier, broker.clock, transactionalId, context.version);
-    const appending = order.run(context.remote, produceAll({ broker, context, acks, verification, pending }, request));
+    const budget = Scheduler.of(broker.clock).current;
+    const appending = order.run(
+      context.remote,
+      produceAll({ broker, context, budget, acks, verification, pending }, request),
+    );
     return appending === null ? pending.result() : appending.then(() => pending.result());
   };
   return apiHandler(API_TABLE.produce, handle, { pipelined: true });

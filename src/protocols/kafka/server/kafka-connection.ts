@@ -12,8 +12,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { present } from '../../../../raft/index.ts';
-import { hold, LatencyHistogram, ReceiveBuffers, WorkBudget } from '../../../../storage/index.ts';
-import type { SharedBuffer, FileRegion, Sendable, Steps } from '../../../../storage/index.ts';
+import { hold, LatencyHistogram, ReceiveBuffers } from '../../../../storage/index.ts';
+import type { SharedBuffer, FileRegion, Sendable, Steps, WorkBudget } from '../../../../storage/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import {
   accepts,
@@ -107,8 +107,6 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #usesSasl: boolean;
   readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
-  /** A request waits for the work budget. */
-  #yielded = false;
   #closed = false;
   #pendingBytes = 0;
 
@@ -124,7 +122,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#usesSasl = listener.protocol.startsWith('SASL_');
     this.#session = new ClientSession(connection.login, connection.socket, this.#usesSasl);
     this.buffers = ReceiveBuffers.of(options.clock);
-    this.#budget = WorkBudget.of(options.clock);
+    this.#budget = connection.budget;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
   }
@@ -160,7 +158,7 @@ export class KafkaConnection implements Session<Buffer> {
       if (!(error instanceof WireError)) throw error;
       this.#refuse(error.message);
     }
-    if (!this.#connection.isGone) this.#startTurns();
+    if (!this.#connection.isGone) this.startQueued();
     return true;
   }
 
@@ -193,7 +191,7 @@ export class KafkaConnection implements Session<Buffer> {
 
   onCongestion(): void {
     if (this.#connection.isBacklogged) this.#connection.advance();
-    else this.#startTurns();
+    else this.startQueued();
   }
 
   /** A client that is changing its own password gets the response first. */
@@ -304,7 +302,7 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   /** Starts what may start: the first waiting turn, and behind it others that may run side by side with all before them. */
-  #startTurns(): void {
+  startQueued(): void {
     const first = this.#turns[0];
     // Turns start in order: when the last has started, all have.
     if (first === undefined || this.#turns.at(-1)?.started === true) return;
@@ -314,23 +312,11 @@ export class KafkaConnection implements Session<Buffer> {
       if (!turn.started) {
         // The response to a produce is small, so other clients' unread responses do not hold it back.
         const mustWait = turn.handler.pipelined ? this.#connection.isBacklogged : this.#connection.isCongested;
-        if (mustWait || this.#yields()) return;
+        if (mustWait || this.#connection.yields()) return;
         this.#start(turn);
       }
       if (this.#closed) return;
     }
-  }
-
-  /** True when the work budget is used up; the connection then continues in a later slice. */
-  #yields(): boolean {
-    if (this.#yielded) return true;
-    if (!this.#budget.exhausted()) return false;
-    this.#yielded = true;
-    this.#budget.later(() => {
-      this.#yielded = false;
-      this.#resume();
-    });
-    return true;
   }
 
   #start(turn: Turn): void {
@@ -444,7 +430,7 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   #resume(): void {
-    this.#startTurns();
+    this.startQueued();
     if (this.#connection.isPaused) this.#connection.advance();
   }
 

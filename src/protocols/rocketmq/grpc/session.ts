@@ -5,7 +5,6 @@
  * each call then takes its steps through the connection's read loop.
  */
 import { millis, present } from '../../../../raft/index.ts';
-import { WorkBudget } from '../../../../storage/index.ts';
 import type { ConnectionHandler, Http2Stream, Timer } from '../../../platform/ports/index.ts';
 import { CLOSED_BY_BROKER } from '../../../queue/service/index.ts';
 import type { AccessKeys, AuthResult } from '../../../security/index.ts';
@@ -184,7 +183,7 @@ export class GrpcSession implements Session<Step> {
 
   /** A refused stream is freed only in a later turn, so one turn must not open the streams of all connections. */
   #parse(): void {
-    const budget = WorkBudget.of(this.#server.clock);
+    const { budget } = this.#connection;
     const resume = (): void => (this.#parse(), this.#connection.advance());
     const settling = this.#server.clock.settling?.() ?? null;
     if (settling !== null) return void settling.then(resume);

@@ -3,7 +3,7 @@
  * committed. After `close` it runs on an empty machine, so late calls find nothing and change nothing.
  */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
-import { eventTime, SMALL_WRITE_BYTES, WorkBudget } from '../../../../storage/index.ts';
+import { eventTime, SMALL_WRITE_BYTES, Scheduler } from '../../../../storage/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
@@ -134,7 +134,7 @@ export class LedSubscription implements Subscription {
     this.#pipeline = new DeliveryPipeline({
       reader: host.reader,
       memory: host.memory,
-      budget: WorkBudget.of(host.clock),
+      budget: Scheduler.of(host.clock).replication,
       commit: () => this.commit(),
       schedule: () => host.schedule(),
       isClosed: () => this.#closed,
@@ -621,7 +621,7 @@ export class LedSubscription implements Subscription {
       term,
       logEnd: () => partition.logEnd,
       reportsSends: true,
-      later: (callback) => WorkBudget.of(clock).later(callback),
+      later: (callback) => Scheduler.of(clock).replication.later(callback),
       incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),
       damage: this.#host.reader,

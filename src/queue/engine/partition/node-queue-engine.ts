@@ -1,7 +1,7 @@
 /** The queue engine of a node: its queue partitions and the index store that they share. Idle until the first queue appears. */
 import { millis } from '../../../../raft/index.ts';
 import type { DiskError, KeyValueError, Timer } from '../../../../storage/index.ts';
-import { DeferredWork, orDiskError, QUEUE_INDEX_DIRECTORY, WorkBudget } from '../../../../storage/index.ts';
+import { DeferredWork, orDiskError, QUEUE_INDEX_DIRECTORY, Scheduler } from '../../../../storage/index.ts';
 import { topicChanges } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../../config/index.ts';
@@ -300,7 +300,7 @@ export class NodeQueueEngine implements QueueEngine {
       path: this.#path,
       disk: ports.disk,
       keyValues: ports.keyValues,
-      budget: WorkBudget.of(ports.clock),
+      budget: Scheduler.of(ports.clock).replication,
       onFailure: (error) => this.#onFailure(error, wipe),
     });
     await store.open(wipe);

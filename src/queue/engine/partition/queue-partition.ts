@@ -7,14 +7,7 @@
  */
 import { byteCount, offset as toOffset, termBefore } from '../../../../raft/index.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
-import {
-  eventTime,
-  failureOf,
-  headerOf,
-  RangeDamaged,
-  storedBatchesOf,
-  WorkBudget,
-} from '../../../../storage/index.ts';
+import { eventTime, failureOf, headerOf, RangeDamaged, storedBatchesOf, Scheduler } from '../../../../storage/index.ts';
 import type { BatchRun, Clock, StoredBatch } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
@@ -618,7 +611,7 @@ export class QueuePartition implements QueueHooks {
     return new IndexUpkeep({
       partition: this.#partition,
       state,
-      budget: WorkBudget.of(clock),
+      budget: Scheduler.of(clock).replication,
       mayWork: () => state === this.state && !state.pager.hasDirty(CHECKPOINT_PAGES),
       isInHole: this.#isInHole,
       onSlice: (reshaped) => {
@@ -804,7 +797,7 @@ export class QueuePartition implements QueueHooks {
     return () => {
       if (loaded.isPaused || pager.changes < checkAt) return loaded.isPaused;
       checkAt = pager.changes + CHANGES_PER_CHECK;
-      if (WorkBudget.of(this.#options.clock).exhausted()) this.#pause(loaded);
+      if (Scheduler.of(this.#options.clock).replication.exhausted()) this.#pause(loaded);
       return loaded.isPaused;
     };
   }
@@ -813,7 +806,7 @@ export class QueuePartition implements QueueHooks {
     loaded.isPaused = true;
     if (this.#awaitsSlice) return;
     this.#awaitsSlice = true;
-    WorkBudget.of(this.#options.clock).later(() => {
+    Scheduler.of(this.#options.clock).replication.later(() => {
       this.#awaitsSlice = false;
       if (this.#loaded !== null) this.#loaded.isPaused = false;
       this.#guardedTurn();

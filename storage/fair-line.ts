@@ -1,0 +1,29 @@
+/** A line that serves the lowest key first, and equal keys in the order of arrival. */
+
+export class FairLine<Item> {
+  /** Sorted so that the next item is last. */
+  readonly #entries: { readonly key: number; readonly item: Item }[] = [];
+
+  get length(): number {
+    return this.#entries.length;
+  }
+
+  /** Infinity if the line is empty. */
+  get lowestKey(): number {
+    return this.#entries.at(-1)?.key ?? Infinity;
+  }
+
+  add(key: number, item: Item): void {
+    let [low, high] = [0, this.#entries.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#entries[middle]?.key ?? 0) > key) low = middle + 1;
+      else high = middle;
+    }
+    this.#entries.splice(low, 0, { key, item });
+  }
+
+  take(): Item | undefined {
+    return this.#entries.pop()?.item;
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * One of the scheduler's groups: the budgets that share its part of the CPU, in the order of their recent CPU time.
+ *
+ * This is fair queueing. Each budget has a position, which its CPU time moves forward. The group has a baseline that follows the
+ * budgets that wait. A budget's recent CPU time is its distance from the baseline, so it fades as fast as the others are served,
+ * whether they are two or two thousand.
+ */
+import { FairLine } from './fair-line.ts';
+import { LatencyHistogram } from './latency-histogram.ts';
+import type { WorkBudget } from './work-budget.ts';
+
+/** How far the baseline stays behind the budgets that wait. A quiet client stays first even if it is charged a garbage collection. */
+const HEAD_START_MS = 20;
+/** While nobody waits, recent CPU time fades at this share of a core. */
+const IDLE_FADE = 1 / 20;
+
+export class WorkGroup {
+  readonly share: number;
+  /** Totals since the start. */
+  usedMs = 0;
+  readonly waits = new LatencyHistogram();
+  /** Its CPU time divided by its share. The waiting group with the lowest position runs next. */
+  position = 0;
+  baseline = 0;
+  readonly line = new FairLine<WorkBudget>();
+  /** Jobs of several steps run one at a time, because each may hold a whole decompressed batch. */
+  readonly #longJobs = new FairLine<() => void>();
+  #hasLongJob = false;
+
+  constructor(share: number) {
+    this.share = share;
+  }
+
+  /** The baseline also moves at half the fair rate, so that a stream of new budgets cannot starve the old ones. */
+  charge(ms: number): void {
+    this.usedMs += ms;
+    this.position += ms / this.share;
+    const waiting = this.line.length + this.#longJobs.length;
+    if (waiting > 0) this.baseline += ms / (2 * (waiting + 1));
+  }
+
+  /** `ms` have passed since the last slice began. */
+  fade(ms: number): void {
+    if (this.line.length === 0 && !this.#hasLongJob) this.baseline += ms * IDLE_FADE;
+  }
+
+  takeNext(): WorkBudget | undefined {
+    const lowest = Math.min(this.line.lowestKey, this.#longJobs.lowestKey);
+    if (lowest !== Infinity) this.baseline = Math.max(this.baseline, lowest - HEAD_START_MS);
+    return this.line.take();
+  }
+
+  /** Null: the job may start now. Either way, call {@link endLongJob} after it. */
+  beginLongJob(position: number): Promise<void> | null {
+    if (this.#hasLongJob) return new Promise((start) => this.#longJobs.add(position, start));
+    this.#hasLongJob = true;
+    return null;
+  }
+
+  endLongJob(): void {
+    const start = this.#longJobs.take();
+    this.#hasLongJob = start !== undefined;
+    start?.();
+  }
+}
