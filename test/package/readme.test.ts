@@ -18,9 +18,9 @@ it(
     const ignored = /^(\.git|node_modules|dist|coverage|flotilla-data)$/;
     cpSync(root, clone, { recursive: true, filter: (path) => !ignored.test(path.slice(root.length + 1)) });
     symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'));
-    const steps = await followPage(readFileSync(join(clone, 'README.md'), 'utf8'), clone, await freeBasePort(4));
+    const steps = await followPage(readFileSync(join(clone, 'README.md'), 'utf8'), clone, await freeBasePort(3));
     expect(steps).toEqual(
-      expect.arrayContaining(['npm start -- --chaos', 'npx flotilla cluster quorum --watch', 'node orders.mjs']),
+      expect.arrayContaining(['npm start -- --chaos', 'npx flotilla cluster quorum --watch', 'node welcome.mjs']),
     );
   },
   TOUR_MS,
