@@ -30,6 +30,7 @@ import { idle } from './workloads/idle.ts';
 import { latency } from './workloads/latency.ts';
 import { manyPartitions } from './workloads/many-partitions.ts';
 import { mostlyIdle } from './workloads/mostly-idle.ts';
+import { neighbourWorkloads } from './neighbours/index.ts';
 import { start } from './workloads/start.ts';
 import { stream100, stream1024, streamWide } from './workloads/stream.ts';
 import { timers } from './workloads/timers.ts';
@@ -45,6 +46,7 @@ import { IS_SECURE } from './secure.ts';
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
 const LONG_WORKLOADS: readonly Workload[] = [
+  ...neighbourWorkloads(),
   ...ENDURANCE,
   scale,
   mostlyIdle,

@@ -40,6 +40,11 @@ export function writtenBytes(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + of(pid), 0);
 }
 
+/** The CPU time of the event loop. Unlike wall time, it does not grow while other programs have the cores. */
+export function eventLoopCpuMs(pid: number): number {
+  return parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1')) / 1e6;
+}
+
 /** CPU seconds to the nanosecond and voluntary context switches of the live threads of `pids`, V8's helper threads included. */
 export function threadTotals(pids: readonly number[]): { readonly cpu: number; readonly wakeUps: number } {
   const tasks = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((task) => `/proc/${pid}/task/${task}`));

@@ -8,6 +8,7 @@ import { startCluster } from '../../chaos/testing.ts';
 import { connectClient } from '../bench-cluster.ts';
 import { percentile, rounded } from '../figure.ts';
 import type { Figures } from '../figure.ts';
+import { neighbourWorkloads } from '../neighbours/index.ts';
 import { threadTotals } from '../node-processes.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { pairedRatio } from './paired-ratio.ts';
@@ -26,11 +27,12 @@ interface Build {
 export function workloadsAgainst(checkout: string): readonly Workload[] | string {
   const program = resolve(process.env['INIT_CWD'] ?? '.', checkout, 'dist/bin/flotilla.js');
   if (!existsSync(program)) return `${program} does not exist; run npm ci and npm run build in that checkout`;
-  return SLICED_LOADS.map((load) => ({
+  const sliced = SLICED_LOADS.map((load): Workload => ({
     name: load.name,
     about: load.about,
     run: (flush, figures, { quick }) => compare(load, program, flush, quick ? 6 : 16, figures),
   }));
+  return [...sliced, ...neighbourWorkloads(program)];
 }
 
 async function compare(
