@@ -7,10 +7,9 @@
 import { millis } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
-import { WorkBudget } from './work-budget.ts';
+import { SLICE_MS, WorkBudget } from './work-budget.ts';
 import { WorkGroup } from './work-group.ts';
 
-const SLICE_MS = 10;
 /** What busy budgets get in a turn while light clients are about. Short slices cost more CPU, because batches get smaller. */
 const SHORT_SLICE_MS = 1;
 /** A short slice also gets this share of the last turn's other work, so that light clients and peers cannot starve the line. */
@@ -31,6 +30,8 @@ const RESOLVED = Promise.resolve();
 export class Scheduler {
   /** So many calls of `exhausted` count as a whole slice. For the simulator, where work takes no time. */
   checksPerSlice = Infinity;
+  /** Added to a budget's `waitedMs` for each wait. Also for the simulator. */
+  msPerWait = 0;
   readonly #groups = { replication: new WorkGroup(4), clients: new WorkGroup(4), background: new WorkGroup(1) };
   readonly #groupList = Object.values(this.#groups);
   readonly replication = new WorkBudget(this, this.#groups.replication);

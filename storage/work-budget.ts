@@ -3,6 +3,8 @@ import type { Scheduler } from './scheduler.ts';
 import type { Steps } from './steps.ts';
 import type { WorkGroup } from './work-group.ts';
 
+export const SLICE_MS = 10;
+
 export interface Waiter {
   readonly wake: () => void;
   /** It continues in a promise job. */
@@ -24,6 +26,7 @@ export class WorkBudget {
   #waiting = 0;
   #waitingSince = 0;
   #waitedMs = 0;
+  #loopStartMs = 0;
 
   constructor(scheduler: Scheduler, group: WorkGroup) {
     this.#scheduler = scheduler;
@@ -61,6 +64,19 @@ export class WorkBudget {
     this.#wait({ wake: callback, isAsync: false });
   }
 
+  /**
+   * {@link later} for a loop that was interrupted. It stays ahead of this budget's other callbacks until it has had a whole slice,
+   * so what it hands to them comes in batches that do not depend on the length of slices.
+   */
+  resumeLater(callback: () => void): void {
+    const isFirst = this.usedMs - this.#loopStartMs < SLICE_MS;
+    const restart = (): void => {
+      this.#loopStartMs = this.usedMs;
+      callback();
+    };
+    this.#wait({ wake: isFirst ? callback : restart, isAsync: false }, isFirst);
+  }
+
   /** {@link later} for async functions. */
   nextSlice(): Promise<void> {
     return new Promise((wake) => this.#wait({ wake, isAsync: true }));
@@ -82,6 +98,7 @@ export class WorkBudget {
   /** For the scheduler, which has taken this budget from the line. Call {@link rejoin} after the waiter has run. */
   takeWaiter(): Waiter | undefined {
     this.#countWaiting(-1);
+    this.#waitedMs += this.#scheduler.msPerWait;
     return this.#waiters.shift();
   }
 
@@ -91,9 +108,10 @@ export class WorkBudget {
     if (this.#isInLine) this.#scheduler.enqueue(this);
   }
 
-  #wait(waiter: Waiter): void {
+  #wait(waiter: Waiter, isFirst = false): void {
     this.#countWaiting(1);
-    this.#waiters.push(waiter);
+    if (isFirst) this.#waiters.unshift(waiter);
+    else this.#waiters.push(waiter);
     if (!this.#isInLine) this.rejoin();
   }
 

@@ -25,6 +25,8 @@ export interface Thresholds {
   readonly connectionResponses: number;
   /** Units of work in a slice of the work budget. Otherwise only time ends a slice. */
   readonly workSlice: number;
+  /** Milliseconds that each wait for the scheduler counts as, so that sends are refused for overload where work takes no time. */
+  readonly schedulerWait: number;
   /** Idle replicas that are assigned in one background slice. A change to no more than these is not deferred. */
   readonly assignmentSlice: number;
   /** The metadata leader announces a commit of so many records before it applies it. */

@@ -106,6 +106,7 @@ export async function openDataDirectory(
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
   const ports = { ...machine, clock: new ClusterClock(machine.clock) };
   Scheduler.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
+  Scheduler.of(ports.clock).msPerWait = config.thresholds?.schedulerWait ?? 0;
   const options = {
     ...storeOptions(config, ports),
     checkedLogsMax: config.thresholds?.assignmentSlice ?? AT_ONCE_MAX,

@@ -270,7 +270,7 @@ export class ClientConnection implements ConnectionInfo {
   yields(): boolean {
     if (this.#isYielding) return true;
     this.#isYielding = this.budget.exhausted();
-    if (this.#isYielding) this.budget.later(this.#endYield);
+    if (this.#isYielding) this.budget.resumeLater(this.#endYield);
     return this.#isYielding;
   }
 

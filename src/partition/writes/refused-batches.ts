@@ -13,7 +13,12 @@ import { sequenceAfter } from '../producers/producer-state.ts';
 const PRODUCERS_MAX = 1000;
 /** An idempotent producer has at most five batches in flight. One that goes on beyond that has given up the refused batch. */
 const BEHIND_MAX = 4;
-const RETRIABLE: ReadonlySet<PartitionRefusal['kind']> = new Set(['storage', 'not-enough-replicas', 'not-leader']);
+const RETRIABLE: ReadonlySet<PartitionRefusal['kind']> = new Set([
+  'storage',
+  'not-enough-replicas',
+  'not-leader',
+  'overloaded',
+]);
 
 interface Refused {
   readonly refusal: PartitionRefusal;

@@ -55,6 +55,7 @@ export class CallerQueues implements api.Queues {
   readonly #parts: ServiceParts;
   /** Null: everything is allowed. */
   readonly #access: RequestAccess | null;
+  #unconfirmed = 0;
 
   constructor(parts: ServiceParts, access: RequestAccess | null) {
     this.#parts = parts;
@@ -101,11 +102,14 @@ export class CallerQueues implements api.Queues {
       return Promise.resolve(queueError('invalid', `topic ${name} is internal`));
     const headers = message.headers && withoutAsserted(message.headers);
     const own = headers === undefined || headers === message.headers ? message : { ...message, headers };
-    return this.#parts.publisher.publish(name, own, user);
+    const published = this.#parts.publisher.publish(name, own, user);
+    this.#unconfirmed += 1;
+    void published.then(() => (this.#unconfirmed -= 1));
+    return published;
   }
 
   backpressure(): Promise<void> | null {
-    return this.#parts.publisher.buffer.backpressure(this.#access?.user ?? null);
+    return this.#parts.publisher.buffer.backpressure(this.#access?.user ?? null, this.#unconfirmed === 0);
   }
 
   consume(options: api.ConsumerOptions): Result<api.Consumer> {

@@ -2,11 +2,14 @@
  * One message on its way to several partitions. The publish buffer admits it for all of them or none, and counts its body once:
  * as stalled while only stalled partitions wait for it.
  */
+import type { WorkBudget } from '../../../storage/index.ts';
 import type { BufferShare, PublishBuffer } from './publish-buffer.ts';
 import type { QueueError } from './result.ts';
 
 export class FanOut {
   readonly bodyBytes: number;
+  /** The sender's. It pays for encoding and appending the copies. */
+  readonly budget: WorkBudget;
   /** Set if the buffer is full. Then no copy may be sent. */
   readonly refusal: QueueError | null;
   /** When a copy was last stored. The others may be behind it at a slow disk, so their timeouts count from here. */
@@ -17,7 +20,8 @@ export class FanOut {
   #flowing = 0;
   #stalled = 0;
 
-  constructor(buffer: PublishBuffer, bodyBytes: number, user: string | null) {
+  constructor(buffer: PublishBuffer, bodyBytes: number, user: string | null, budget: WorkBudget) {
+    this.budget = budget;
     this.bodyBytes = bodyBytes;
     this.refusal = buffer.take(this.#share, user, 0);
     this.#buffer = buffer;

@@ -5,6 +5,7 @@
 import { millis } from '../../../raft/index.ts';
 import { buildBatch } from '../../../storage/batch/index.ts';
 import type { NewRecord } from '../../../storage/batch/index.ts';
+import type { Scheduler, WorkBudget } from '../../../storage/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
@@ -31,6 +32,8 @@ const GATHER_UTILIZATION = 0.5;
 const GATHER_COUNT = 32;
 const GATHER_BYTES = 64 << 10;
 const GATHER_MS = millis(5);
+/** An estimate of the CPU time that appending a batch and reporting its outcome take later, outside the scheduler. */
+const BATCH_MS = 0.1;
 const EPOCH_MAX = 32_767;
 const SEQUENCE_LIMIT = 2 ** 31;
 const ID_RETRY_MS = 100;
@@ -74,6 +77,7 @@ export interface PublisherContext {
   readonly batchBytes: (target: PartitionRef) => number;
   readonly buffer: PublishBuffer;
   readonly copies: CopyBudget;
+  readonly scheduler: Scheduler;
 }
 
 export class PartitionPublisher {
@@ -93,6 +97,9 @@ export class PartitionPublisher {
   #deadline: Timer | null = null;
   /** Set while queued messages wait for the batches in flight. */
   #gathering: Timer | null = null;
+  /** Set while the newest message is a copy. One message may start thousands of batches, so they wait for its sender's turn. */
+  #payer: WorkBudget | null = null;
+  #isYielding = false;
   #progressAt = 0;
   #reason = '';
 
@@ -114,7 +121,10 @@ export class PartitionPublisher {
     const mustCopy = timestamp - oldest.timestamp >= COPY_AFTER_MS && value !== null && value.length <= COPY_BYTES_MAX;
     this.#queued.push(mustCopy && record.fanOut === null ? { ...record, value: new Uint8Array(value) } : record);
     if (this.#deadline === null) this.#watchDeadline();
-    if (this.#queued.length === 1 || this.#gathering !== null) this.#context.turn.add(Phase.Requests, this.#flush);
+    const payer = record.fanOut?.budget ?? null;
+    const mayFlush = this.#queued.length === 1 || this.#gathering !== null || payer !== this.#payer;
+    this.#payer = payer;
+    if (mayFlush) this.#context.turn.add(Phase.Requests, this.#flush);
   }
 
   #admit(record: PendingRecord): QueueError | null {
@@ -161,8 +171,22 @@ export class PartitionPublisher {
     const attachment = (this.#attachment ??= this.#attach());
     if (this.#producer === null) this.#requestProducerId();
     if (this.#producer === 'requested' || !attachment.isOpen) return;
+    const payer = this.#payer;
+    if (payer?.exhausted() === true) return this.#yieldTo(payer);
     while (this.#sendInFlight() && this.#queued.length > 0 && this.#inFlight.length < IN_FLIGHT_MAX) this.#addBatch();
+    if (payer !== null) this.#context.scheduler.prepay(BATCH_MS);
+    payer?.leave();
   };
+
+  #yieldTo(payer: WorkBudget): void {
+    if (this.#isYielding) return;
+    this.#isYielding = true;
+    payer.later(() => {
+      if (this.#isPaced()) this.#noteProgress();
+      this.#isYielding = false;
+      this.#sendQueued();
+    });
+  }
 
   /** False if a batch has to wait for its lease. */
   #sendInFlight(): boolean {
@@ -182,10 +206,11 @@ export class PartitionPublisher {
     if (this.#sendInFlight()) this.#flush();
   }
 
-  /** Whether it waits only for this node's copy budget. That time does not count against the leader. */
+  /** Whether it waits only for this node's copy budget or scheduler. That time does not count against the leader. */
   #isPaced(): boolean {
     const [first] = this.#inFlight;
-    return this.#sent === 0 && first?.inDoubt === false && first.lease !== null;
+    if (first === undefined) return this.#isYielding;
+    return this.#sent === 0 && !first.inDoubt && first.lease !== null;
   }
 
   /** The stream has ended, and with it the leases. */

@@ -60,8 +60,10 @@ export class PublishBuffer {
     this.#add(share, bytes);
   }
 
-  backpressure(user: string | null): Promise<void> | null {
-    if (this.#flowing < this.#bytesMax / 4 || (user !== null && this.#users.of(user) < UNPAUSED_BYTES)) return null;
+  /** @param isIdle the sender has no unconfirmed message. It then pauses only at twice the usual level, which busy senders never fill. */
+  backpressure(user: string | null, isIdle = false): Promise<void> | null {
+    if (this.#flowing < this.#bytesMax / (isIdle ? 2 : 4) || (user !== null && this.#users.of(user) < UNPAUSED_BYTES))
+      return null;
     if (this.#room !== null) return this.#room.promise;
     let resolve = (): void => undefined;
     const promise = new Promise<void>((done) => {

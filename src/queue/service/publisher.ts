@@ -1,5 +1,6 @@
 /** Publishing for all connections of a node: chooses the partition and checks the size. */
 import { buildBatch } from '../../../storage/batch/index.ts';
+import { Scheduler } from '../../../storage/index.ts';
 import { integerOf, isTransient, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
@@ -67,12 +68,13 @@ export class Publisher {
       batchBytes: ({ topicId }) => Math.min(BATCH_BYTES_TARGET, this.#batchBytesMax(topicId) - BATCH_OVERHEAD),
       buffer: this.buffer,
       copies: this.copies,
+      scheduler: Scheduler.of(options.router.context.clock),
     };
   }
 
   /** Pass it to `publish` with each copy of the message. A copy may have more headers. */
   fanOut(message: NewMessage, user: string | null): FanOut {
-    return new FanOut(this.buffer, sizeOf(message), user);
+    return new FanOut(this.buffer, sizeOf(message), user, this.#context.scheduler.current);
   }
 
   /** Stores the headers as they are, and consumers will believe them. `user` is charged for the buffer. */

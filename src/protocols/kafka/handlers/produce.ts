@@ -30,6 +30,7 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
+import { refuseOverload } from './produce-overload.ts';
 import { ProduceVerification } from './produce-verification.ts';
 import { refusalCode, refusalMessage, refusedRecords } from './refusal-code.ts';
 import { NO_COORDINATOR, retriableWhileImpaired } from './transaction-verifier.ts';
@@ -103,7 +104,7 @@ class PendingProduce {
   readonly #broker: BrokerView;
   readonly #listener: string | undefined;
   readonly #acks: number;
-  readonly #waitMs: number;
+  readonly waitMs: number;
   readonly #topics: readonly TopicAnswer[];
   #memory: SharedBuffer | null;
   #missing = 0;
@@ -116,7 +117,7 @@ class PendingProduce {
     this.#memory = memory;
     this.#broker = broker;
     this.#acks = request.acks;
-    this.#waitMs = Math.max(request.acks === -1 ? 0 : DISK_MS, request.timeoutMs);
+    this.waitMs = Math.max(request.acks === -1 ? 0 : DISK_MS, request.timeoutMs);
     this.#topics = request.topicData.map(({ name, topicId, partitionData }) => {
       this.#missing += partitionData.length;
       return {
@@ -142,7 +143,7 @@ class PendingProduce {
   result(): Result | Promise<Result> {
     if (this.#result !== null) return this.#result;
     return new Promise((resolve) => {
-      const timer = this.#broker.clock.setTimer(millis(this.#waitMs), () => this.#expire());
+      const timer = this.#broker.clock.setTimer(millis(this.waitMs), () => this.#expire());
       this.#answer = (result) => {
         timer.cancel();
         resolve(result);
@@ -254,6 +255,8 @@ interface Producing {
   readonly context: RequestContext;
   readonly budget: WorkBudget;
   readonly acks: Acknowledgement;
+  /** Infinity for acks=0. */
+  readonly timeoutMs: number;
   readonly verification: ProduceVerification | null;
   readonly pending: PendingProduce;
 }
@@ -292,6 +295,11 @@ function produceOne(producing: Producing, topic: Topic | null, asked: Asked, set
         : { internal: false, version, admission, isVerified };
     to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settle));
   };
+  const overload = refuseOverload(context, producing.timeoutMs, bytes);
+  if (overload !== null) {
+    Scheduler.of(broker.clock).stats.refused += 1;
+    return append(target, overload);
+  }
   const rules = target.partition.settings.admission;
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
@@ -329,10 +337,11 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
       transactionalId === null
         ? null
         : new ProduceVerification(verifier, broker.clock, transactionalId, context.version);
-    const budget = Scheduler.of(broker.clock).current;
+    const budget = context.backlog?.budget ?? Scheduler.of(broker.clock).current;
+    const timeoutMs = request.acks === 0 ? Infinity : pending.waitMs;
     const appending = order.run(
       context.remote,
-      produceAll({ broker, context, budget, acks, verification, pending }, request),
+      produceAll({ broker, context, budget, acks, timeoutMs, verification, pending }, request),
     );
     return appending === null ? pending.result() : appending.then(() => pending.result());
   };

@@ -45,6 +45,7 @@ export function refusalCode(refusal: PartitionRefusal): number {
       return refusal.code;
     case 'storage':
       return errorCode('KAFKA_STORAGE_ERROR');
+    case 'overloaded':
     case 'timed-out':
       return errorCode('REQUEST_TIMED_OUT');
   }
@@ -70,6 +71,7 @@ export function refusalMessage(refusal: PartitionRefusal): string | null {
     case 'unverified':
     case 'read-only':
     case 'storage':
+    case 'overloaded':
       return refusal.reason;
     case 'queue-full':
       return refusal.reason + (refusal.fit === null ? '' : describeBatchFit(refusal.fit));

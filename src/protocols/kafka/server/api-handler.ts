@@ -5,6 +5,7 @@
 import type { ApiSchema, Decoded, Encodable, ServedApi } from '../../../kafka-wire/index.ts';
 import type { SecurityProtocol } from '../../../platform/ports/index.ts';
 import type { Caller, RequestAccess } from '../../../security/index.ts';
+import type { WorkBudget } from '../../../../storage/index.ts';
 import type { ClientWork, ConsumerInfo } from '../../../server/index.ts';
 import type { ClientSession } from './client-session.ts';
 import type { SharedBuffer } from '../../../../storage/index.ts';
@@ -12,6 +13,14 @@ import type { SharedBuffer } from '../../../../storage/index.ts';
 export interface ListenerIdentity {
   readonly name: string;
   readonly protocol: SecurityProtocol;
+}
+
+export interface SendBacklog {
+  /** The connection's, and its `waitedMs` when the request arrived. */
+  readonly budget: WorkBudget;
+  readonly waitedMsBefore: number;
+  /** Once they are stopped, the connection reads no more requests, and closes after the last response. */
+  readonly sends: { areStopped: boolean };
 }
 
 /** What a handler may know of where a request came from. */
@@ -31,6 +40,8 @@ export interface RequestContext {
   /** The response's `records` may be file regions. */
   readonly takesRegion?: boolean;
   readonly work?: ClientWork;
+  /** Set for a client's produce request. */
+  readonly backlog?: SendBacklog | undefined;
   /** The hold on the request's receive buffer. The handler may release it. */
   readonly memory?: SharedBuffer | null;
   /** Runs `read` when the response memory has room for `bytes`. An error: the connection has closed. Absent between nodes. */

@@ -24,7 +24,7 @@ import {
   WireError,
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
-import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from './api-handler.ts';
+import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext, SendBacklog } from './api-handler.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
@@ -91,6 +91,7 @@ const COORDINATOR_WRITES: ReadonlySet<string> = new Set([
   'InitProducerId',
   'ShareAcknowledge',
 ]);
+const OVERLOADED = 'the node is overloaded and has refused a batch of a producer without idempotence';
 /** The reason is in the audit log. */
 const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed' };
 
@@ -107,6 +108,7 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #usesSasl: boolean;
   readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
+  readonly #sends = { areStopped: false };
   #closed = false;
   #pendingBytes = 0;
 
@@ -128,6 +130,7 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   isBusy(): boolean {
+    if (this.#sends.areStopped) return true;
     const { pendingRequestsMax, pendingBytesMax } = this.#options.limits;
     // Before the login, each response decides how the next frame is read.
     const turnsMax = this.#session.needsLogin ? 1 : pendingRequestsMax;
@@ -263,7 +266,11 @@ export class KafkaConnection implements Session<Buffer> {
     this.#connection.clientName = clientId;
     const memory = hold(frame);
     // Other requests may be parked for long, and must not keep their frame alive.
-    const context = this.#contextOf(apiVersion, clientId, apiKey === PRODUCE_KEY ? memory : null);
+    const budget = this.#budget;
+    const context =
+      apiKey === PRODUCE_KEY
+        ? this.#contextOf(apiVersion, clientId, memory, { budget, waitedMsBefore: budget.waitedMs, sends: this.#sends })
+        : this.#contextOf(apiVersion, clientId);
     this.#queue(handler, correlationId, context, frame.length, read);
   }
 
@@ -281,9 +288,15 @@ export class KafkaConnection implements Session<Buffer> {
     this.#account.hold(bytes);
   }
 
-  #contextOf(version: number, clientId: string, memory: SharedBuffer | null = null): RequestContext {
+  #contextOf(
+    version: number,
+    clientId: string,
+    memory: SharedBuffer | null = null,
+    backlog?: SendBacklog,
+  ): RequestContext {
     return {
       memory,
+      backlog,
       version,
       clientId,
       remote: this.#connection.remote,
@@ -387,6 +400,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#writeReady();
     if (this.#closed) return;
     if (this.#session.failed) return this.#connection.close(LOGIN_FAILED);
+    if (this.#sends.areStopped && this.#turns.length === 0) return this.#connection.fail(OVERLOADED);
     this.#resume();
   }
 

@@ -92,8 +92,8 @@ export class RoutedPublisher {
     });
   }
 
-  backpressure(user: string | null): Promise<void> | null {
-    return this.#context.queues.publisher.buffer.backpressure(user) ?? this.#buffer.backpressure(user);
+  backpressure(user: string | null, isIdle = false): Promise<void> | null {
+    return this.#context.queues.publisher.buffer.backpressure(user, isIdle) ?? this.#buffer.backpressure(user, isIdle);
   }
 
   publish(vhost: string, route: Route, message: RoutedMessage, user: string | null): Sent {

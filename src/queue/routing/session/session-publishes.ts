@@ -63,7 +63,7 @@ export class SessionPublishes {
   }
 
   backpressure(): Promise<void> | null {
-    return this.#parts.publisher.backpressure(this.#parts.access.user);
+    return this.#parts.publisher.backpressure(this.#parts.access.user, this.#group.pending === 0);
   }
 
   /** Authorized. The table must be current. */

@@ -1,0 +1,104 @@
+/** Batches that wait too long for the scheduler are refused, and none overtakes them. */
+import { expect, it } from 'vitest';
+import { API_TABLE, errorCode, FrameReader, readResponseHeader, WireCodec } from '../../../../src/kafka-wire/index.ts';
+import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
+import { buildBatch } from '../../../../storage/batch/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
+import { frameOf, metadataFrame, serverRig } from '../server/fake-connection.ts';
+import { HandlerRig } from './handler-rig.ts';
+
+const { schema } = API_TABLE.produce;
+const REFUSED = errorCode('REQUEST_TIMED_OUT');
+
+async function node() {
+  const rig = new HandlerRig();
+  const hosted = await rig.host(1, 0);
+  const { clock } = rig;
+  const client = serverRig({ pendingRequestsMax: 64 }, [produceHandler(rig.broker)], { clock });
+  const scheduler = Scheduler.of(clock);
+  let id = 0;
+  const produce = ({ sequence, acks = -1, timeoutMs = 1000 } = {}) => {
+    const producer = sequence === undefined ? undefined : { id: 7, epoch: 0, baseSequence: sequence };
+    const batch = buildBatch({
+      records: [{ key: null, value: Buffer.from('x'), timestamp: clock.wallNow() }],
+      producer,
+    });
+    const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: [batch] }] }];
+    return frameOf(schema, 7, (id += 1), { acks, timeoutMs, topicData });
+  };
+  /** The frames arrive while the light clients' time is used up, and then wait for `waitMs`. */
+  const sendAndWait = async (waitMs, ...frames) => {
+    scheduler.client().exhausted();
+    scheduler.prepay(10);
+    client.send(...frames);
+    scheduler.msPerWait = waitMs;
+    await clock.advance(1);
+    scheduler.msPerWait = 0;
+  };
+  const codes = () => {
+    const reader = new FrameReader(1 << 20);
+    for (const bytes of client.connection.written.splice(0)) reader.push(bytes);
+    const found = [];
+    for (let next = reader.next(); next.kind === 'frame'; next = reader.next()) {
+      const { bodyAt, correlationId } = readResponseHeader(next.bytes, schema, 7);
+      if (correlationId === 0) found.push('metadata');
+      else
+        found.push(
+          new WireCodec().decodeResponse(schema, 7, next.bytes, bodyAt).responses[0].partitionResponses[0].errorCode,
+        );
+    }
+    return found;
+  };
+  const settle = () => clock.advance(100);
+  return {
+    client,
+    scheduler,
+    produce,
+    sendAndWait,
+    codes,
+    settle,
+    logEnd: () => hosted.partition(1).replica.log.logEnd,
+  };
+}
+
+it.each([
+  [{}, 400, 0],
+  [{}, 600, REFUSED],
+  [{ timeoutMs: 30_000 }, 14_000, 0],
+  [{ timeoutMs: 100 }, 200, 0],
+  [{ acks: 1 }, 14_000, 0],
+  [{ acks: 1 }, 16_000, REFUSED],
+])('a send with %o that waits for %i ms gets code %i', async (options, waitMs, code) => {
+  const { scheduler, produce, sendAndWait, codes, settle, logEnd } = await node();
+  await sendAndWait(waitMs, produce(options));
+  await settle();
+  expect([codes(), logEnd(), scheduler.stats.refused]).toEqual(code === 0 ? [[0], 1, 0] : [[code], 0, 1]);
+});
+
+it('never refuses acks=0', async () => {
+  const { client, produce, sendAndWait, settle, logEnd } = await node();
+  await sendAndWait(100_000, produce({ acks: 0 }));
+  await settle();
+  expect([logEnd(), client.connection.closed]).toEqual([1, 'no']);
+});
+
+it('refuses the batches behind a refused one of a new idempotent producer, and takes their retries', async () => {
+  const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
+  await sendAndWait(600, produce({ sequence: 0 }));
+  client.send(produce({ sequence: 1 }), produce({ sequence: 2 }));
+  await settle();
+  expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED, REFUSED], 0, 'no']);
+  client.send(...[0, 1, 2].map((sequence) => produce({ sequence })));
+  await settle();
+  expect([codes(), logEnd()]).toEqual([[0, 0, 0], 3]);
+});
+
+it('responds to what it has read, appends nothing more and closes the connection of any other producer', async () => {
+  const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
+  client.send(produce());
+  await sendAndWait(600, produce(), produce({ timeoutMs: 30_000 }), metadataFrame(0));
+  client.send(produce());
+  await settle();
+  expect([codes(), logEnd(), client.connection.closed]).toEqual([[0, REFUSED, REFUSED, 'metadata'], 1, 'ended']);
+  expect(client.lines.join()).toContain('overloaded');
+});

@@ -1,0 +1,156 @@
+/** The scheduler's order and shares, on a clock that moves only when work is done. */
+import { expect, it } from 'vitest';
+import { Scheduler } from '../../storage/index.ts';
+
+function eventLoop() {
+  let [now, deferred] = [0, []];
+  const clock = {
+    now: () => now,
+    defer: (callback) => deferred.push(callback),
+    setTimer: (_delay, callback) => deferred.push(callback),
+  };
+  const scheduler = Scheduler.of(clock);
+  const work = (ms) => (now += ms);
+  /** Both passes of a turn. Returns its length. */
+  async function turn() {
+    const start = now;
+    for (let pass = 0; pass < 2; pass += 1) {
+      const due = deferred;
+      deferred = [];
+      for (const callback of due) callback();
+    }
+    await new Promise(setImmediate);
+    return now - start;
+  }
+  async function runFor(ms) {
+    for (const end = now + ms; now < end;) await turn();
+  }
+  function keepBusy(budget, unitMs) {
+    const loop = () => {
+      while (!budget.exhausted()) work(unitMs);
+      budget.later(loop);
+    };
+    budget.later(loop);
+    return budget;
+  }
+  const busyClients = (count, unitMs) => Array.from({ length: count }, () => keepBusy(scheduler.client(), unitMs));
+  /** Resolves to the time that it waited. */
+  async function request(budget, ms) {
+    const start = now;
+    let waitedMs = null;
+    const run = () => {
+      waitedMs = now - start;
+      work(ms);
+      budget.leave();
+    };
+    if (budget.exhausted()) budget.later(run);
+    else run();
+    while (waitedMs === null) await turn();
+    return waitedMs;
+  }
+  return { scheduler, work, turn, runFor, keepBusy, busyClients, request };
+}
+
+it.each([2, 60, 600])('a quiet client does not wait for %i busy ones', async (count) => {
+  const { scheduler, runFor, busyClients, request } = eventLoop();
+  const quiet = scheduler.client();
+  busyClients(count, 5);
+  await runFor(count * 50);
+  for (let round = 0; round < 10; round += 1) {
+    expect(await request(quiet, 0.2)).toBe(0);
+    await runFor(20);
+  }
+});
+
+it('a quiet client that was charged a pause still goes first', async () => {
+  const { scheduler, runFor, busyClients, request } = eventLoop();
+  const quiet = scheduler.client();
+  busyClients(60, 5);
+  await runFor(3000);
+  await request(quiet, 15);
+  expect(await request(quiet, 0.2)).toBe(0);
+});
+
+it('busy clients get equal time, whatever the size of their requests and however long one ran alone', async () => {
+  const { runFor, busyClients } = eventLoop();
+  const [early] = busyClients(1, 0.1);
+  await runFor(5000);
+  const before = early.usedMs;
+  const [large, small] = [...busyClients(1, 25), ...busyClients(1, 0.5)];
+  await runFor(3000);
+  for (const usedMs of [early.usedMs - before, large.usedMs, small.usedMs])
+    expect(Math.abs(usedMs - 1000)).toBeLessThan(60);
+});
+
+it('groups get their shares, however many clients there are, and save up nothing while they are idle', async () => {
+  const { scheduler, runFor, keepBusy, busyClients } = eventLoop();
+  busyClients(100, 1);
+  await runFor(5000);
+  const { groups } = scheduler.stats;
+  const before = groups.clients.usedMs;
+  keepBusy(scheduler.replication, 1);
+  keepBusy(scheduler.background, 1);
+  await runFor(9000);
+  const used = [groups.replication.usedMs, groups.clients.usedMs - before, groups.background.usedMs];
+  expect(used.map((ms) => Math.round(ms / 100))).toEqual([40, 40, 10]);
+});
+
+it('slices are short only for a while after a light request', async () => {
+  const { scheduler, turn, runFor, busyClients, request } = eventLoop();
+  busyClients(1, 0.25);
+  await runFor(200);
+  expect(await turn()).toBe(10);
+  await request(scheduler.client(), 0.1);
+  await turn();
+  expect(await turn()).toBeCloseTo(1);
+  await runFor(50);
+  expect(await turn()).toBeCloseTo(10);
+});
+
+it('a stream of new clients starves nobody', async () => {
+  const { scheduler, work, turn, runFor, keepBusy, busyClients } = eventLoop();
+  const [old] = busyClients(1, 1);
+  const background = keepBusy(scheduler.background, 1);
+  await runFor(500);
+  const before = [old.usedMs, background.usedMs];
+  for (let round = 0; round < 500; round += 1) {
+    for (let count = 0; count < 2; count += 1) scheduler.client().later(() => work(5));
+    await turn();
+  }
+  expect([old.usedMs > before[0], background.usedMs > before[1] + 300]).toEqual([true, true]);
+});
+
+it('a long job of a quiet client passes those of busy clients', async () => {
+  const { scheduler, work, runFor, turn } = eventLoop();
+  const finished = [];
+  function* job(name) {
+    for (let step = 0; step < 4; step += 1) yield void work(step === 0 ? 0 : 4);
+    finished.push(name);
+  }
+  const repeat = async (budget) => {
+    for (;;) await budget.run(job('busy'));
+  };
+  for (let count = 0; count < 20; count += 1) void repeat(scheduler.client());
+  await runFor(1000);
+  finished.length = 0;
+  void scheduler.client().run(job('quiet'));
+  while (!finished.includes('quiet')) await turn();
+  expect(finished.indexOf('quiet')).toBeLessThanOrEqual(1);
+});
+
+it('a loop hands over a whole slice of its work at a time, also while slices are short', async () => {
+  const { scheduler, work, turn, request } = eventLoop();
+  const [budget, batches] = [scheduler.client(), []];
+  let queued = 0;
+  const flush = () => {
+    batches.push(queued);
+    queued = 0;
+  };
+  const loop = () => {
+    for (; !budget.exhausted(); work(0.25)) if ((queued += 1) === 1) budget.later(flush);
+    budget.resumeLater(loop);
+  };
+  loop();
+  while (batches.length < 5) await request(scheduler.client(), 0.01).then(turn);
+  expect(Math.min(...batches)).toBeGreaterThanOrEqual(36);
+});
