@@ -11,6 +11,7 @@ export interface Waiter {
   readonly isAsync: boolean;
 }
 
+/** `Scheduler.client()` makes one. It needs no closing. */
 export class WorkBudget {
   readonly group: WorkGroup;
   /** The time that was charged to it since it was made. */

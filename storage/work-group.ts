@@ -14,6 +14,7 @@ const HEAD_START_MS = 20;
 /** While nobody waits, recent CPU time fades at this share of a core. */
 const IDLE_FADE = 1 / 20;
 
+/** Times and positions are in milliseconds. Only the scheduler and its budgets change them. */
 export class WorkGroup {
   readonly share: number;
   /** Totals since the start. */

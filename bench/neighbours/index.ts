@@ -101,8 +101,9 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
           settings: { flush },
           ...build,
         });
+        let client: Run['client'] | undefined;
         try {
-          const client = await connect(cluster.bootstrap);
+          client = await connect(cluster.bootstrap);
           await client.createTopic(BUSY_TOPIC, { partitions: 1 });
           await client.produce(BUSY_TOPIC, 'first');
           const prefix = 'program' in build ? 'other build: ' : '';
@@ -112,8 +113,9 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
             durationMs: quick ? 4000 : 12_000,
             cpuMs: () => eventLoopCpuMs(cluster.pid(1)),
             add: (what, value, unit) => figures.add(prefix + what, value, unit),
-          }).finally(() => client.close());
+          });
         } finally {
+          await client?.close();
           await cluster.stop();
         }
       }
