@@ -83,10 +83,12 @@ function* gapsOf(stage: GrowthStage): Generator<Gap> {
   const [image, receivers] = [stage.image(), stage.receivers()];
   const voters: readonly number[] = image.assignedVoters;
   const observers = receivers.filter((node) => !voters.includes(node));
+  const agreeing = observers.filter((node) => !stage.isLastResort(node));
   const text = `the voters are ${voters.join()}`;
   if (voters.some((node) => stage.gone.has(node))) yield { goal: 'voters', text, isFixable: observers.length > 0 };
-  else if ((voters.length < 3 && voters.length + observers.length >= 3) || canSpread(stage, voters, observers))
+  else if ((voters.length < 3 && voters.length + observers.length >= 3) || canSpread(stage, voters, agreeing))
     yield { goal: 'voters', text, isFixable: true };
+  else if (canSpread(stage, voters, observers)) yield { goal: 'voters', text, isFixable: false };
   for (const each of partitionsOf(image)) yield* partitionGaps(stage, each);
   if (stage.mode !== 'balance') return;
   for (const node of receivers.filter((each) => stage.isLastResort(each)))

@@ -233,7 +233,8 @@ it('a rack whose only node differs gets no vote, and does not degrade the status
   await cluster.run(10_000);
   expect([heldBy(cluster, 4), statusOf(cluster).verdict]).toEqual([0, 'healthy']);
   expect(cluster.image().assignedVoters).toEqual([1, 2, 3]);
-  expect((await goalOf(cluster, 'racks')).obstacle).toContain('add message.max.bytes');
+  for (const goal of ['racks', 'voters'])
+    expect((await goalOf(cluster, goal)).obstacle).toContain('add message.max.bytes');
 });
 
 it('a failover prefers any other replica to a node that differs', async () => {

@@ -16,7 +16,7 @@ import type { Goal, Obstacle, Plan } from '../placement/index.ts';
 import { shortfalls } from './shortfalls.ts';
 import { candidatesOf, isLeftAlone, nodesIn, replicaHolders } from './situation.ts';
 import type { NodeFacts, Situation } from './situation.ts';
-import { areVotersSettled } from './voter-choice.ts';
+import { areVotersSettled, spreadOverRacks } from './voter-choice.ts';
 import type { VoterChange } from './voter-choice.ts';
 
 export const AUTOPILOT_GOALS = ['voters', 'copies', 'drains', 'racks', 'disks', 'balance'] as const;
@@ -149,12 +149,23 @@ function goalReport(round: Round, goal: GoalReport['goal']): GoalReport {
 function voterProgress({ situation, voters }: Round): Progress {
   const { image } = situation;
   const dead = nodesIn(situation, 'dead').find((node) => image.assignedVoters.includes(node));
+  const blocked =
+    dead === undefined ? unusedVoter(situation) : `no observer can take the vote of node ${dead}; add a node`;
   return {
     running: Number(!areVotersSettled(image)),
     planned: Number(voters !== null),
-    blocked: dead === undefined || voters !== null ? null : `no observer can take the vote of node ${dead}; add a node`,
+    blocked: voters === null ? blocked : null,
     wait: waitFor(situation, 'voters', image.assignedVoters),
   };
+}
+
+/** A node that joined with other settings gets no vote for its rack. */
+function unusedVoter(situation: Situation): string | null {
+  const { image } = situation;
+  const [found] = candidatesOf(situation)
+    .filter((node) => spreadOverRacks(image, image.assignedVoters, [node]) !== null)
+    .flatMap((node) => describeOtherSettings(image, node) ?? []);
+  return found === undefined ? null : `${found.message}; ${found.fix}`;
 }
 
 function moveProgress({ situation, plan, balanceWait }: Round, goal: Goal): Progress {
