@@ -182,9 +182,10 @@ export class AdminClient {
     };
   }
 
-  async deleteTopic(name: string): Promise<void> {
+  /** With `topicId`, a successor with the same name is not deleted: the code is UNKNOWN_TOPIC_ID. */
+  async deleteTopic(name: string, topicId?: string): Promise<void> {
     const answer = await this.#ask(API_TABLE.deleteTopics.schema, {
-      topics: [{ name, topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }],
+      topics: [topicId === undefined ? { name, topicId: ZERO_UUID } : { name: null, topicId }],
       topicNames: [name],
       timeoutMs: this.#client.requestTimeoutMs,
     });

@@ -24,6 +24,7 @@ import { findOpenTelemetry } from './open-telemetry.ts';
 import { PASSWORD_MECHANISMS, passwordLogin, tokenInTime, tokenLogin } from './sasl.ts';
 import type { SaslLogin } from './sasl.ts';
 
+export type * from './api/admin-types.ts';
 export type * from './api/atomic-types.ts';
 export type * from './api/client-types.ts';
 export { CommitError } from './queue/commit-error.ts';

@@ -94,6 +94,7 @@ interface Reading {
   highWatermark: number;
   lastStableOffset: number;
   fetching: boolean;
+  isRemoved: boolean;
   /** Null while its fetches succeed. */
   failingSince: number | null;
 }
@@ -164,8 +165,18 @@ export class Consumer {
       highWatermark: Number.POSITIVE_INFINITY,
       lastStableOffset: Number.POSITIVE_INFINITY,
       fetching: false,
+      isRemoved: false,
       failingSince: null,
     });
+  }
+
+  /** Drops what was fetched of a partition, and what is still on its way. */
+  remove(topic: string, partition: number): void {
+    const isOther = (one: { readonly topic: string; readonly partition: number }): boolean =>
+      one.topic !== topic || one.partition !== partition;
+    this.#ready = this.#ready.filter(isOther);
+    const at = this.#readings.findIndex((reading) => !isOther(reading));
+    if (at >= 0) for (const reading of this.#readings.splice(at, 1)) reading.isRemoved = true;
   }
 
   /** Offset behind what was handed out; null before it is found. */
@@ -380,6 +391,7 @@ export class Consumer {
   async #take(reading: Reading, answer: PartitionAnswer): Promise<boolean> {
     const { topic, partition } = reading;
     const position = reading.position ?? 0;
+    if (reading.isRemoved) return true;
     if (answer.errorCode === OUT_OF_RANGE) return this.#reposition(reading, position);
     if (answer.errorCode === UNKNOWN_TOPIC_ID) return this.#followName(reading, position);
     if (answer.errorCode !== 0) {

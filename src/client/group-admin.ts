@@ -4,7 +4,7 @@ import { ClientError, refusal, refuseUnlessOk } from './client-error.ts';
 import { decodeAssignment } from './consumer-protocol.ts';
 import { findCoordinator } from './find-coordinator.ts';
 import type { KafkaClient } from './kafka-client.ts';
-import { byTopic } from './leader-requests.ts';
+import { byTopic, partitionName } from './leader-requests.ts';
 import type { PartitionOffset, TopicPartition } from './leader-requests.ts';
 
 export interface GroupListing {
@@ -137,8 +137,11 @@ export class GroupAdmin {
     return { group, state, protocolType, assignor, coordinator: node, members };
   }
 
-  /** Everything that the group has committed. `requireStable` waits for pending transactional commits. */
-  offsets(group: string, requireStable = false): Promise<readonly CommittedOffset[]> {
+  /** Everything that the group has committed. It waits for the pending transactional commits of the partitions in `stable`. */
+  offsets(group: string, stable: boolean | readonly TopicPartition[] = false): Promise<readonly CommittedOffset[]> {
+    const requireStable = stable !== false;
+    // Other members may always have a transaction open in one of theirs.
+    const awaited = typeof stable === 'boolean' ? null : new Set(stable.map(partitionName));
     return this.#client.retry(async () => {
       const node = await this.coordinator(group);
       const answer = await this.#client.on(node, API_TABLE.offsetFetch.schema, {
@@ -148,7 +151,13 @@ export class GroupAdmin {
       const [found] = answer.groups;
       if (found === undefined) throw new ClientError('protocol', 'empty OffsetFetch response');
       refuseUnlessOk(found.errorCode, `offsets of group ${group}`);
-      if (requireStable) checkPartitions(`fetch the offset of group ${group}`, found.topics);
+      const checked = found.topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.filter(
+          (row) => awaited?.has(partitionName({ topic: name, partition: row.partitionIndex })) ?? true,
+        ),
+      }));
+      if (requireStable) checkPartitions(`fetch the offset of group ${group}`, checked);
       return found.topics.flatMap(({ name, partitions }) =>
         partitions
           .filter(({ errorCode, committedOffset }) => errorCode === 0 && committedOffset >= 0)
@@ -183,23 +192,35 @@ export class GroupAdmin {
     });
   }
 
-  /** Without `member`, rejects with UNKNOWN_MEMBER_ID unless the group is empty. */
+  /**
+   * Without `member`, rejects with UNKNOWN_MEMBER_ID unless the group is empty. An offset with a `topicId` is left out once that
+   * topic is gone. `onLost` hears of each request that got no response, and so may still arrive.
+   */
   commit(
     group: string,
-    offsets: readonly (PartitionOffset & { readonly metadata?: string | null })[],
+    offsets: readonly (PartitionOffset & { readonly metadata?: string | null; readonly topicId?: string | null })[],
     member = { id: '', generation: -1 },
+    onLost: () => void = () => undefined,
   ): Promise<void> {
-    const named = byTopic(offsets, ({ partition, offset, metadata }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedMetadata: metadata ?? '',
-    }));
     return this.#client.retry(async () => {
+      const known = this.#client.metadata.topics;
+      const current = offsets.filter(({ topic, topicId }) => topicId === undefined || known.get(topic)?.id === topicId);
+      const named = byTopic(current, ({ partition, offset, metadata }) => ({
+        partitionIndex: partition,
+        committedOffset: offset,
+        committedMetadata: metadata ?? '',
+      }));
       const topics = await Promise.all(
         named.map(async (each) => ({ ...each, topicId: (await this.#client.topic(each.name)).id })),
       );
       const request = { groupId: group, memberId: member.id, generationIdOrMemberEpoch: member.generation, topics };
-      const response = await this.#client.on(await this.coordinator(group), API_TABLE.offsetCommit.schema, request);
+      const link = await this.#client.link(await this.coordinator(group));
+      const response = await link
+        .request(API_TABLE.offsetCommit.schema, request, this.#client.requestTimeoutMs)
+        .catch((error: unknown) => {
+          onLost();
+          throw error;
+        });
       const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
       const results = response.topics.map((each) => ({ ...each, name: names.get(each.topicId) ?? each.name }));
       checkPartitions(`commit the offset of group ${group}`, results);

@@ -1,11 +1,11 @@
-/** Membership in a consumer group for one topic: the classic protocol with the range assignor. */
+/** Membership in a consumer group: the classic protocol with the range assignor. */
 import { API_TABLE, errorCode, errorName } from '../kafka-wire/index.ts';
 import type { ErrorName } from '../kafka-wire/index.ts';
 import { ClientError, refuseUnlessOk } from './client-error.ts';
 import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from './consumer-protocol.ts';
 import { GroupAdmin } from './group-admin.ts';
 import type { KafkaClient } from './kafka-client.ts';
-import type { PartitionOffset } from './leader-requests.ts';
+import type { PartitionOffset, TopicPartition } from './leader-requests.ts';
 
 const PROTOCOL = { protocolType: 'consumer', protocolName: 'range' };
 const SESSION_TIMEOUT_MS = 10_000;
@@ -42,27 +42,30 @@ export class GroupMembership {
   readonly #client: KafkaClient;
   readonly #groups: GroupAdmin;
   readonly #groupId: string;
-  readonly #topic: string;
+  readonly #topics: () => readonly string[];
   readonly #onError: (error: ClientError) => void;
   #session: Session | null = null;
   #memberId = '';
   #generationId = -1;
   #isStable = false;
+  #mustLeave = false;
+  /** The generation of the last commit that got no response. */
+  #lostCommitIn: number | null = null;
   /** Partition counts that the current assignment was computed from; empty unless this member is the group leader. */
   #assignedCounts: ReadonlyMap<string, number> = new Map();
 
-  /** `onError` hears of a lost membership and of refused commits. */
+  /** `topics` is asked at each join. `onError` hears of a lost membership and of refused commits. */
   constructor(
     client: KafkaClient,
     groupId: string,
-    topic: string,
+    topics: string | (() => readonly string[]),
     onError: (error: ClientError) => void = () => undefined,
   ) {
     this.#onError = onError;
     this.#client = client;
     this.#groups = new GroupAdmin(client);
     this.#groupId = groupId;
-    this.#topic = topic;
+    this.#topics = typeof topics === 'string' ? (): readonly string[] => [topics] : topics;
   }
 
   /** The assignment is outdated: stop reading and call {@link join}. */
@@ -78,10 +81,30 @@ export class GroupMembership {
     return this.#session !== null;
   }
 
+  get credentials(): { readonly group: string; readonly memberId: string; readonly generation: number } {
+    return { group: this.#groupId, memberId: this.#memberId, generation: this.#generationId };
+  }
+
+  /** A commit got no response, and the coordinator would still accept it. */
+  get hasLostCommit(): boolean {
+    return this.#lostCommitIn === this.#generationId;
+  }
+
+  /** Ends the membership. The next join is that of a new member, after which the coordinator refuses all earlier commits. */
+  fence(): void {
+    this.#session = null;
+    this.#isStable = false;
+    this.#mustLeave = true;
+  }
+
   /** Resolves to the assigned partitions. Heartbeats run in the background until the next join. */
-  async join(): Promise<readonly number[]> {
+  async join(): Promise<readonly TopicPartition[]> {
     this.#isStable = false;
     this.#session = null;
+    if (this.#mustLeave) {
+      await this.leave();
+      [this.#mustLeave, this.#memberId, this.#lostCommitIn] = [false, '', null];
+    }
     for (;;) {
       try {
         const assigned = await this.#client.retry(() => this.#joinOnce());
@@ -93,9 +116,10 @@ export class GroupMembership {
   }
 
   /** Resolves to false if a rebalance came first. The next owner then reads the records again. */
-  async commit(offsets: readonly PartitionOffset[]): Promise<boolean> {
+  async commit(offsets: readonly (PartitionOffset & { readonly topicId?: string | null })[]): Promise<boolean> {
+    const member = { id: this.#memberId, generation: this.#generationId };
     try {
-      await this.#groups.commit(this.#groupId, offsets, { id: this.#memberId, generation: this.#generationId });
+      await this.#groups.commit(this.#groupId, offsets, member, () => (this.#lostCommitIn = member.generation));
       return true;
     } catch (error) {
       this.#lose(this.#rejoinOrThrow(error), `group ${this.#groupId} refused a commit`);
@@ -147,8 +171,8 @@ export class GroupMembership {
   }
 
   /** Null: the coordinator has not responded yet. */
-  async #joinOnce(): Promise<readonly number[] | null> {
-    const groupId = this.#groupId;
+  async #joinOnce(): Promise<readonly TopicPartition[] | null> {
+    const [groupId, topics] = [this.#groupId, this.#topics()];
     const node = await this.#groups.coordinator(groupId);
     const request = {
       groupId,
@@ -156,7 +180,7 @@ export class GroupMembership {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       protocolType: PROTOCOL.protocolType,
-      protocols: [{ name: PROTOCOL.protocolName, metadata: encodeSubscription([this.#topic]) }],
+      protocols: [{ name: PROTOCOL.protocolName, metadata: encodeSubscription(topics) }],
     };
     const link = await this.#client.link(node);
     const joined = await link.request(API_TABLE.joinGroup.schema, request, JOIN_TIMEOUT_MS).catch(nullIfTimeout);
@@ -173,7 +197,7 @@ export class GroupMembership {
     this.#session = { memberId, generationId, node, heartbeatAt: this.#client.ports.clock.now() };
     void this.#keepAlive(this.#session);
     return decodeAssignment(synced.assignment).flatMap(({ topic, partitions }) =>
-      topic === this.#topic ? partitions : [],
+      topics.includes(topic) ? partitions.map((partition) => ({ topic, partition })) : [],
     );
   }
 
@@ -185,7 +209,7 @@ export class GroupMembership {
       .map(({ memberId, metadata }) => ({ memberId, topics: decodeSubscription(metadata) }))
       .sort((left, right) => (left.memberId < right.memberId ? -1 : 1));
     const subscribed = [...new Set(subscriptions.flatMap(({ topics }) => topics))];
-    await this.#client.refresh([...new Set([this.#topic, ...subscribed])]);
+    await this.#client.refresh([...new Set([...this.#topics(), ...subscribed])]);
     this.#assignedCounts = new Map(subscribed.map((topic) => [topic, this.#partitionCount(topic)]));
     return subscriptions.map((member) => {
       const ranges = member.topics.map((topic) => {

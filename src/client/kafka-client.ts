@@ -52,6 +52,9 @@ const LAST_ATTEMPT_MS = 100;
 const UNDECIDED = `the node's metadata may be out of date, so it cannot tell whether the topic exists`;
 const NAME_RULE = `a name has 1 to 249 ASCII letters, digits, '.', '_' and '-', and is not '.' or '..'`;
 
+/** A node to ask last, or `controller` to ask the controller first. */
+type Order = number | 'controller' | null;
+
 export class KafkaClient {
   readonly ports: ClientPorts;
   readonly requestTimeoutMs: number;
@@ -71,6 +74,7 @@ export class KafkaClient {
   /** How to give up each link that is being opened. */
   readonly #opening = new Map<string, () => void>();
   readonly #closers = new Set<() => void>();
+  readonly #forks = new Set<KafkaClient>();
   readonly #sleepers = new Set<() => void>();
   /** Questions for metadata that are under way, and since when. */
   readonly #refreshing = new Map<string, { readonly since: number; readonly answer: Promise<ClusterMetadata> }>();
@@ -122,7 +126,16 @@ export class KafkaClient {
     child.#waitsUntil = this.#waitsUntil;
     if (this.#closed) child.close();
     else child.onClose(this.onClose(() => child.close()));
+    if (!child.#closed) this.#forks.add(child);
+    child.onClose(() => this.#forks.delete(child));
     return child;
+  }
+
+  /** Drops what this client and its forks know of a topic that has been deleted. */
+  forget(topic: string): void {
+    const topics = new Map(this.#metadata.topics);
+    if (topics.delete(topic)) this.#metadata = { ...this.#metadata, topics };
+    for (const child of this.#forks) child.forget(topic);
   }
 
   /** Asks a broker by id. Rejects with {@link ClientError}; never retries. */
@@ -158,7 +171,7 @@ export class KafkaClient {
     api: Api,
     body: Encodable<Api['request']>,
     timeoutMs = this.requestTimeoutMs,
-    avoid: number | null = null,
+    avoid: Order = null,
   ): Promise<Decoded<Api['response']>> {
     if (!REPEATABLE.has(api.key)) return this.#one(api, body, timeoutMs, avoid);
     if (this.#mustCheckFirstNode) await this.#checkFirstNode(timeoutMs);
@@ -194,9 +207,11 @@ export class KafkaClient {
    */
   refresh(
     topics: readonly string[] | null,
-    options: { readonly create?: boolean; readonly avoid?: number | null } = {},
+    options: { readonly create?: boolean; readonly avoid?: number | null; readonly asksController?: boolean } = {},
   ): Promise<ClusterMetadata> {
-    const { create = false, avoid = null } = options;
+    const { create = false, avoid = null, asksController = false } = options;
+    // A shared response could be older than a change that the caller has made since.
+    if (asksController) return this.#refresh(topics, create, 'controller');
     const key = JSON.stringify([topics, create, avoid]);
     const now = this.ports.clock.now();
     const known = this.#refreshing.get(key);
@@ -210,7 +225,7 @@ export class KafkaClient {
     return answer;
   }
 
-  async #refresh(topics: readonly string[] | null, create: boolean, avoid: number | null): Promise<ClusterMetadata> {
+  async #refresh(topics: readonly string[] | null, create: boolean, avoid: Order): Promise<ClusterMetadata> {
     const body = {
       topics: topics === null ? null : topics.map((name) => ({ name })),
       allowAutoTopicCreation: create,
@@ -343,7 +358,7 @@ export class KafkaClient {
     api: Api,
     body: Encodable<Api['request']>,
     timeoutMs: number,
-    avoid: number | null,
+    avoid: Order,
   ): Promise<Decoded<Api['response']>> {
     if (this.#mustCheckFirstNode) await this.#checkFirstNode(timeoutMs);
     const [link, name] = await this.#first(this.#candidates(avoid), formatAddress, async (address) => {
@@ -385,14 +400,20 @@ export class KafkaClient {
   }
 
   /** Addresses with a link first, then those of the metadata, then the bootstrap list; each once. */
-  #candidates(avoid: number | null): readonly Address[] {
+  #candidates(avoid: Order): readonly Address[] {
     const known = [...this.#metadata.brokers.values()];
     const first = known.length === 0 ? 0 : this.ports.random.below(known.length);
     const { impaired = [], peers = [] } = this.#firstNode ?? {};
     const all = [...known.slice(first), ...known.slice(0, first), ...this.#options.bootstrap, ...peers];
     const linked = all.filter((address) => this.#links.has(formatAddress(address)));
-    const byName = new Map([...linked, ...all].map((address) => [formatAddress(address), address]));
-    for (const shunned of [...impaired, avoid === null ? undefined : this.#metadata.brokers.get(avoid)])
+    const controller = avoid === 'controller' ? this.#metadata.brokers.get(this.#metadata.controller ?? -1) : undefined;
+    const byName = new Map(
+      [...(controller === undefined ? [] : [controller]), ...linked, ...all].map((address) => [
+        formatAddress(address),
+        address,
+      ]),
+    );
+    for (const shunned of [...impaired, typeof avoid === 'number' ? this.#metadata.brokers.get(avoid) : undefined])
       if (shunned !== undefined && byName.delete(formatAddress(shunned))) byName.set(formatAddress(shunned), shunned);
     return [...byName.values()];
   }

@@ -13,9 +13,11 @@
  * answer: a broker keeps the order within one identity only, and takes any number from one that it has never heard of.
  */
 import { assert } from '../../raft/index.ts';
-import { buildBatch, readBatchHeader } from '../../storage/batch/index.ts';
+import { readBatchHeader } from '../../storage/batch/index.ts';
 import type { NewRecord } from '../../storage/batch/index.ts';
 import { ClientError } from './client-error.ts';
+import { buildCompressed } from './producer-codecs.ts';
+import type { Codec } from './producer-codecs.ts';
 
 export interface Delivery {
   readonly topic: string;
@@ -45,6 +47,7 @@ export interface ProducerBatch {
   readonly number: number;
   readonly records: readonly OpenRecord[];
   readonly size: number;
+  readonly compression: Codec;
   /** Null until it is sent for the first time. */
   bytes: Uint8Array | null;
   /** Under which its bytes are numbered; null: not yet, or not idempotent. */
@@ -91,6 +94,7 @@ export class PartitionQueue {
   #bytesMax = Infinity;
   #open: OpenRecord[] = [];
   #openSize = BATCH_OVERHEAD;
+  #openCompression: Codec = 'none';
   #waiting: ProducerBatch[] = [];
   #inflight: ProducerBatch[] = [];
   #failed = false;
@@ -113,6 +117,12 @@ export class PartitionQueue {
   /** Something to send. */
   get ready(): boolean {
     return this.#open.length + this.#waiting.length > 0;
+  }
+
+  /** For the records that are pushed from now on. A batch has one compression. */
+  compressWith(compression: Codec): void {
+    if (compression !== this.#openCompression && this.#open.length > 0) this.#seal();
+    this.#openCompression = compression;
   }
 
   /** True when a batch became full. `size` as {@link recordSize}. */
@@ -191,7 +201,7 @@ export class PartitionQueue {
     const half = (from: number, to: number): ProducerBatch => {
       const part = records.slice(from, to);
       const producer = { ...identity, baseSequence: (baseSequence + from) % SEQUENCES };
-      const built = buildBatch({ records: part.map(({ record }) => record), producer });
+      const built = buildCompressed({ records: part.map(({ record }) => record), producer }, batch.compression);
       return { ...batch, number: batch.number + from, records: part, size: built.length, bytes: built };
     };
     this.#waiting.splice(this.#waiting.indexOf(batch), 1, half(0, middle), half(middle, records.length));
@@ -277,6 +287,7 @@ export class PartitionQueue {
       number: this.#nextNumber,
       records: this.#open,
       size: this.#openSize,
+      compression: this.#openCompression,
       bytes: null,
       identity: null,
       leader: null,
@@ -289,9 +300,9 @@ export class PartitionQueue {
 
   #build(batch: ProducerBatch, identity: ProducerIdentity | null): Uint8Array {
     const records = batch.records.map(({ record }) => record);
-    if (identity === null) return buildBatch({ records });
+    if (identity === null) return buildCompressed({ records }, batch.compression);
     const baseSequence = this.#nextSequence;
     this.#nextSequence = (this.#nextSequence + records.length) % SEQUENCES;
-    return buildBatch({ records, producer: { ...identity, baseSequence } });
+    return buildCompressed({ records, producer: { ...identity, baseSequence } }, batch.compression);
   }
 }

@@ -24,6 +24,7 @@ import { answersTo, produceRequest, silenceMax } from './produce-request.ts';
 import type { PartitionAnswer, Sent } from './produce-request.ts';
 import { PartitionQueue, recordSize } from './producer-batch.ts';
 import type { Delivered, Delivery, ProducerBatch, ProducerIdentity } from './producer-batch.ts';
+import type { Codec } from './producer-codecs.ts';
 import { TopicSearch } from './topic-search.ts';
 
 export interface ProducerOptions {
@@ -57,6 +58,8 @@ export interface OutgoingRecord {
   readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   /** Milliseconds since 1970; default: now. */
   readonly timestamp?: number;
+  /** Only {@link Producer} compresses. */
+  readonly compression?: Codec;
 }
 
 const WINDOW = 5;
@@ -239,6 +242,7 @@ export class Producer {
     const { clock } = this.#client.ports;
     const { key, value, headers = NO_HEADERS, timestamp = clock.wallNow() } = record;
     const stamped = { key, value, headers, timestamp };
+    queue.compressWith(record.compression ?? 'none');
     const full = queue.push(stamped, size, deadline, this.#options.batchBytesMax, delivered);
     this.#schedule(full);
     return queue;

@@ -34,6 +34,7 @@ import {
   TransactionPool,
   TRANSACTIONS_TOPIC,
 } from './transactions/index.ts';
+import { servePositions } from './commit-positions.ts';
 import { ConsumerLag } from './consumer-lag.ts';
 
 /** A leader waits this long for the coordinator before it refuses the batch. */
@@ -128,7 +129,15 @@ export class Coordinators {
       if (id.topic === OFFSETS_TOPIC) this.groups.transactionEnded(id.index, marker);
     });
     this.#lostMarkers = new LostMarkers(router, coordinator);
-    this.#pool = new TransactionPool({ self: router.context.self, incarnation, router, coordinator, verifier });
+    const positions = servePositions(router, this.groups);
+    this.#pool = new TransactionPool({
+      self: router.context.self,
+      incarnation,
+      router,
+      coordinator,
+      verifier,
+      positions,
+    });
     return this.#pool;
   }
 

@@ -3,7 +3,7 @@
  *
  * Apart from `storage/batch`, so that who only moves batches does not load them.
  */
-export { compressSteps, compressStream } from './compress.ts';
+export { compressSteps, compressStream, compressWithoutZstd } from './compress.ts';
 export { decompressSteps, decompressStream } from './decompress.ts';
 export { compressionOf, decompressedBytesMax } from './compression.ts';
 export type { Compression } from './compression.ts';

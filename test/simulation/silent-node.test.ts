@@ -144,5 +144,5 @@ it('a member that waits for its join leaves a coordinator that falls silent', as
   await cluster.until(client.sleep(200));
   cluster.pause(coordinator);
   expect(await took(cluster, joined)).toBeLessThan(15_000);
-  expect(await joined).toEqual([0, 1, 2]);
+  expect((await joined).map(({ partition }) => partition)).toEqual([0, 1, 2]);
 });

@@ -125,7 +125,7 @@ async function readInGroup(
   try {
     while (printer.wantsMore) {
       const assigned = (await member.join()).map(
-        (partition) => initial[partition] ?? { topic, partition, start: 0, end: follow ? Infinity : 0 },
+        ({ partition }) => initial[partition] ?? { topic, partition, start: 0, end: follow ? Infinity : 0 },
       );
       const reader = new RangeReader(context, await fromCommits(context, group, assigned), bounds.isolation);
       const committed = new Map<number, number>();

@@ -3,7 +3,7 @@ import { sleep } from '../../platform/ports/index.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { CommitCall } from '../queue/commit-call.ts';
-import type { CommitAck, CommitResponse } from '../queue/commit-call.ts';
+import type { CommitAck, CommitPosition, CommitResponse } from '../queue/commit-call.ts';
 import { CommitError } from '../queue/commit-error.ts';
 import { CommitSessions } from '../queue/commit-sessions.ts';
 import { checkFunction } from './arguments.ts';
@@ -43,24 +43,26 @@ export class AtomicCommits {
 
   async run<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value> {
     checkFunction('the argument of atomically', build);
-    const content: DraftContent = { sends: [], acks: [], errors: [], isOpen: true };
+    const content: DraftContent = { sends: [], acks: [], positions: new Set(), errors: [], isOpen: true };
     try {
       const value = await build(new AtomicDraft(this.#context, content));
       content.isOpen = false;
       if (content.errors.length > 0) throw content.errors[0];
-      if (content.sends.length + content.acks.length === 0) return value;
+      if (content.sends.length + content.acks.length + content.positions.size === 0) return value;
       const committing = this.#commit(content);
       this.#running.add(committing);
       const { node } = await committing.finally(() => this.#running.delete(committing));
       for (const ack of content.acks) ack.committed(node);
+      for (const position of content.positions) position.end(null);
       return value;
     } catch (error) {
       content.isOpen = false;
       for (const ack of content.acks) ack.failed(error);
+      for (const position of content.positions) position.end({ error });
       throw error;
     } finally {
       // One read of the socket answers many handlers, which may all compute next.
-      if (content.acks.length > 0) await this.#context.pacer.turn(content);
+      if (content.acks.length + content.positions.size > 0) await this.#context.pacer.turn(content);
     }
   }
 
@@ -80,10 +82,14 @@ export class AtomicCommits {
   }
 
   /** A full queue refuses a job before it looks at its id, so the commit is tried again without its duplicates. */
-  async #send(sends: readonly DraftSend[], acks: readonly CommitAck[]): Promise<Committed> {
+  async #send(
+    sends: readonly DraftSend[],
+    acks: readonly CommitAck[],
+    positions: readonly CommitPosition[],
+  ): Promise<Committed> {
     const kafka = (this.#kafka ??= this.#context.kafka.fork());
     const topics = new Set(sends.flatMap(({ record, isQueue }) => (isQueue ? [] : record.topic)));
-    const request = { sends: sends.map(({ record }) => record), acks, topics };
+    const request = { sends: sends.map(({ record }) => record), acks, positions, topics };
     try {
       const { node, messages } = await new CommitCall(kafka, this.#sessions, request).run();
       return { node, positions: new Map(sends.map((send, at) => [send, messages[at]])) };
@@ -91,14 +97,18 @@ export class AtomicCommits {
       const isFull = error instanceof CommitError && error.outcome === 'aborted' && error.code === 'POLICY_VIOLATION';
       const rest = isFull ? await withoutHeldIds(kafka, sends, acks) : sends;
       if (rest.length === sends.length) throw error;
-      return rest.length + acks.length === 0 ? { node: -1, positions: new Map() } : this.#send(rest, acks);
+      return rest.length + acks.length + positions.length === 0
+        ? { node: -1, positions: new Map() }
+        : this.#send(rest, acks, positions);
     }
   }
 
   #commit(content: DraftContent): Promise<Committed> {
     const acks = content.acks.map((ack) => ack.begin());
     // It starts after the tracer has added its headers.
-    const response = Promise.resolve().then(() => this.#send(withoutRepeatedIds(content.sends), acks));
+    const response = Promise.all([...content.positions].map((position) => position.begin())).then((positions) =>
+      this.#send(withoutRepeatedIds(content.sends), acks, positions),
+    );
     const received = content.acks.filter((_job, at) => acks[at]?.session === null);
     if (received.length > 0) void this.#keepLocks(received, response);
     const tracer = this.#context.findTracer();

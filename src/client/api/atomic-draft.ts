@@ -4,17 +4,19 @@ import type { OutgoingRecord } from '../producer.ts';
 import { checkOptions, invalid } from './arguments.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
 import { ATTEMPT } from './attempt.ts';
+import { ConsumedMessage } from './handler-call.ts';
+import type { PositionAck } from './handler-call.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Enlistment } from './held-message.ts';
 import { topicRecord } from './message.ts';
 import { queueRecord } from './queue-handles.ts';
 import type { QueueContext } from './queue-handles.ts';
-import type { QueueMessage, Sender, SendOptions } from './queue-types.ts';
-import type { ProduceOptions } from './topic-types.ts';
+import type { Sender, SendOptions } from './queue-types.ts';
+import type { Message, ProduceOptions } from './topic-types.ts';
 
 /** Well below the default `socket.request.max.bytes`, at which a node would close the connection. */
 const BYTES_MAX = 32 << 20;
-const OWN_JOB = 'a job that this client has received';
+const OWN_JOB = 'a job or message that this client has received';
 const IN_THREAD =
   'tx.ack cannot take a job of a worker thread or of another client: pass work() a function, not a module';
 
@@ -31,6 +33,7 @@ export interface DraftSend {
 export interface DraftContent {
   readonly sends: DraftSend[];
   readonly acks: Enlistment[];
+  readonly positions: Set<PositionAck>;
   /** What its calls have thrown. */
   readonly errors: unknown[];
   isOpen: boolean;
@@ -55,13 +58,19 @@ export class AtomicDraft implements AtomicTransaction {
   }
 
   produce(topic: string, value: unknown, options: ProduceOptions = {}): void {
-    this.#add(() => this.#addSend(topicRecord(topic, value, options, this.#context.values), false));
+    this.#add(() => {
+      const record = topicRecord(topic, value, options, this.#context.values);
+      if ((record.compression ?? 'none') !== 'none')
+        throw new TypeError("tx.produce cannot compress; set the topic's compression.type instead");
+      this.#addSend(record, false);
+    });
   }
 
-  ack(job: QueueMessage, options: { readonly result?: unknown } = {}): void {
+  ack(job: Message, options: { readonly result?: unknown } = {}): void {
     this.#add(() => {
       const { acks } = this.#content;
       checkOptions('ack', options, ['result']);
+      if (job instanceof ConsumedMessage) return this.#addPosition(job, options.result);
       if (!(job instanceof HeldMessage) && ATTEMPT in Object(job)) throw new TypeError(IN_THREAD);
       if (!(job instanceof HeldMessage) || !job.belongsTo(this.#context)) throw invalid('job', OWN_JOB, job);
       if (acks.length === QUEUE_LIMITS.messages)
@@ -72,6 +81,14 @@ export class AtomicDraft implements AtomicTransaction {
         ),
       );
     });
+  }
+
+  #addPosition(message: ConsumedMessage, result: unknown): void {
+    const { positions } = this.#content;
+    if (result !== undefined) throw new TypeError("tx.ack stores a result only for a job, not for a topic's message");
+    ConsumedMessage.enlist(message, this.#context, positions);
+    if (positions.size > QUEUE_LIMITS.positions)
+      throw new RangeError(`a transaction acknowledges messages of at most ${QUEUE_LIMITS.positions} partitions`);
   }
 
   #addSend(record: OutgoingRecord, isQueue: boolean): void {

@@ -1,26 +1,31 @@
 /** The public types of `flotilla/client` for connecting, and the client itself. */
+import type { Administration } from './admin-types.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
 import type { Fanout, Queue, QueueOptions } from './queue-types.ts';
 import type {
+  BatchConsumeOptions,
+  BatchHandler,
   ConsumeOptions,
+  ConsumerRunner,
   Duration,
   ErrorListener,
   Handler,
+  Message,
   ProduceOptions,
-  Runner,
   Sent,
   StopOptions,
   TopicOptions,
+  Topics,
 } from './topic-types.ts';
 import type { TransactionOptions, Transactions } from './transaction-types.ts';
 
 /** PEM contents, not paths. */
 export interface TlsOptions {
   /** Default: the certificate authorities that Node.js trusts. */
-  readonly ca?: string | Buffer;
-  readonly cert?: string | Buffer;
-  readonly key?: string | Buffer;
-  readonly passphrase?: string;
+  readonly ca?: string | Buffer | undefined;
+  readonly cert?: string | Buffer | undefined;
+  readonly key?: string | Buffer | undefined;
+  readonly passphrase?: string | undefined;
 }
 
 export type SaslOptions =
@@ -28,33 +33,43 @@ export type SaslOptions =
       readonly username: string;
       readonly password: string;
       /** Default: `'SCRAM-SHA-512'`. */
-      readonly mechanism?: 'SCRAM-SHA-512' | 'SCRAM-SHA-256' | 'PLAIN';
+      readonly mechanism?: 'SCRAM-SHA-512' | 'SCRAM-SHA-256' | 'PLAIN' | undefined;
     }
   /** OAUTHBEARER. A function is called for every login. */
   | { readonly token: string | (() => string | Promise<string>) };
 
 export interface ConnectOptions {
   /** Default: `'flotilla-client'`. */
-  readonly clientId?: string;
-  readonly tls?: boolean | TlsOptions;
-  readonly sasl?: SaslOptions;
+  readonly clientId?: string | undefined;
+  readonly tls?: boolean | TlsOptions | undefined;
+  readonly sasl?: SaslOptions | undefined;
   /** How long each call may take, with its retries. 0: one attempt. Default: 30 seconds. */
-  readonly timeout?: Duration;
+  readonly timeout?: Duration | undefined;
   /** How long `connect` retries until a node is ready. Default: one attempt. */
-  readonly wait?: Duration;
+  readonly wait?: Duration | undefined;
   /** For consumers and workers without their own. Default: print to standard error. */
-  readonly onError?: ErrorListener;
+  readonly onError?: ErrorListener | undefined;
   /** Traces sends to queues and jobs if the application has set up OpenTelemetry. Default: true. */
-  readonly telemetry?: boolean;
+  readonly telemetry?: boolean | undefined;
 }
 
-export interface Client {
+export interface Client extends Administration {
   /** Resolves to false if the topic exists already. */
   createTopic(name: string, options?: TopicOptions): Promise<boolean>;
   /** Resolves once every in-sync replica has the message. Bytes and strings are sent as they are, other values as JSON. */
   produce(topic: string, value: unknown, options?: ProduceOptions): Promise<Sent>;
+  /** Calls the handler with batches. */
+  consume<Data = unknown>(
+    topics: Topics,
+    handler: BatchHandler<Message<Data>>,
+    options: BatchConsumeOptions,
+  ): Promise<ConsumerRunner>;
   /** Resolves once the start position is fixed. A message whose handler throws is retried in place. */
-  consume(topic: string, handler: Handler, options?: ConsumeOptions): Promise<Runner>;
+  consume<Data = unknown>(
+    topics: Topics,
+    handler: Handler<Message<Data>>,
+    options?: ConsumeOptions,
+  ): Promise<ConsumerRunner>;
   /** Creates the queue if it is missing, and applies the policy in `options`. */
   queue<Data = unknown, Result = unknown>(name: string, options?: QueueOptions): Promise<Queue<Data, Result>>;
   /** Like `queue`, for a topic whose messages go to every subscribed group. */

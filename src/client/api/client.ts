@@ -3,32 +3,37 @@ import type { NewTopic } from '../admin-client.ts';
 import { ClientError } from '../client-error.ts';
 import { afterInput } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
-import type { OffsetPlace } from '../log-offsets.ts';
 import { Producer } from '../producer.ts';
 import { createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from '../queue/declare.ts';
 import { policyConfigs, QUEUE_OPTIONS } from '../queue/policy-configs.ts';
-import { checkFunction, checkOptions, instant, integer, oneOf, text } from './arguments.ts';
+import type { GroupLag, Health, QueueInfo, QueueListing, TopicInfo, TopicListing } from './admin-types.ts';
+import * as admin from './administration.ts';
+import { checkOptions, integer, text } from './arguments.ts';
 import { AtomicCommits } from './atomic-commits.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
 import { stopTimeout } from './background-task.ts';
 import type { BackgroundTask } from './background-task.ts';
 import type { Client } from './client-types.ts';
+import { consumerPlan } from './consumer-plan.ts';
 import { DedupeSender } from './dedupe-sender.ts';
+import { HealthProbe } from './health-probe.ts';
 import { sendRecord, topicRecord } from './message.ts';
 import { Pacer } from './pacer.ts';
 import { FanoutHandle, QueueHandle } from './queue-handles.ts';
 import type { QueueContext } from './queue-handles.ts';
 import type { Fanout, Queue, QueueOptions } from './queue-types.ts';
-import { startOffsets, TopicConsumer } from './topic-consumer.ts';
+import { TopicConsumer } from './topic-consumer.ts';
 import type {
+  BatchHandler,
   ConsumeOptions,
+  ConsumerRunner,
   ErrorListener,
   Handler,
   ProduceOptions,
-  Runner,
   Sent,
   StopOptions,
   TopicOptions,
+  Topics,
 } from './topic-types.ts';
 import { NO_TRACER } from './tracing.ts';
 import type { FindTracer } from './tracing.ts';
@@ -77,6 +82,7 @@ class ClusterClient implements Client {
   /** Settlements of messages from `receive` that have no outcome yet. */
   #settling = 0;
   readonly #settled: Wakeup;
+  #health: HealthProbe | null = null;
   #closing: Promise<void> | null = null;
 
   constructor(kafka: KafkaClient, onError: ErrorListener, onWarning: WarningListener, findTracer: FindTracer) {
@@ -128,15 +134,45 @@ class ClusterClient implements Client {
     return this.#commits.run(build);
   }
 
-  async consume(topic: string, handler: Handler, options: ConsumeOptions = {}): Promise<Runner> {
-    checkFunction('handler', handler);
-    checkOptions('consume', options, ['group', 'from', 'onError']);
-    const group = options.group === undefined ? null : text('group', options.group);
-    const { from = group === null ? 'latest' : 'earliest', onError = this.#onError } = options;
-    const place: OffsetPlace =
-      typeof from === 'string' ? oneOf('from', from, ['earliest', 'latest']) : { time: instant('from', from) };
-    const starts = await this.#kafka.within(startOffsets(this.#kafka, text('topic', topic), place));
-    return this.#start(() => new TopicConsumer(this.#queues, { topic, group, starts, handler, onError }));
+  async consume(
+    topics: Topics,
+    handler: Handler<never> | BatchHandler<never>,
+    options: ConsumeOptions = {},
+  ): Promise<ConsumerRunner> {
+    const plan = await consumerPlan(this.#kafka, topics, handler, options, this.#onError);
+    return this.#start(() => new TopicConsumer(this.#queues, plan));
+  }
+
+  listTopics(): Promise<TopicListing[]> {
+    return this.#kafka.within(admin.listTopics(this.#kafka));
+  }
+
+  describeTopic(name: string): Promise<TopicInfo | null> {
+    return this.#kafka.within(admin.describeTopic(this.#kafka, name));
+  }
+
+  deleteTopic(name: string): Promise<boolean> {
+    return this.#kafka.within(this.#deleting(name, admin.deleteTopic(this.#kafka, name)));
+  }
+
+  listQueues(): Promise<QueueListing[]> {
+    return this.#kafka.within(admin.listQueues(this.#kafka));
+  }
+
+  describeQueue(name: string): Promise<QueueInfo | null> {
+    return this.#kafka.within(admin.describeQueue(this.#kafka, name));
+  }
+
+  deleteQueue(name: string): Promise<boolean> {
+    return this.#kafka.within(this.#deleting(name, admin.deleteQueue(this.#kafka, name)));
+  }
+
+  groupLag(group: string): Promise<GroupLag | null> {
+    return this.#kafka.within(admin.lagOf(this.#kafka, group));
+  }
+
+  health(): Promise<Health> {
+    return (this.#health ??= new HealthProbe(this.#kafka)).check();
   }
 
   transactions(group: string, options: TransactionOptions): Transactions {
@@ -193,6 +229,13 @@ class ClusterClient implements Client {
       ...(created ? [] : await ignoredLayout(this.#kafka, { ...topic, partitions })),
     ];
     for (const warning of warnings) this.#onWarning(warning);
+  }
+
+  /** A later send must not go to the partitions of the deleted topic. */
+  async #deleting(name: string, deletion: Promise<boolean>): Promise<boolean> {
+    const isDeleted = await deletion;
+    this.#kafka.forget(name);
+    return isDeleted;
   }
 
   #own<Handle extends object>(handle: Handle): Handle {

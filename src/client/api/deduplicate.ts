@@ -11,11 +11,11 @@ export interface DeduplicationStore {
 
 export interface DeduplicateOptions<M extends Message = Message> {
   /** What makes two messages the same. Default: `message.id`, which recognises redeliveries. */
-  readonly by?: (message: M) => string;
+  readonly by?: ((message: M) => string) | undefined;
   /** Default: the most recent `capacity` ids, in memory. */
-  readonly store?: DeduplicationStore;
+  readonly store?: DeduplicationStore | undefined;
   /** Default: 100,000. */
-  readonly capacity?: number;
+  readonly capacity?: number | undefined;
 }
 
 function recentIds(capacity: number): DeduplicationStore {

@@ -7,9 +7,9 @@ export interface Backoff {
   /** After the first failure. */
   readonly delay: Duration;
   /** The longest delay. Default: 365 days. */
-  readonly max?: Duration;
+  readonly max?: Duration | undefined;
   /** From 0 (default) to 1: each delay is shortened by a random share of up to this much. */
-  readonly jitter?: number;
+  readonly jitter?: number | undefined;
 }
 
 export interface RateLimit {
@@ -19,18 +19,18 @@ export interface RateLimit {
 
 export interface FlowOptions {
   /** At most `max` deliveries in any period, to all workers together. Null removes the limit. */
-  readonly rateLimit?: RateLimit | null;
+  readonly rateLimit?: RateLimit | null | undefined;
   /** Most messages that all workers together hold at once, or `Infinity`. */
-  readonly maxConcurrency?: number;
+  readonly maxConcurrency?: number | undefined;
   /** Replaces `retry`. */
-  readonly backoff?: Backoff;
+  readonly backoff?: Backoff | undefined;
 }
 
 export interface RetryOptions {
   /** Deliveries before this message is dead-lettered. Overrides the queue's `maxAttempts`. */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /** Overrides the queue's `retry` or `backoff`. */
-  readonly backoff?: Backoff;
+  readonly backoff?: Backoff | undefined;
 }
 
 export interface Pausable {

@@ -16,24 +16,24 @@ export type FinishCause =
 /** Selects messages by when and how they were finished, not by when they were sent. */
 export interface HistoryRange {
   /** A `Date`, milliseconds since 1970, ISO 8601 with a time zone, or a time ago such as `'-30m'`. Inclusive. */
-  readonly from?: Date | number | string;
-  readonly to?: Date | number | string;
-  readonly cause?: FinishCause | readonly FinishCause[];
+  readonly from?: Date | number | string | undefined;
+  readonly to?: Date | number | string | undefined;
+  readonly cause?: FinishCause | readonly FinishCause[] | undefined;
 }
 
 export interface HistoryOptions extends HistoryRange {
   /** Default: 10. */
-  readonly max?: number;
+  readonly max?: number | undefined;
 }
 
 /** Needs `from` or `ids`. Without `cause`, it leaves out `forwarded`. */
 export interface ReplayOptions extends HistoryRange {
   /** Only these messages, at most 1,000. */
-  readonly ids?: readonly (Sent | Sent['id'])[];
+  readonly ids?: readonly (Sent | Sent['id'])[] | undefined;
   /** Also replays the copies of an earlier replay that a worker has handled. */
-  readonly again?: boolean;
+  readonly again?: boolean | undefined;
   /** Only counts. */
-  readonly dryRun?: boolean;
+  readonly dryRun?: boolean | undefined;
 }
 
 export interface FinishedMessage extends Message {

@@ -3,7 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
-import { checkOptions, instant, integer, invalid, text } from './arguments.ts';
+import { CODECS } from '../producer-codecs.ts';
+import { checkOptions, instant, integer, invalid, oneOf, text } from './arguments.ts';
 import type { Message, MessageHeaders, ProduceOptions, Sent } from './topic-types.ts';
 import type { ValueEncoder } from './value-encoder.ts';
 
@@ -24,7 +25,9 @@ export function encodeHeaders(headers: MessageHeaders | undefined): RecordHeader
   if (headers === undefined) return [];
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers)
     throw invalid('headers', 'a plain object', headers);
-  return Object.entries(headers).map(([key, value]) => ({ key, value: encodeText(`headers.${key}`, value) }));
+  return Object.entries(headers)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => ({ key, value: encodeText(`headers.${key}`, value) }));
 }
 
 export function topicRecord(
@@ -33,8 +36,8 @@ export function topicRecord(
   options: ProduceOptions,
   values: ValueEncoder,
 ): OutgoingRecord {
-  checkOptions('produce', options, ['key', 'headers', 'partition', 'timestamp']);
-  const { partition, timestamp } = options;
+  checkOptions('produce', options, ['key', 'headers', 'partition', 'timestamp', 'compression']);
+  const { partition, timestamp, compression } = options;
   return {
     topic: text('topic', topic),
     key: encodeKey(options.key),
@@ -42,6 +45,7 @@ export function topicRecord(
     headers: encodeHeaders(options.headers),
     ...(partition !== undefined && { partition: integer('partition', partition, 0, 0x7fff_ffff) }),
     ...(timestamp !== undefined && { timestamp: instant('timestamp', timestamp) }),
+    ...(compression !== undefined && { compression: oneOf('compression', compression, CODECS) }),
   };
 }
 

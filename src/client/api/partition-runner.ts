@@ -1,69 +1,98 @@
-/** Calls a consumer's handler for the fetched records of one partition, in order and independently of the other partitions. */
+/** A consumer's place in one partition, and the calls of its handler. Subclasses decide which records run when. */
 import type { LogRecord } from '../../../storage/batch/index.ts';
-import { RecordMessage } from './message.ts';
+import type { TopicPartition } from '../leader-requests.ts';
+import { ConsumedMessage, HandlerCall } from './handler-call.ts';
+import type { CallSource } from './handler-call.ts';
+import type { HandlerSlots } from './handler-slots.ts';
 import type { Pacer } from './pacer.ts';
-import type { ErrorListener, Handler } from './topic-types.ts';
+import type { ErrorListener, Message } from './topic-types.ts';
 import type { Wakeup } from './wakeup.ts';
 
 const RETRY_MIN_MS = 100;
 const RETRY_MAX_MS = 5000;
 /** About the memory of a decoded record without its content. */
 const RECORD_BYTES = 200;
+/** Of the fetched records of all partitions. Only a partition with nothing to do is fetched up to this. */
+export const BUFFERED_BYTES_MAX = 128 << 20;
 
 /** What the partitions of one consumer share. */
 export interface RunnerContext {
-  readonly topic: string;
-  readonly handler: Handler;
+  readonly host: object;
+  /** Gets one message, or one batch. */
+  readonly handle: (messages: Message[]) => unknown;
   readonly onError: ErrorListener;
   readonly pacer: Pacer;
   readonly wakeup: Wakeup;
+  readonly slots: HandlerSlots;
   bufferedBytes: number;
-  /** A stop or a rebalance is due, so no handler may start. */
-  isInterrupted(): boolean;
-  /** The records of one fetch were handled or dropped. */
+  /** A stop or a rebalance is due, or the partition is paused, so no handler may start. */
+  isInterrupted(partition: TopicPartition): boolean;
+  /** The runner is idle, or has room for another fetch. */
   onDrained(): void;
 }
 
-function bytesOf(records: readonly LogRecord[]): number {
-  let bytes = 0;
-  for (const { key, value, headers } of records) {
-    bytes += RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-    for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
-  }
+export function bytesOf({ key, value, headers }: LogRecord): number {
+  let bytes = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   return bytes;
 }
 
-export class PartitionRunner {
+export abstract class PartitionRunner {
+  readonly topic: string;
   readonly partition: number;
-  /** Every record before it has been handled. */
-  position = 0;
-  /** The topic that `position` belongs to. Null before the first read. */
+  /** The topic that `position` belongs to. Null before the first assignment. */
   topicId: string | null = null;
   /** The group's offset, as last read or written by this member. */
   committed: number | null = null;
-  readonly #context: RunnerContext;
-  readonly #fetched: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
-  #isCancelled = false;
+  protected readonly context: RunnerContext;
+  /** Every record before it has been handled. */
+  protected handledTo = 0;
+  /** Replaces `handledTo` at the next start, so that the handlers that still run cannot undo a move. */
+  #target: number | null = null;
+  #source: CallSource;
+  #isCancelled = true;
 
-  constructor(context: RunnerContext, partition: number) {
-    this.#context = context;
+  constructor(context: RunnerContext, { topic, partition }: TopicPartition) {
+    this.context = context;
+    this.topic = topic;
     this.partition = partition;
+    this.#source = { topic, partition, host: context.host, owner: 'it has not started' };
   }
 
-  /** Fetches whose records are not all handled. 0 means that no handler is running. */
-  get backlog(): number {
-    return this.#fetched.length;
+  /** No handler is running, and no record waits. */
+  abstract get isIdle(): boolean;
+
+  /** It should not be fetched now. */
+  abstract get isFull(): boolean;
+
+  abstract push(records: readonly LogRecord[]): void;
+
+  /** The next offset to handle, and the one to commit. */
+  get position(): number {
+    return this.#target ?? this.handledTo;
   }
 
-  push(records: readonly LogRecord[]): void {
-    const bytes = bytesOf(records);
-    this.#context.bufferedBytes += bytes;
-    if (this.#fetched.push({ records, bytes }) === 1) void this.#run();
+  /** Its running handlers belong to an earlier position. */
+  get isMoved(): boolean {
+    return this.#target !== null;
+  }
+
+  get isCancelled(): boolean {
+    return this.#isCancelled;
   }
 
   /** Nothing before `offset` is left to fetch. Once all is handled, that passes the markers and records of transactions. */
   skipTo(offset: number): void {
-    if (this.backlog === 0 && !this.#isCancelled) this.position = Math.max(this.position, offset);
+    if (this.isIdle && !this.#isCancelled) this.advanceTo(offset);
+  }
+
+  advanceTo(offset: number): void {
+    this.handledTo = Math.max(this.handledTo, offset);
+  }
+
+  moveTo(offset: number): void {
+    this.#target = offset;
+    this.cancel();
   }
 
   /** Drops all records that have not started, also those that are pushed later. */
@@ -71,42 +100,60 @@ export class PartitionRunner {
     this.#isCancelled = true;
   }
 
-  /** Call it without a backlog, and then push the records from `position` on. */
-  restart(): void {
+  /** Call it while it is idle, and then push the records from `position` on. */
+  start(owner: CallSource['owner']): void {
+    if (this.#target !== null) this.onMoved();
+    this.handledTo = this.position;
+    this.#target = null;
+    this.#source = { ...this.#source, owner };
     this.#isCancelled = false;
   }
 
-  /** It stays true until a restart: handling a record behind a dropped one would commit both. */
-  #mustStop(): boolean {
-    return (this.#isCancelled ||= this.#context.isInterrupted());
+  protected onMoved(): void {
+    // Only a runner that finishes records out of order has anything to forget.
   }
 
-  async #run(): Promise<void> {
-    for (let next = this.#fetched[0]; next !== undefined; next = this.#fetched[0]) {
-      for (const record of next.records) if (!(await this.#handle(record))) break;
-      this.#fetched.shift();
-      this.#context.bufferedBytes -= next.bytes;
-      this.#context.onDrained();
-    }
+  /** It stays true until the next start: handling a record behind a dropped one would commit both. */
+  protected mustStop(): boolean {
+    return (this.#isCancelled ||= this.context.isInterrupted(this));
   }
 
-  /** Retries until the handler succeeds. Resolves to false if it must stop first. */
-  async #handle(record: LogRecord): Promise<boolean> {
-    const { topic, handler, onError, pacer, wakeup } = this.#context;
-    const message = new RecordMessage(topic, this.partition, record);
-    for (let pauseMs = RETRY_MIN_MS; ; pauseMs = Math.min(RETRY_MAX_MS, pauseMs * 2)) {
-      if (!pacer.hasTurn(this)) await pacer.turn(this);
-      if (this.#mustStop()) return false;
+  /**
+   * Retries until the handler succeeds. Resolves to false if it must stop first.
+   * @param lane identifies the caller among the loops that take turns
+   */
+  protected async handle(records: readonly LogRecord[], lane: object): Promise<boolean> {
+    const { handle, onError, pacer, wakeup, slots } = this.context;
+    let left = records;
+    for (let pauseMs = RETRY_MIN_MS; !this.mustStop(); pauseMs = Math.min(RETRY_MAX_MS, pauseMs * 2)) {
+      const slot = slots.take();
+      if (slot !== null) await slot;
+      if (!pacer.hasTurn(lane)) await pacer.turn(lane);
+      if (this.mustStop()) {
+        slots.release();
+        break;
+      }
+      const call = new HandlerCall(this.#source);
+      const messages = left.map((record) => new ConsumedMessage(call, record));
+      const [first] = messages;
       try {
-        await handler(message);
-        this.position = record.offset + 1;
-        return true;
+        await handle(messages);
+        call.isOver = true;
+        if (call.open !== null) await call.open.ended;
+        if (call.failure === null) return true;
+        onError(call.failure.error, first);
       } catch (error) {
-        onError(error, message);
+        call.isOver = true;
+        onError(error, first);
+        await call.open?.ended;
       } finally {
+        slots.release();
         pacer.finished();
       }
-      await wakeup.until(() => this.#mustStop(), pauseMs);
+      left = left.filter(({ offset }) => offset >= call.committedTo);
+      if (left.length === 0) return true;
+      await wakeup.until(() => this.mustStop(), pauseMs);
     }
+    return false;
   }
 }

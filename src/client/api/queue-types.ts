@@ -9,60 +9,60 @@ import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, To
 /** What happens to the messages of a queue or subscription. Options that are left out keep their current value. */
 export interface PolicyOptions extends FlowOptions {
   /** How long a message stays locked without a renewal. Default: 30 seconds. */
-  readonly lock?: Duration;
+  readonly lock?: Duration | undefined;
   /** Delays after the first, second and later failures. Default: 16 steps from 10 seconds to 2 hours. */
-  readonly retry?: readonly Duration[];
+  readonly retry?: readonly Duration[] | undefined;
   /** Deliveries before a message is dead-lettered, or `Infinity`. Default: one more than `retry` has steps. */
-  readonly maxAttempts?: number;
+  readonly maxAttempts?: number | undefined;
   /** Default: `'topic'`. */
-  readonly deadLetter?: 'topic' | 'bury' | 'drop';
+  readonly deadLetter?: 'topic' | 'bury' | 'drop' | undefined;
   /** Default: `NAME.dlq`, or `NAME.GROUP.dlq` for a subscription. */
-  readonly deadLetterTopic?: string;
+  readonly deadLetterTopic?: string | undefined;
   /** A message that waits longer than this is dead-lettered. */
-  readonly ttl?: Duration;
+  readonly ttl?: Duration | undefined;
   /** Holds a message back while an earlier one with its key (`'key'`) or any earlier one (`'strict'`) is unfinished. */
-  readonly orderBy?: 'none' | 'key' | 'strict';
+  readonly orderBy?: 'none' | 'key' | 'strict' | undefined;
   /** Only one worker gets the messages of a partition. The others stand by. */
-  readonly singleActiveConsumer?: boolean;
+  readonly singleActiveConsumer?: boolean | undefined;
   /** Keeps finished and purged messages this long, for `history()` and `replay()`. Default: 0. */
-  readonly history?: Duration;
+  readonly history?: Duration | undefined;
   /** How long a finished job's result and errors are kept; 0 means never. Default: none until the first `result()`, then 1 hour. */
-  readonly keepResults?: Duration;
+  readonly keepResults?: Duration | undefined;
 }
 
 export interface QueueOptions extends PolicyOptions, QueueDedupeOptions, TopicOptions {
   /** Most ready and delayed messages per partition. */
-  readonly maxLength?: number;
+  readonly maxLength?: number | undefined;
   /** At `maxLength`, refuse new messages (default) or dead-letter the next ready ones. */
-  readonly overflow?: 'reject' | 'drop-head';
+  readonly overflow?: 'reject' | 'drop-head' | undefined;
 }
 
 export interface SubscribeOptions extends PolicyOptions {
   /** Where a new subscription starts. Default: `'earliest'`. */
-  readonly from?: 'earliest' | 'latest';
+  readonly from?: 'earliest' | 'latest' | undefined;
   /** Only messages with one of these tags. */
-  readonly tags?: readonly string[];
+  readonly tags?: readonly string[] | undefined;
   /** Only messages whose headers match this SQL-92 condition, such as `region = 'eu' AND amount > 100`. */
-  readonly where?: string;
+  readonly where?: string | undefined;
 }
 
 export interface SendOptions extends RetryOptions, DedupeOptions {
   /** Chooses the partition, and is the key for `orderBy: 'key'` and for lookups. */
-  readonly key?: string | Uint8Array | null;
-  readonly headers?: MessageHeaders;
-  readonly delay?: Duration;
-  readonly deliverAt?: Date | number | string;
+  readonly key?: string | Uint8Array | null | undefined;
+  readonly headers?: MessageHeaders | undefined;
+  readonly delay?: Duration | undefined;
+  readonly deliverAt?: Date | number | string | undefined;
   /** RocketMQ's levels 1 to 18, from 1 second to 2 hours. */
-  readonly delayLevel?: number;
+  readonly delayLevel?: number | undefined;
   /** 0 is the most urgent. Default: 1024. */
-  readonly priority?: number;
-  readonly ttl?: Duration;
-  readonly lock?: Duration;
-  readonly tag?: string;
+  readonly priority?: number | undefined;
+  readonly ttl?: Duration | undefined;
+  readonly lock?: Duration | undefined;
+  readonly tag?: string | undefined;
   /** Orders by this instead of `key`, within the partition. */
-  readonly orderKey?: string;
+  readonly orderKey?: string | undefined;
   /** Further keys for `flotilla message find`. */
-  readonly keys?: readonly string[];
+  readonly keys?: readonly string[] | undefined;
 }
 
 export interface ScheduleOptions extends TimingOptions, Omit<SendOptions, 'key' | 'deliverAt'> {}
@@ -100,9 +100,9 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
   readonly lockLost: boolean;
   /** Aborts with a `JobAbortedError` at the worker's `timeout`, at the timeout of its `stop`, and when the lock is lost. */
   readonly signal: AbortSignal;
-  ack(options?: { readonly result?: Result }): Promise<boolean>;
+  ack(options?: { readonly result?: Result | undefined }): Promise<boolean>;
   /** Counts as a failure. Default delay: the next step of the retry schedule. */
-  retry(options?: { readonly delay?: Duration; readonly error?: unknown }): Promise<boolean>;
+  retry(options?: { readonly delay?: Duration | undefined; readonly error?: unknown }): Promise<boolean>;
   /** Delivers it again after `delay`. It uses no attempt and stores no error. */
   postpone(delay: Duration): Promise<boolean>;
   /** Dead-letters it without further attempts. */
@@ -117,24 +117,24 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
 
 export interface WorkOptions {
   /** Handlers that run at once. Default: 1. */
-  readonly concurrency?: number;
+  readonly concurrency?: number | undefined;
   /** Most messages held at once. Default: `concurrency`, plus about as many as the worker finishes in 100 ms. */
-  readonly prefetch?: number;
+  readonly prefetch?: number | undefined;
   /** Sets the policy of the same name, for all workers. */
-  readonly orderBy?: 'key' | 'strict';
+  readonly orderBy?: 'key' | 'strict' | undefined;
   /** Overrides the policy's lock duration for this worker. */
-  readonly lock?: Duration;
+  readonly lock?: Duration | undefined;
   /** A handler that runs for longer has its `signal` aborted, and the attempt fails. Default: none. */
-  readonly timeout?: Duration;
-  readonly onError?: ErrorListener;
+  readonly timeout?: Duration | undefined;
+  readonly onError?: ErrorListener | undefined;
 }
 
 export interface ReceiveOptions {
   /** Default: 1. */
-  readonly max?: number;
+  readonly max?: number | undefined;
   /** How long to wait for the first message. Default: 0. */
-  readonly wait?: Duration;
-  readonly lock?: Duration;
+  readonly wait?: Duration | undefined;
+  readonly lock?: Duration | undefined;
 }
 
 export interface QueueCounts {
@@ -146,14 +146,14 @@ export interface QueueCounts {
 
 export interface CancelOptions {
   /** Also discards a message that a consumer holds. A worker then aborts its `signal`. */
-  readonly running?: boolean;
+  readonly running?: boolean | undefined;
 }
 
 export interface PeekOptions {
   /** Default: all four, in this order. */
-  readonly state?: 'ready' | 'delayed' | 'acquired' | 'buried';
+  readonly state?: 'ready' | 'delayed' | 'acquired' | 'buried' | undefined;
   /** Default: 10. */
-  readonly max?: number;
+  readonly max?: number | undefined;
 }
 
 /** `attempts` counts the deliveries so far. */
@@ -166,18 +166,18 @@ export interface PeekedMessage
 
 export interface RedriveOptions {
   /** Default: all. */
-  readonly max?: number;
+  readonly max?: number | undefined;
   /** Only dead letters whose headers match this SQL-92 condition. */
-  readonly where?: string;
+  readonly where?: string | undefined;
   /** Called after each step, with the totals so far. If it throws, the redrive stops. */
-  readonly onProgress?: (progress: RedriveResult) => void;
+  readonly onProgress?: ((progress: RedriveResult) => void) | undefined;
 }
 
 export interface PurgeOptions {
   /** Also makes all finished messages unreadable. */
-  readonly eraseHistory?: boolean;
+  readonly eraseHistory?: boolean | undefined;
   /** Called after each step. `total` were waiting at the start. If it throws, the purge stops. */
-  readonly onProgress?: (progress: { readonly purged: number; readonly total: number }) => void;
+  readonly onProgress?: ((progress: { readonly purged: number; readonly total: number }) => void) | undefined;
 }
 
 export interface RedriveResult {
@@ -188,7 +188,7 @@ export interface RedriveResult {
 
 export interface BulkMessage<Data = unknown> {
   readonly value: Data;
-  readonly options?: SendOptions;
+  readonly options?: SendOptions | undefined;
 }
 
 export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Pausable, Results<Data, Result> {

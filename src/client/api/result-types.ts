@@ -54,8 +54,8 @@ export type JobRef = Sent | Sent['id'] | { readonly jobId: string };
 
 export interface ResultOptions {
   /** Default: no limit. The job itself is not affected. */
-  readonly timeout?: Duration;
-  readonly signal?: AbortSignal;
+  readonly timeout?: Duration | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Results<Data = unknown, Result = unknown> {

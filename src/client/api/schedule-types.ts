@@ -6,9 +6,9 @@ export type When = string | { readonly every: Duration };
 
 export interface TimingOptions {
   /** An IANA name such as `Europe/Paris`, for a cron expression. Default: UTC. */
-  readonly timeZone?: string;
+  readonly timeZone?: string | undefined;
   /** Of runs that are over a minute late, enqueue the `'latest'` (default), none (`'skip'`), or `'all'` of the last 7 days. */
-  readonly missed?: 'latest' | 'skip' | 'all';
+  readonly missed?: 'latest' | 'skip' | 'all' | undefined;
 }
 
 /** Times are milliseconds since 1970. */

@@ -1,253 +1,302 @@
 /**
- * Calls a handler for each record of a topic, in order within a partition, alone or as a member of a group.
+ * Calls a handler for the records of some topics, alone or as a member of a group.
  *
- * Fetching, each partition's handler and committing run side by side, so none waits for a slow or failing handler.
+ * Fetching, each partition's handlers and committing run side by side, so none waits for a slow or failing handler.
  * An offset is committed only after the handler has succeeded, so a crash can repeat records but cannot skip any.
+ * A pause, a seek and a rebalance all cancel a partition's runner, which starts again from its position once it is idle.
  */
 import { ClientError } from '../client-error.ts';
 import type { KnownTopic } from '../cluster-metadata.ts';
 import { Consumer } from '../consumer.ts';
 import type { ConsumerEvent } from '../consumer.ts';
 import { GroupAdmin } from '../group-admin.ts';
-import { GroupMembership, REBALANCE_TIMEOUT_MS } from '../group-membership.ts';
+import { GroupMembership } from '../group-membership.ts';
 import type { KafkaClient } from '../kafka-client.ts';
-import { resolveOffsets } from '../log-offsets.ts';
-import type { OffsetPlace } from '../log-offsets.ts';
+import { partitionName, topicsOf } from '../leader-requests.ts';
+import type { PartitionOffset, TopicPartition } from '../leader-requests.ts';
 import { BackgroundTask } from './background-task.ts';
 import type { TaskHost } from './background-task.ts';
-import { PartitionRunner } from './partition-runner.ts';
-import type { RunnerContext } from './partition-runner.ts';
-import type { ErrorListener, Handler } from './topic-types.ts';
+import type { ConsumerPlan } from './consumer-plan.ts';
+import { GroupPositions } from './group-positions.ts';
+import type { CallSource } from './handler-call.ts';
+import { HandlerSlots } from './handler-slots.ts';
+import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
+import { seekOffsets, seekTarget } from './seek-offsets.ts';
+import { MISSING_TOPIC_MS, selects } from './topic-selection.ts';
+import type { ConsumerRunner, PartitionSelector, SeekTarget } from './topic-types.ts';
 
 const IDLE_MS = 250;
-const MISSING_TOPIC_MS = 1000;
-const COMMIT_INTERVAL_MS = 250;
-/** Of fetched records that wait for the handler. Below the first, a busy partition is fetched once ahead. */
-const READ_AHEAD_BYTES = 16 << 20;
-const BUFFERED_BYTES_MAX = 128 << 20;
+/** How often it looks for new topics and partitions. */
+const WATCH_MS = 5000;
+/** A node that lags behind may deny that a topic exists, so the position in a missing topic is kept for this long. */
+const FORGET_MS = 600_000;
+const NO_GROUP = 'its consumer has no group, and so commits no position';
+const PARALLEL_KEYS = 'its consumer runs keys in parallel; leave out concurrency, or use it with batch';
 
-export interface ConsumerPlan {
-  readonly topic: string;
-  readonly group: string | null;
-  /** By partition: where to start without a committed offset. Partitions that are added later start at their beginning. */
-  readonly starts: readonly number[];
-  readonly handler: Handler;
-  readonly onError: ErrorListener;
+/** The partitions that the consumer reads until the group rebalances or its topics change. */
+interface Assignment {
+  readonly runners: readonly PartitionRunner[];
+  /** Null without a group. */
+  readonly positions: GroupPositions | null;
 }
 
-/** Empty if the topic does not exist. One that was just created may not be known on every node, so that is asked twice. */
-export async function startOffsets(kafka: KafkaClient, topic: string, from: OffsetPlace): Promise<readonly number[]> {
-  const find = async (): Promise<KnownTopic | undefined> =>
-    kafka.metadata.topics.get(topic) ?? (await kafka.retry(() => kafka.refresh([topic]))).topics.get(topic);
-  const { partitions = [] } = (await find()) ?? (await kafka.sleep(MISSING_TOPIC_MS).then(find)) ?? {};
-  if (partitions.length === 0) return [];
-  const all = partitions.map(({ index }) => ({ topic, partition: index }));
-  return (await resolveOffsets(kafka, all, from, { isolation: 'committed' })).map(({ offset }) => offset);
-}
+const shapeOf = (topics: readonly KnownTopic[]): string =>
+  topics.map(({ id, partitions }) => `${id}:${partitions.length}`).join();
 
-export class TopicConsumer extends BackgroundTask {
+export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   readonly #plan: ConsumerPlan;
   /** A fetch that waits for records would delay heartbeats and commits on the same connection. */
   readonly #fetcher: KafkaClient;
   readonly #member: GroupMembership | null;
   readonly #context: RunnerContext;
   /** They outlive an assignment, because a handler may. */
-  readonly #runners = new Map<number, PartitionRunner>();
-  /** The partitions that are read under the current assignment. */
-  readonly #active = new Set<PartitionRunner>();
+  readonly #runners = new Map<string, PartitionRunner>();
+  readonly #missingSince = new Map<PartitionRunner, number>();
+  /** The topics that the assignment is for. One that is deleted and created again has a new id. */
+  #topics: readonly KnownTopic[] = [];
+  #reported: readonly string[] = [];
+  #assignment: Assignment | null = null;
   #consumer: Consumer | null = null;
-  /** A topic that is deleted and created again has a new id, and is read from its beginning. */
-  #topicId: string | null = null;
-  #firstTopicId: string | null = null;
   #isOutdated = false;
 
   constructor(host: TaskHost, plan: ConsumerPlan) {
     super(host, plan.onError);
-    const { topic, group, handler } = plan;
+    const { selection, group, handle } = plan;
     const { kafka, onError, pacer, wakeup } = this;
     this.#plan = plan;
     this.#fetcher = kafka.fork();
-    this.#member = group === null ? null : new GroupMembership(kafka, group, topic, onError);
-    const isInterrupted = (): boolean => this.#interrupted();
-    const onDrained = (): void => {
-      wakeup.notify();
-      this.#consumer?.wake();
+    const names = (): readonly string[] => this.#topics.map(({ name }) => name);
+    this.#member = group === null ? null : new GroupMembership(kafka, group, names, onError);
+    this.#context = {
+      host,
+      handle,
+      onError,
+      pacer,
+      wakeup,
+      slots: new HandlerSlots(plan.concurrency),
+      bufferedBytes: 0,
+      isInterrupted: (place) => this.#interrupted() || selection.isPaused(place),
+      onDrained: () => this.#wake(),
     };
-    this.#context = { topic, handler, onError, pacer, wakeup, bufferedBytes: 0, isInterrupted, onDrained };
     kafka.onClose(pacer.betweenHandlers(() => this.#member?.heartbeatIfDue()));
   }
 
+  pause(partitions: PartitionSelector = {}): void {
+    this.#plan.selection.setPaused(this.#plan.selection.selector('pause', partitions), true);
+    this.#wake();
+  }
+
+  resume(partitions: PartitionSelector = {}): void {
+    this.#plan.selection.setPaused(this.#plan.selection.selector('resume', partitions), false);
+    this.#wake();
+  }
+
+  /** If a rebalance comes before the commit, it starts over with the next assignment. */
+  async seek(to: SeekTarget, partitions: PartitionSelector = {}): Promise<PartitionOffset[]> {
+    const { kafka, wakeup } = this;
+    const selector = this.#plan.selection.selector('seek', partitions);
+    const target = seekTarget(to, selector);
+    const deadline = kafka.ports.clock.now() + (kafka.callTimeoutMs || kafka.requestTimeoutMs);
+    const until = async (holds: () => boolean): Promise<void> => {
+      await wakeup.until(() => holds() || kafka.closed, deadline - kafka.ports.clock.now());
+      if (holds()) return;
+      throw kafka.closed
+        ? new ClientError('closed', 'the consumer has stopped')
+        : kafka.timeoutError(kafka.callTimeoutMs);
+    };
+    for (;;) {
+      await until(() => this.#assignment !== null && !kafka.closed);
+      const assignment = this.#assignment;
+      const runners = assignment?.runners.filter((runner) => selects(selector, runner)) ?? [];
+      if (runners.length === 0 && selector.partition !== undefined) {
+        const message = `cannot seek in partition ${selector.partition}: it is not assigned to this consumer`;
+        throw new ClientError('refused', message, { code: 'INVALID_RECORD_STATE' });
+      }
+      const offsets = await kafka.within(seekOffsets(kafka, runners, target));
+      if (this.#assignment !== assignment) continue;
+      for (const [at, runner] of runners.entries()) {
+        runner.moveTo(offsets[at]?.offset ?? runner.position);
+        assignment?.positions?.onSought(runner);
+      }
+      this.#wake();
+      const isDone = (): boolean => runners.every((runner) => assignment?.positions?.isSeekCommitted(runner) ?? true);
+      await until(() => isDone() || this.#assignment !== assignment);
+      if (isDone()) return [...offsets];
+    }
+  }
+
   protected async run(): Promise<void> {
-    const member = this.#member;
+    void this.#watch();
     try {
-      await this.repeat(() => (member === null ? this.#readAll() : this.#readAssigned(member)));
+      await this.repeat(() => this.#readOnce());
     } finally {
-      while ([...this.#runners.values()].some(({ backlog }) => backlog > 0)) await this.wakeup.wait();
+      this.stopping = true;
+      while ([...this.#runners.values()].some(({ isIdle }) => !isIdle)) await this.wakeup.wait();
     }
     // Leaving only speeds up the rebalance: without it the session expires.
-    if (!this.kafka.closed) await member?.leave().catch(this.onError);
+    if (!this.kafka.closed) await this.#member?.leave().catch(this.onError);
+  }
+
+  #wake(): void {
+    this.wakeup.notify();
+    this.#consumer?.wake();
   }
 
   #interrupted(): boolean {
     return this.stopping || this.#member?.mustRejoin === true;
   }
 
-  #idKnownTo(kafka: KafkaClient): string | null {
-    return kafka.metadata.topics.get(this.#plan.topic)?.id ?? null;
-  }
-
-  #follow(topicId: string | null): void {
-    this.#topicId = topicId;
-    this.#firstTopicId ??= topicId;
-    this.#isOutdated = false;
-  }
-
-  /** Once true it stays so until the next read, because reading and committing must end together. */
-  #hasNewTopic(): boolean {
-    const clients = this.#member === null ? [this.#fetcher] : [this.#fetcher, this.kafka];
-    return (this.#isOutdated ||= clients.some((kafka) => (this.#idKnownTo(kafka) ?? this.#topicId) !== this.#topicId));
-  }
-
-  #startOf(partition: number): number {
-    return this.#topicId === this.#firstTopicId ? (this.#plan.starts[partition] ?? 0) : 0;
-  }
-
-  async #readAll(): Promise<void> {
-    const { topic } = this.#plan;
-    const known = (): Promise<KnownTopic> => this.#fetcher.topic(topic);
-    await this.#fetcher.retry(() => this.#fetcher.refresh([topic]));
-    if (this.#idKnownTo(this.#fetcher) === null) return this.#untilTopicExists(this.#fetcher);
-    this.#follow((await known()).id);
-    await this.#read(async () => (await known()).partitions.map(({ index }) => index), null);
-  }
-
-  /** Joining again meanwhile would rebalance the members that read other topics. */
-  async #untilTopicExists(kafka: KafkaClient): Promise<void> {
-    const message = `topic ${this.#plan.topic} does not exist; the consumer waits until it is created`;
-    this.onError(new ClientError('refused', message, { code: 'UNKNOWN_TOPIC_OR_PARTITION' }));
-    while (!this.#interrupted() && this.#idKnownTo(kafka) === null) {
-      await this.wakeup.wait(MISSING_TOPIC_MS);
-      await kafka.refresh([this.#plan.topic]);
-    }
-  }
-
-  async #readAssigned(member: GroupMembership): Promise<void> {
-    const { topic, group } = this.#plan;
-    const assigned = await member.join();
-    this.#follow(this.#idKnownTo(this.kafka));
-    if (this.#topicId === null) return this.#untilTopicExists(this.kafka);
-    const offsets = new Map<number, number>();
-    for (const committed of await new GroupAdmin(this.kafka).offsets(group ?? '', true))
-      if (committed.topic === topic) offsets.set(committed.partition, committed.offset);
-    await this.#fetcher.refresh([topic]);
-    // Without this commit, the next owner of a partition would look up "latest" again and skip records.
-    const starts = assigned.flatMap((partition) =>
-      offsets.has(partition) ? [] : { topic, partition, offset: this.#startOf(partition) },
-    );
-    if (starts.length > 0 && !(await member.commit(starts))) return;
-    for (const { partition, offset } of starts) {
-      offsets.set(partition, offset);
-      this.#runner(partition).committed = null;
-    }
-    const reading = this.#read(() => assigned, offsets);
-    for (const result of await Promise.allSettled([reading, this.#commitUntilHandover(member)]))
-      if (result.status === 'rejected') throw result.reason as unknown;
-  }
-
-  /** Feeds the runners until a stop, a rebalance, a new topic or an error. Their last handlers may still run afterwards. */
-  async #read(
-    partitions: () => Promise<readonly number[]> | readonly number[],
-    offsets: ReadonlyMap<number, number> | null,
-  ): Promise<void> {
-    const onEvent = ({ kind, topic, partition, from, to }: ConsumerEvent): void =>
-      this.onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`));
-    const isPaused = (partition: number): boolean => this.#isFull(this.#runner(partition));
-    const consumer = new Consumer(this.#fetcher, {
-      assignments: [],
-      isolation: 'committed',
-      onEvent,
-      isPaused,
-      onOutage: this.onError,
-    });
-    this.#consumer = consumer;
-    this.#active.clear();
-    try {
-      while (!this.#interrupted()) {
-        for (const partition of await partitions())
-          this.#activate(consumer, partition, offsets?.get(partition) ?? null);
-        const isFull = [...this.#active].every((runner) => this.#isFull(runner));
-        if (isFull) await this.wakeup.wait(IDLE_MS);
-        const polled = isFull ? [] : await consumer.poll();
-        if (this.#hasNewTopic()) return;
-        for (const { partition, records } of polled) this.#runner(partition).push(records);
-        for (const runner of this.#active) runner.skipTo(consumer.position(this.#plan.topic, runner.partition) ?? 0);
+  /** After a failure that cannot be retried, the next assignment meets it again and ends the consumer. */
+  async #watch(): Promise<void> {
+    const { kafka } = this;
+    const { selection } = this.#plan;
+    for (let watchedAt = kafka.ports.clock.now(); !kafka.closed;) {
+      await kafka.sleep(MISSING_TOPIC_MS);
+      if (this.#reported.length === 0 && kafka.ports.clock.now() - watchedAt < WATCH_MS) continue;
+      watchedAt = kafka.ports.clock.now();
+      try {
+        await selection.refresh(kafka);
+        this.#isOutdated ||= shapeOf(selection.topics(kafka)) !== shapeOf(this.#topics);
+      } catch (error) {
+        this.#isOutdated ||= !(error instanceof ClientError && error.retriable);
       }
+      if (this.#isOutdated) this.#wake();
+    }
+  }
+
+  async #findTopics(): Promise<void> {
+    const { kafka } = this;
+    const { selection } = this.#plan;
+    await kafka.retry(() => selection.refresh(kafka));
+    this.#topics = selection.topics(kafka);
+    this.#isOutdated = false;
+    const missing = selection.missing(kafka);
+    for (const message of missing)
+      if (!this.#reported.includes(message))
+        this.onError(new ClientError('refused', message, { code: 'UNKNOWN_TOPIC_OR_PARTITION' }));
+    this.#reported = missing;
+    const now = kafka.ports.clock.now();
+    for (const [name, runner] of this.#runners) {
+      const since = this.#missingSince.get(runner) ?? now;
+      this.#missingSince.delete(runner);
+      if (kafka.metadata.topics.has(runner.topic)) continue;
+      if (runner.isIdle && now - since > FORGET_MS) this.#runners.delete(name);
+      else this.#missingSince.set(runner, since);
+    }
+  }
+
+  async #readOnce(): Promise<void> {
+    await this.#findTopics();
+    const member = this.#member;
+    const assignment = member === null ? this.#assignAll() : await this.#join(member);
+    if (assignment === null) return;
+    this.#assignment = assignment;
+    try {
+      const reading = this.#read(assignment);
+      const committing = assignment.positions?.commitUntilHandover().catch((error: unknown) => {
+        this.stopping = true;
+        throw error;
+      });
+      for (const result of await Promise.allSettled([reading, committing]))
+        if (result.status === 'rejected') throw result.reason as unknown;
     } finally {
-      this.#consumer = null;
-      for (const runner of this.#active) runner.cancel();
+      this.#assignment = null;
       this.wakeup.notify();
     }
   }
 
-  #runner(partition: number): PartitionRunner {
-    const runner = this.#runners.get(partition) ?? new PartitionRunner(this.#context, partition);
-    this.#runners.set(partition, runner);
+  #startOf(topicId: string, partition: number): number {
+    return this.#plan.starts.get(topicId)?.[partition] ?? 0;
+  }
+
+  /** If nobody has moved the group's offset, what this member handled but could not commit is not repeated. */
+  #assign(place: TopicPartition, topicId: string, committed: number | null): PartitionRunner {
+    const runner = this.#runners.get(partitionName(place)) ?? this.#plan.newRunner(this.#context, place);
+    this.#runners.set(partitionName(place), runner);
+    if (runner.topicId !== topicId || committed !== runner.committed)
+      runner.moveTo(committed ?? this.#startOf(topicId, place.partition));
+    runner.topicId = topicId;
+    runner.committed = committed;
     return runner;
   }
 
-  /** Starts to read a partition, unless a handler from an earlier assignment still runs in it. */
-  #activate(consumer: Consumer, partition: number, committed: number | null): void {
-    const runner = this.#runner(partition);
-    if (this.#active.has(runner) || runner.backlog > 0) return;
-    if (runner.topicId !== this.#topicId) runner.position = committed ?? this.#startOf(partition);
-    runner.topicId = this.#topicId;
-    // If nobody has moved the group's offset, what this member handled but could not commit is not repeated.
-    if (committed !== null && committed !== runner.committed) runner.position = committed;
-    runner.committed = committed;
-    runner.restart();
-    this.#active.add(runner);
-    consumer.add({ topic: this.#plan.topic, partition, from: { offset: runner.position } });
+  #assignAll(): Assignment {
+    const runners = this.#topics.flatMap(({ name, id, partitions }) =>
+      partitions.map(({ index }) => this.#assign({ topic: name, partition: index }, id, null)),
+    );
+    return { runners, positions: null };
   }
 
-  #isFull({ backlog }: PartitionRunner): boolean {
-    return backlog > 1 || this.#context.bufferedBytes >= (backlog === 0 ? BUFFERED_BYTES_MAX : READ_AHEAD_BYTES);
+  /** Null if the group or the topics have changed again. */
+  async #join(member: GroupMembership): Promise<Assignment | null> {
+    const { kafka, wakeup, onError } = this;
+    const ids = new Map(this.#topics.map(({ name, id }) => [name, id]));
+    const assigned = (await member.join()).map((place) => ({ ...place, topicId: ids.get(place.topic) ?? '' }));
+    const committed = await new GroupAdmin(kafka).offsets(member.credentials.group, assigned);
+    const offsets = new Map(committed.map((each) => [partitionName(each), each.offset]));
+    // Without this commit, the next owner of a partition would look up "latest" again and skip records.
+    const starts = assigned.flatMap((place) =>
+      offsets.has(partitionName(place)) ? [] : { ...place, offset: this.#startOf(place.topicId, place.partition) },
+    );
+    if (starts.length > 0 && !(await member.commit(starts))) return null;
+    for (const start of starts) offsets.set(partitionName(start), start.offset);
+    const runners = assigned.map((place) =>
+      this.#assign(place, place.topicId, offsets.get(partitionName(place)) ?? null),
+    );
+    const states = { isReading: () => this.#consumer !== null, isStopping: () => this.stopping };
+    return { runners, positions: new GroupPositions({ kafka, member, wakeup, onError, ...states }, runners) };
   }
 
-  /** Commits by time and when a partition has caught up, until reading has ended and the last handlers are committed. */
-  async #commitUntilHandover(member: GroupMembership): Promise<void> {
-    const { clock } = this.kafka.ports;
-    let readAt = clock.now();
-    const isOver = (): boolean =>
-      this.#consumer === null &&
-      ([...this.#active].every(({ backlog }) => backlog === 0) ||
-        (!this.stopping && clock.now() - readAt > REBALANCE_TIMEOUT_MS));
-    const isDue = (): boolean =>
-      isOver() || [...this.#active].some(({ backlog, position, committed }) => backlog === 0 && position !== committed);
-    for (let isLast = false; !isLast;) {
-      await this.wakeup.until(isDue, COMMIT_INTERVAL_MS);
-      if (!member.isMember || this.kafka.closed) return;
-      // A position in a deleted topic would skip records of its successor.
-      if (this.#hasNewTopic()) return;
-      if (this.#consumer !== null) readAt = clock.now();
-      isLast = isOver();
-      await this.#commit(member);
+  /** Feeds the runners until a stop, a rebalance, a change of the topics or an error. Their last handlers may still run afterwards. */
+  async #read(assignment: Assignment): Promise<void> {
+    const { runners } = assignment;
+    const runnerOf = (place: TopicPartition): PartitionRunner | undefined => this.#runners.get(partitionName(place));
+    const onEvent = ({ kind, topic, partition, from, to }: ConsumerEvent): void =>
+      this.onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`));
+    const consumer = new Consumer(this.#fetcher, {
+      assignments: [],
+      isolation: 'committed',
+      onEvent,
+      isPaused: (partition, topic) => runnerOf({ topic, partition })?.isFull === true,
+      onOutage: this.onError,
+    });
+    const hasOtherTopic = (): boolean =>
+      runners.some(({ topic, topicId }) => this.#fetcher.metadata.topics.get(topic)?.id !== topicId);
+    const active = new Set<PartitionRunner>();
+    this.#consumer = consumer;
+    this.wakeup.notify();
+    try {
+      await this.#fetcher.retry(() => this.#fetcher.refresh(topicsOf(runners)));
+      // Two nodes disagree about a topic, and one of them will soon catch up.
+      if (hasOtherTopic()) return await this.kafka.sleep(IDLE_MS);
+      while (!this.#interrupted() && !this.#isOutdated) {
+        this.#restart(assignment, consumer, active);
+        const isFull = [...active].every((runner) => runner.isFull);
+        if (isFull) await this.wakeup.wait(IDLE_MS);
+        const polled = isFull ? [] : await consumer.poll();
+        if (hasOtherTopic()) return;
+        for (const each of polled) runnerOf(each)?.push(each.records);
+        for (const runner of active) runner.skipTo(consumer.position(runner.topic, runner.partition) ?? 0);
+      }
+    } finally {
+      this.#consumer = null;
+      for (const runner of runners) runner.cancel();
+      this.wakeup.notify();
     }
   }
 
-  async #commit(member: GroupMembership): Promise<void> {
-    const moved = [...this.#active].flatMap(({ partition, position, committed }) =>
-      position === committed ? [] : { topic: this.#plan.topic, partition, offset: position },
-    );
-    try {
-      if (moved.length === 0 || !(await member.commit(moved))) return;
-      for (const { partition, offset } of moved) this.#runner(partition).committed = offset;
-    } catch (error) {
-      if (!(error instanceof ClientError) || !error.retriable) {
-        this.stopping = true;
-        throw error;
-      }
-      this.onError(error);
-      await this.wakeup.wait(COMMIT_INTERVAL_MS);
+  /** Stops fetching for the cancelled and paused runners, and starts those that have become idle. */
+  #restart({ runners, positions }: Assignment, consumer: Consumer, active: Set<PartitionRunner>): void {
+    for (const runner of runners) {
+      const { topic, partition, isIdle } = runner;
+      const isPaused = this.#plan.selection.isPaused(runner);
+      if (isPaused && isIdle) runner.cancel();
+      if (runner.isCancelled && active.delete(runner)) consumer.remove(topic, partition);
+      if (!runner.isCancelled || !isIdle || isPaused) continue;
+      const owner: CallSource['owner'] = positions?.ownerOf(runner) ?? NO_GROUP;
+      runner.start(this.#plan.isKeyed ? PARALLEL_KEYS : owner);
+      active.add(runner);
+      consumer.add({ topic, partition, from: { offset: runner.position } });
     }
   }
 }

@@ -3,9 +3,10 @@
 /** Milliseconds, or text such as `'500ms'`, `'90s'`, `'10m'`, `'1h30m'` or `'7d'`. */
 export type Duration = number | string;
 
-export type MessageHeaders = Readonly<Record<string, string | Uint8Array>>;
+/** A header whose value is `undefined` is left out. */
+export type MessageHeaders = Readonly<Record<string, string | Uint8Array | undefined>>;
 
-export interface Message {
+export interface Message<Data = unknown> {
   /** `topic:partition:offset`. The same for every delivery of this message. */
   readonly id: string;
   readonly topic: string;
@@ -21,28 +22,33 @@ export interface Message {
   readonly headers: Readonly<Record<string, string>>;
   readonly rawHeaders: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   text(): string;
-  json<T = unknown>(): T;
+  json<T = Data>(): T;
 }
 
 /** May return a promise. A throw or a rejection means that the message was not processed. */
 export type Handler<M extends Message = Message> = (message: M) => unknown;
 
-/** Receives errors that are retried. `message` is set if a handler threw. */
+/** Gets consecutive messages of one partition, at least one. If it throws, it gets them all again. */
+export type BatchHandler<M extends Message = Message> = (messages: M[]) => unknown;
+
+/** Receives errors that are retried. `message` is set if a handler threw; of a batch, it is the first. */
 export type ErrorListener = (error: unknown, message?: Message & { readonly attempts?: number }) => void;
 
 export interface TopicOptions {
-  readonly partitions?: number;
-  readonly replicationFactor?: number;
+  readonly partitions?: number | undefined;
+  readonly replicationFactor?: number | undefined;
   /** Topic configs, such as `{ 'retention.ms': 86400000 }`. */
-  readonly config?: Readonly<Record<string, string | number | boolean>>;
+  readonly config?: Readonly<Record<string, string | number | boolean>> | undefined;
 }
 
 export interface ProduceOptions {
   /** Messages with the same key go to the same partition. */
-  readonly key?: string | Uint8Array | null;
-  readonly headers?: MessageHeaders;
-  readonly partition?: number;
-  readonly timestamp?: Date | number;
+  readonly key?: string | Uint8Array | null | undefined;
+  readonly headers?: MessageHeaders | undefined;
+  readonly partition?: number | undefined;
+  readonly timestamp?: Date | number | undefined;
+  /** Consecutive messages of a partition are compressed together. Default: `'none'`. */
+  readonly compression?: 'none' | 'gzip' | 'snappy' | 'lz4' | undefined;
 }
 
 /** Where a confirmed message is stored. */
@@ -58,15 +64,44 @@ export interface Sent {
 
 export interface ConsumeOptions {
   /** The members of a group share the partitions and commit their offsets. Without a group, every consumer gets every message. */
-  readonly group?: string;
+  readonly group?: string | undefined;
   /** Where to start without a committed offset. Default: `'earliest'` in a group, otherwise `'latest'`. */
-  readonly from?: 'earliest' | 'latest' | Date;
-  readonly onError?: ErrorListener;
+  readonly from?: 'earliest' | 'latest' | Date | undefined;
+  /**
+   * The most handlers that run at once. Above 1 and without `batch`, a partition's messages run side by side, and those with
+   * equal keys one at a time. Default: one handler for each partition.
+   */
+  readonly concurrency?: number | undefined;
+  readonly onError?: ErrorListener | undefined;
+}
+
+export interface BatchConsumeOptions extends ConsumeOptions {
+  /** The most messages for one call of the handler. The consumer does not wait for a batch to fill. */
+  readonly batch: number;
+}
+
+/** One name, several, or a pattern that also selects the topics that are created later. */
+export type Topics = string | readonly string[] | RegExp;
+
+/** A field that is left out selects all topics, or all partitions. */
+export interface PartitionSelector {
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+}
+
+/** A number is an offset. A `Date` is the first message at or after that time. */
+export type SeekTarget = 'earliest' | 'latest' | Date | number;
+
+export interface Position {
+  readonly topic: string;
+  readonly partition: number;
+  /** Of the next message. */
+  readonly offset: number;
 }
 
 export interface StopOptions {
   /** How long to wait for running handlers. Default: 30 seconds. */
-  readonly timeout?: Duration;
+  readonly timeout?: Duration | undefined;
 }
 
 /** A running consumer or worker. */
@@ -75,4 +110,13 @@ export interface Runner {
   readonly done: Promise<void>;
   /** Takes no more messages, waits for running handlers and records their results. */
   stop(options?: StopOptions): Promise<void>;
+}
+
+/** A running consumer of topics. */
+export interface ConsumerRunner extends Runner {
+  /** Starts no more handlers there. The consumer stays in its group, and the pause also holds after a rebalance. */
+  pause(partitions?: PartitionSelector): void;
+  resume(partitions?: PartitionSelector): void;
+  /** Moves the selected partitions that this consumer has. Resolves to their new positions, in a group once they are committed. */
+  seek(to: SeekTarget, partitions?: PartitionSelector): Promise<Position[]>;
 }

@@ -16,10 +16,10 @@ export interface TransactionOptions {
   /** Looks up what became of a transaction, which another process of the group may have started. A throw means `'unknown'`. */
   readonly check: (message: CheckBack) => TransactionOutcome | Promise<TransactionOutcome>;
   /** Time until the first check-back. Default: 6 seconds. */
-  readonly checkAfter?: Duration;
+  readonly checkAfter?: Duration | undefined;
   /** Default: 30 seconds. */
-  readonly checkEvery?: Duration;
-  readonly onError?: ErrorListener;
+  readonly checkEvery?: Duration | undefined;
+  readonly onError?: ErrorListener | undefined;
 }
 
 export interface Transactions extends Runner {

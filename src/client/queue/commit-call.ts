@@ -29,6 +29,9 @@ const LEVEL_CHECK_MS = 10_000;
 const BYTES_PER_MS = 2000;
 const NEEDS_UPGRADE = 'atomically needs feature level 4: upgrade the nodes and run `flotilla cluster upgrade`';
 
+const POSITIONS_NEED_UPGRADE =
+  "tx.ack of a topic's message needs feature level 7: upgrade the nodes and run `flotilla cluster upgrade`";
+
 const timedOut = (): ClientError => new ClientError('closed', 'the call has timed out');
 
 export interface CommitAck {
@@ -39,9 +42,12 @@ export interface CommitAck {
   readonly report: Uint8Array | undefined;
 }
 
+export type CommitPosition = Decoded<typeof API.request>['positions'][number];
+
 export interface CommitRequest {
   readonly sends: readonly OutgoingRecord[];
   readonly acks: readonly CommitAck[];
+  readonly positions: readonly CommitPosition[];
   /** Created first if they are missing. */
   readonly topics: ReadonlySet<string>;
 }
@@ -74,7 +80,7 @@ export class CommitCall {
   #missingSince: number | null = null;
   #doubt: Doubt | null = null;
 
-  /** @param request has a send or an ack */
+  /** @param request has a send, an ack or a position */
   constructor(kafka: KafkaClient, sessions: CommitSessions, request: CommitRequest) {
     this.#kafka = kafka;
     this.#sessions = sessions;
@@ -121,6 +127,8 @@ export class CommitCall {
     const kafka = this.#kafka;
     const version = (await kafka.link(node, 'commits')).version(API);
     if (version === null) throw new ClientError('refused', NEEDS_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
+    if (version < 2 && this.#request.positions.length > 0)
+      throw new ClientError('refused', POSITIONS_NEED_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
     const isSupported = version >= 1 && kafka.ports.clock.now() >= this.#sessions.unsupportedUntil;
     const route = isSupported ? await this.#route(node, session) : null;
     const link = await kafka.link(node, 'commits');
@@ -153,7 +161,7 @@ export class CommitCall {
 
   /** Learns from a refusal. Returns whether the same node would take the commit in another form. */
   #reroute({ code }: ClientError, { producerId, sends }: CommitRoute): boolean {
-    if (code === 'UNSUPPORTED_VERSION') {
+    if (code === 'UNSUPPORTED_VERSION' && this.#request.positions.length === 0) {
       this.#sessions.unsupportedUntil = this.#kafka.ports.clock.now() + LEVEL_CHECK_MS;
       return true;
     }
@@ -165,7 +173,8 @@ export class CommitCall {
   async #route(node: number, session: CommitSession): Promise<CommitRoute | null> {
     if (this.#doubt !== null) return this.#doubt.route;
     const sends = await placeRecords(this.#kafka, this.#request.sends);
-    const isOneAppend = !this.#needsCoordinator && mayBeOneAppend(sends, this.#request.acks);
+    const isOneAppend =
+      !this.#needsCoordinator && this.#request.positions.length === 0 && mayBeOneAppend(sends, this.#request.acks);
     const producerId = isOneAppend ? (session.producerId ??= await newProducerId(this.#kafka)) : null;
     return { sends, producerId: producerId ?? -1, coordinator: this.#sessions.coordinators.get(node) ?? node };
   }
@@ -180,16 +189,17 @@ export class CommitCall {
       const { partition, offset, token } = receipt;
       return { topic, group, consumerId: session?.id ?? '', partition, offset, token, report };
     });
-    if (route === null) return { sends, acks };
+    const { positions } = this.#request;
+    if (route === null) return { sends, acks, positions };
     const attempt = this.#attempts;
     this.#attempts += 1;
-    return { ...route, sends, acks, session: id, sequence, attempt, isRepeat: this.#doubt !== null };
+    return { ...route, sends, acks, positions, session: id, sequence, attempt, isRepeat: this.#doubt !== null };
   }
 
   /** First the node of a worker's consumer. */
   async #nextNode(): Promise<number> {
-    const [kafka, { sends, acks }] = [this.#kafka, this.#request];
-    const leader = await queueNode(kafka, (acks[0]?.source ?? sends[0])?.topic ?? '', this.#node);
+    const [kafka, { sends, acks, positions }] = [this.#kafka, this.#request];
+    const leader = await queueNode(kafka, (acks[0]?.source ?? sends[0] ?? positions[0])?.topic ?? '', this.#node);
     return (this.#node = this.#node === null ? (acks[0]?.session?.node ?? leader) : leader);
   }
 

@@ -128,9 +128,10 @@ export class QueueAdmin {
   }
 
   /** Queues and topics with subscriptions, by name. */
-  list({ counts = true } = {}): Promise<readonly QueueDescription[]> {
+  list({ counts = true, asksController = false } = {}): Promise<readonly QueueDescription[]> {
     return this.#kafka.retry(async () => {
-      const response = await this.#kafka.any(API_TABLE.queueDescribe.schema, { topic: null, withCounts: counts });
+      const [request, order] = [{ topic: null, withCounts: counts }, asksController ? 'controller' : null] as const;
+      const response = await this.#kafka.any(API_TABLE.queueDescribe.schema, request, undefined, order);
       refuseUnlessOk(response.errorCode, 'list queues', response.errorMessage);
       return response.topics.map((each) => description(each, this.#kafka.ports.clock.wallNow()));
     });

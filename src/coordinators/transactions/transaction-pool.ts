@@ -13,6 +13,7 @@ import type {
   OpenTransaction,
   Participant,
   PartitionRef,
+  PositionPort,
   Result,
   Router,
   TransactionPort,
@@ -49,6 +50,7 @@ export interface TransactionPoolOptions {
   readonly router: Router;
   readonly coordinator: TransactionCoordinator;
   readonly verifier: RemoteVerifier;
+  readonly positions: PositionPort;
 }
 
 interface Slot {
@@ -70,6 +72,7 @@ const removeAt = <Item>(items: Item[], at: number): Item | undefined => (at < 0 
 const scattered = (count: number): number => IDS_MAX + (Math.imul(count, 0x9e37_79b1) >>> 0);
 
 export class TransactionPool implements TransactionPort {
+  readonly positions: PositionPort;
   readonly #options: TransactionPoolOptions;
   readonly #begin: LeaderCall<BeginRequest, ProducerIdentity | null>;
   readonly #end: LeaderCall<EndRequest, Ended>;
@@ -86,6 +89,7 @@ export class TransactionPool implements TransactionPort {
   constructor(options: TransactionPoolOptions) {
     const { router, coordinator } = options;
     this.#options = options;
+    this.positions = options.positions;
     this.#choice = new CoordinatorChoice(options.self);
     this.#beginMs = BEGIN_MS + router.context.streams.allowanceMs;
     this.#spares = new SpareTransactions(router.context.clock, (spare) => this.#release(spare));

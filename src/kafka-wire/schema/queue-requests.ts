@@ -12,6 +12,8 @@ export const QUEUE_LIMITS = {
   bytes: 4 << 20,
   waitMs: 30_000,
   consumerIdLength: 64,
+  /** Of one commit. */
+  positions: 1000,
 } as const;
 
 /** The position is the code on the wire. `retry` follows the retry schedule; `return` and `postpone` use no attempt. */
@@ -197,7 +199,7 @@ export const queueOperation = {
 export const queueCommit = {
   key: 21_013,
   name: 'QueueCommit',
-  versions: [0, 1],
+  versions: [0, 2],
   flexible: 0,
   request: {
     /** With -1, the node chooses the partition or the timestamp. */
@@ -224,6 +226,15 @@ export const queueCommit = {
     isRepeat: 'bool 1+',
     producerId: 'int64 1+ = -1',
     coordinator: 'int32 1+',
+    /** The next offsets of group members, each fenced by its member's generation. They need feature level 7. */
+    positions: struct('[] 2+', {
+      group: 'string',
+      memberId: 'string',
+      generation: 'int32',
+      topic: 'string',
+      topicId: 'uuid',
+      ...POSITION,
+    }),
   },
   response: {
     ...STATUS,

@@ -11,7 +11,7 @@ import { QUEUE_GROUP } from '../engine/index.ts';
 import type { CommitPlan, PlannedBatch } from './commit/commit-plan.ts';
 import type { Committer } from './commit/committer.ts';
 import { aborted } from './commit/types.ts';
-import type { Committed, QueueTransaction } from './commit/types.ts';
+import type { Committed, GroupPosition, QueueTransaction } from './commit/types.ts';
 import { denied, deniedCreation } from './denials.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
 import { MESSAGES_MAX, outOfRange, overlongGroup } from './limits.ts';
@@ -41,6 +41,10 @@ export interface ServiceParts extends AdminContext, ConsumerContext {
 const NO_TRANSACTIONS = queueError(
   'unsupported',
   'queue transactions need feature level 4: run `flotilla cluster upgrade`',
+);
+const NO_POSITIONS = queueError(
+  'unsupported',
+  "a consumer's position in a transaction needs feature level 7: run `flotilla cluster upgrade`",
 );
 const NO_IDENTITIES = queueError('unsupported', 'a commit with an identity needs feature level 5');
 
@@ -168,7 +172,12 @@ export class CallerQueues implements api.Queues {
     return this.#parts.settler.settle(topic.value.id, source.group ?? QUEUE_GROUP, receipt, settlement);
   }
 
-  async commit({ sends, settlements, identity }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
+  async commit({
+    sends,
+    settlements,
+    identity,
+    positions = [],
+  }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
     const { committer, image } = this.#parts;
     if (image().featureLevel < FeatureLevel.V4) return aborted(NO_TRANSACTIONS);
     if (identity !== undefined && image().featureLevel < FeatureLevel.V5) return aborted(NO_IDENTITIES);
@@ -184,6 +193,10 @@ export class CallerQueues implements api.Queues {
       const refusal = topic.kind === 'error' ? topic : plan.settle(topic.value.id, receipt, settlement);
       if (refusal !== null) return aborted(refusal);
     }
+    for (const position of positions) {
+      const refusal = this.#planPosition(plan, position);
+      if (refusal !== null) return aborted(refusal);
+    }
     const enlisted = settlements.map(({ consumer, receipt }) => consumer?.enlist(receipt));
     const result = await committer.admit(() => committer.commit(plan, identity), false);
     for (const each of enlisted) if (each?.kind === 'ok') each.value?.end(result.kind === 'ok');
@@ -192,6 +205,21 @@ export class CallerQueues implements api.Queues {
       kind: 'ok',
       value: places.map(([{ partition, base }, index]) => ({ partition, offset: base < 0 ? -1 : base + index })),
     };
+  }
+
+  #planPosition(plan: CommitPlan, position: GroupPosition): QueueError | null {
+    const { committer, image } = this.#parts;
+    const { group, topic, generation, offset } = position;
+    if (image().featureLevel < FeatureLevel.V7) return NO_POSITIONS;
+    if (group === '' || generation < 0 || offset < 0)
+      return queueError('invalid', 'a position needs a group, the generation of its member and an offset');
+    const refusal =
+      overlongGroup(group) ?? denied(this.#access, 'read', group, 'group') ?? denied(this.#access, 'read', topic);
+    if (refusal !== null) return refusal;
+    const participant = committer.participantOf(group);
+    if (participant === null) return queueError('unavailable', `group ${group} has no coordinator yet`);
+    plan.advance(participant, position);
+    return null;
   }
 
   #planSend(plan: CommitPlan, send: QueueTransaction['sends'][number]): PlannedBatch | QueueError {

@@ -39,5 +39,7 @@ export type {
   Enlistment,
   OpenTransaction,
   Participant,
+  PositionPort,
+  PositionRequest,
   TransactionPort,
 } from './commit/types.ts';

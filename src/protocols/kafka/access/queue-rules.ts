@@ -18,10 +18,10 @@ export const QUEUE_RULES = {
   queueReceive: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
   queueSettle: whole(checkRead, (denial) => ({ ...denial, results: [] })),
   queueCommit: whole(
-    ({ sends, acks }, access) => {
+    ({ sends, acks, positions }, access) => {
       let denial: Denial | null = null;
       for (const { topic } of sends) denial ??= check(access, 'write', 'topic', topic);
-      for (const ack of acks) denial ??= checkRead(ack, access);
+      for (const ack of [...acks, ...positions]) denial ??= checkRead(ack, access);
       return denial;
     },
     (denial) => ({ ...denial, messages: [] }),

@@ -9,7 +9,7 @@ import type { Publisher } from '../publisher.ts';
 import { queueError } from '../result.ts';
 import type { QueueError } from '../result.ts';
 import { engineSettlement } from '../settler.ts';
-import type { Participant } from './types.ts';
+import type { GroupPosition, Participant } from './types.ts';
 
 const COPIES_MAX = 2_000_000;
 /** An estimate of a settlement without its result. */
@@ -38,6 +38,8 @@ export interface PlannedPart {
   readonly mayOverfill: boolean;
   /** By group. */
   readonly settlements: Map<string, SettleRun[]>;
+  /** Only in a partition of `__consumer_offsets`. */
+  readonly positions: GroupPosition[];
 }
 
 export class CommitPlan {
@@ -104,6 +106,10 @@ export class CommitPlan {
     return null;
   }
 
+  advance({ topicId, topic, index }: Participant, position: GroupPosition): void {
+    this.#part(topicId, topic, index).positions.push(position);
+  }
+
   /** Leaves out these of a part's sends, and the part if nothing else is left of it. */
   drop(part: PlannedPart, dropped: ReadonlySet<PlannedRecord>): void {
     for (const batch of part.batches.splice(0)) {
@@ -126,6 +132,7 @@ export class CommitPlan {
       batches: [],
       mayOverfill: this.#mayOverfill,
       settlements: new Map(),
+      positions: [],
     };
     this.#parts.set(topicId, partitions.set(index, part));
     this.parts.push(part);

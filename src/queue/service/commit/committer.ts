@@ -28,7 +28,7 @@ import type { CommitCalls, TransactionRef } from './leader-commit.ts';
 import { placeOf } from './shared-plan.ts';
 import type { SharedPlan } from './shared-plan.ts';
 import { aborted, unknownOutcome } from './types.ts';
-import type { CommitIdentity, Committed, TransactionPort } from './types.ts';
+import type { CommitIdentity, Committed, Participant, PositionRequest, TransactionPort } from './types.ts';
 
 /** The coordinator aborts a transaction when it sees this node fenced, or its clock jumps. Neither is the client's fault. */
 const ATTEMPTS_MAX = 3;
@@ -105,6 +105,10 @@ export class Committer {
     return this.#options.transactions().coordinator();
   }
 
+  participantOf(group: string): Participant | null {
+    return this.#options.transactions().positions.participantOf(group);
+  }
+
   /** @param mayOverfill see {@link PlannedPart} */
   plan(mayOverfill = false): CommitPlan {
     return new CommitPlan(this.#options.publisher, this.#options.router.context.clock.wallNow(), mayOverfill);
@@ -151,7 +155,7 @@ export class Committer {
   async #store(plan: CommitPlan, identity: CommitIdentity | undefined): Promise<Committed> {
     const [part, other] = plan.parts;
     if (part === undefined) return COMMITTED;
-    const isOneAppend = other === undefined && part.batches.length <= 1;
+    const isOneAppend = other === undefined && part.batches.length <= 1 && part.positions.length === 0;
     if (identity === undefined)
       return isOneAppend
         ? ((await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part))
@@ -298,7 +302,7 @@ export class Committer {
       isRepeated: false,
       hasFailed: false,
     };
-    const error = await this.#prepare(parts, producer, attempt, mode);
+    const error = await this.#prepare(parts, { transactionalId, producer }, attempt, mode);
     if (error === null) {
       const isCommitted = await open.value.end(true);
       if (isCommitted.kind === 'error') return unknownOutcome(isCommitted);
@@ -317,14 +321,15 @@ export class Committer {
   /** Kafka's consumers read aborted records by default, so topics are written after the locks and lengths that may refuse. */
   async #prepare(
     parts: readonly PlannedPart[],
-    producer: CommitProducer,
+    open: Omit<PositionRequest, 'position'>,
     attempt: Attempt,
     mode: Mode,
   ): Promise<QueueError | null> {
     const appendTo = (kind: QueueMode | null, isOrdered: boolean): Promise<QueueError | null> =>
-      this.#appendAll(this.#sendsTo(parts, kind), producer, attempt, isOrdered);
+      this.#appendAll(this.#sendsTo(parts, kind), open.producer, attempt, isOrdered);
     const error = await firstError([
       ...parts.map((part) => this.#settle(part, attempt)),
+      ...parts.flatMap((part) => part.positions.map((position) => this.#advance(part, { ...open, position }))),
       appendTo('queue', mode === 'ordered'),
     ]);
     if (error !== null) return error;
@@ -387,6 +392,12 @@ export class Committer {
       sequence += records.length;
     }
     return null;
+  }
+
+  async #advance(part: PlannedPart, request: PositionRequest): Promise<QueueError | null> {
+    const result = await this.#options.transactions().positions.prepare(targetOf(part), request);
+    if (result.kind === 'error') return result;
+    return result.value === 'fenced' ? INTERRUPTED : null;
   }
 
   async #settle(part: PlannedPart, attempt: Attempt): Promise<QueueError | null> {

@@ -1,6 +1,7 @@
 /** A queue transaction as callers see it, and what the queue service needs from the transaction coordinator. */
 import type { CommitProducer } from '../../engine/index.ts';
 import type { NewMessage, Settlement, SourcedReceipt } from '../messages.ts';
+import type { LeaderCall } from '../queue-service.ts';
 import type { QueueError, Result } from '../result.ts';
 
 /**
@@ -49,7 +50,20 @@ export interface Enlisting {
   enlist(receipt: SourcedReceipt): Result<Enlistment | null>;
 }
 
+/** The next offset of a group in one partition of a topic, and the member that commits it. */
+export interface GroupPosition {
+  readonly group: string;
+  readonly memberId: string;
+  readonly generation: number;
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
 export interface QueueTransaction {
+  /** They need feature level 7. */
+  readonly positions?: readonly GroupPosition[];
   readonly identity?: CommitIdentity | undefined;
   readonly sends: readonly (NewMessage & { readonly topic: string; readonly timestamp?: number })[];
   readonly settlements: readonly {
@@ -80,7 +94,21 @@ export interface OpenTransaction {
   end(commits: boolean): Promise<Result<boolean>>;
 }
 
+export interface PositionRequest {
+  readonly transactionalId: string;
+  readonly producer: CommitProducer;
+  readonly position: GroupPosition;
+}
+
+export interface PositionPort {
+  /** The partition of `__consumer_offsets` that stores the group. Null: the topic does not exist yet. */
+  participantOf(group: string): Participant | null;
+  /** Makes the position pending until the marker. `fenced`: the coordinator has aborted the transaction. */
+  readonly prepare: LeaderCall<PositionRequest, 'ok' | 'fenced'>;
+}
+
 export interface TransactionPort {
+  readonly positions: PositionPort;
   /** The partition of `__transaction_state` that this node prefers. Null: the topic does not exist yet. */
   coordinator(): number | null;
   /**

@@ -57,12 +57,13 @@ export function commitHandler(
   return apiHandler(
     API_TABLE.queueCommit,
     async (request, context) => {
-      const { sends, acks } = request;
+      const { sends, acks, positions } = request;
       const reports = acks.map(({ report }) => report && checkedReport(report, ACK, context));
       const reportBytes = acks.reduce((sum, { report }) => sum + (report?.length ?? 0), 0);
       const refusal =
         outOfRange('the number of sends', sends.length, 0, QUEUE_LIMITS.messages) ??
         outOfRange('the number of acks', acks.length, 0, QUEUE_LIMITS.messages) ??
+        outOfRange('the number of positions', positions.length, 0, QUEUE_LIMITS.positions) ??
         reports.find((report) => report?.kind === 'error') ??
         outOfRange('the bytes of all results', reportBytes, 0, REPORT_LIMITS.request) ??
         invalidIdentity(request) ??
@@ -83,6 +84,7 @@ export function commitHandler(
             ...(partition !== -1 && { partition }),
             ...(timestamp !== -1 && { timestamp }),
           })),
+          positions,
           settlements: acks.map((ack) => ({
             consumer: consumerOf(ack, context),
             receipt: {
