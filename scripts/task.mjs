@@ -10,6 +10,7 @@ const GROUPS = {
   'Measure speed and size': {
     bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],
     'jobs:speed': ['bin', 'bench/jobs/main.ts', 'compare jobs a second with BullMQ on Redis'],
+    'client:speed': ['bin', 'bench/client/main.ts', 'compare flotilla/client with kafkajs, and time parallel keys'],
     'log:speed': ['none', 'bench/log/main.ts', 'compare flotilla/log with etcd and DLedger'],
     'openwire:speed': ['bin', 'bench/openwire.ts', 'compare JMS messages a second with ActiveMQ'],
     'mirror:speed': ['bin', 'bench/mirror.ts', "compare a mirror's speed with a producer's"],
