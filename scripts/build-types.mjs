@@ -4,7 +4,12 @@ import { dirname, join, posix } from 'node:path';
 
 /** Captures the list of names, if there is one, and the path. */
 const RELATIVE_IMPORT = /(?:\{([^{}]*)\} from |from |import |import\()['"](\.[^'"]+)\.[tj]s['"]/g;
-const RE_EXPORT = /^(export (?:type )?)\{([^{}]*)\}( from .*)$/gm;
+const NAME_LIST = /^((?:import|export) (?:type )?)\{([^{}]*)\}( from .*\n)$/;
+const COMMENTS = String.raw`(?:/\*(?:(?!\*/)[^])*\*/\n)*`;
+/** A top-level statement after its comments. In tsc's output, only a statement begins a line with a letter. */
+const STATEMENT = new RegExp(String.raw`(${COMMENTS})([^]+?\n)(?=${COMMENTS}[a-z]|$)`, 'g');
+const DECLARED_NAME =
+  /^(?:export )?(?:declare )?(?:abstract )?(?:class|const|function|interface|namespace|type) ([\w$]+)/;
 /** One that has its lines to itself. */
 export const DOC_COMMENT = /^[ \t]*\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n/gm;
 const EVERY_NAME = '*';
@@ -19,13 +24,24 @@ function specifiers(list) {
   }));
 }
 
-/** An index file re-exports its whole folder, of which users' types reach little. */
-function keepReExports(declarations, names) {
+/** Keeps the declarations of `names`, what those refer to, and their imports. Users' types reach little of most modules. */
+function keepUsed(declarations, names) {
   if (names.has(EVERY_NAME)) return declarations;
-  return declarations.replace(RE_EXPORT, (_, start, list, end) => {
-    const used = specifiers(list).filter(({ alias }) => names.has(alias));
-    return used.length === 0 ? '' : `${start}{ ${used.map(({ text }) => text).join(', ')} }${end}`;
+  const statements = [...declarations.matchAll(STATEMENT)].map(([, comment, code]) => ({ comment, code }));
+  const used = new Set(names);
+  const isKept = (code) => !DECLARED_NAME.test(code) || used.has(DECLARED_NAME.exec(code)[1]);
+  for (let known = -1; known < used.size;) {
+    known = used.size;
+    for (const { code } of statements)
+      if (isKept(code) && !NAME_LIST.test(code)) for (const word of code.match(/[\w$]+/g) ?? []) used.add(word);
+  }
+  const kept = statements.map(({ comment, code }) => {
+    const [, start, list, end] = NAME_LIST.exec(code) ?? [];
+    if (list === undefined) return isKept(code) ? comment + code : '';
+    const wanted = specifiers(list).filter(({ alias }) => (start.startsWith('import') ? used : names).has(alias));
+    return wanted.length === 0 ? '' : `${comment}${start}{ ${wanted.map(({ text }) => text).join(', ')} }${end}`;
   });
+  return kept.join('');
 }
 
 /** By module: its declarations, and the names that others import from it. */
@@ -36,7 +52,7 @@ function reachedFrom(root, entries) {
     const known = modules.get(module)?.names;
     const names = new Set([...(known ?? []), ...imported]);
     if (names.size === known?.size) continue;
-    const text = keepReExports(readFileSync(join(root, 'dist/lib', `${module}.d.ts`), 'utf8'), names);
+    const text = keepUsed(readFileSync(join(root, 'dist/lib', `${module}.d.ts`), 'utf8'), names);
     modules.set(module, { names, text });
     for (const [, list, path] of text.matchAll(RELATIVE_IMPORT))
       imports.push([

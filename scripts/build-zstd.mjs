@@ -1,5 +1,6 @@
 /** Replacements for storage/compression/zstd-binaries.ts, so that users need not install the two packages that it reads. */
 import { readFileSync } from 'node:fs';
+import { deflateRawSync } from 'node:zlib';
 import { transform } from 'esbuild';
 import { substitute } from './build-substitute.mjs';
 
@@ -15,7 +16,12 @@ async function moduleOf(expressionOf) {
     .join('\n');
 }
 
-export const zstdModule = () => moduleOf((_name, bytes) => `Buffer.from('${bytes.toString('base64')}', 'base64')`);
+/** Several bundles have the binaries, so they are compressed. */
+export async function zstdModule() {
+  const inflated = (_name, bytes) =>
+    `inflateRawSync(Buffer.from('${deflateRawSync(bytes).toString('base64')}', 'base64'))`;
+  return `import { inflateRawSync } from 'node:zlib';\n${await moduleOf(inflated)}`;
+}
 
 /** Plugins that put the binaries into a bundle, or load them on first use from `path`, a build of `zstdModule`. */
 export const zstdInside = async () => substitute('zstd', SOURCE_IMPORT, await zstdModule());

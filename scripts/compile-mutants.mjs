@@ -3,7 +3,7 @@
  * modules only. Each changed file goes through the same compiler, with the same settings, as `dist/lib` did; what differs
  * from the module in `dist/lib` is kept as one splice.
  *
- *   list/*.json ─ edits ─▶ changed sources ─ tsc, once for all ─▶ changed modules ─ minus dist/lib ─▶ dist/lib/chaos/mutants/compiled.json
+ *   list/*.json ─ edits ─▶ changed sources ─ tsc, once for all ─▶ changed modules ─ minus dist/lib ─▶ compiled.json.gz
  *
  * `{ …mutant, splices: [{ file, sha256 of the unchanged module, from, to, text }] }`; one whose edit no longer has exactly one
  * place is written as `stale`, with the reason: `npm run check` fails then, the build goes on.
@@ -13,6 +13,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { gzipSync } from 'node:zlib';
 
 const root = resolve(import.meta.dirname, '..');
 const listFolder = join(root, 'chaos/mutants/list');
@@ -100,7 +101,7 @@ export function compileMutants() {
   }
 }
 
-/** Writes the result of `compileMutants` to `dist/lib/chaos/mutants/compiled.json`; the rest of `dist/lib` must be there. */
+/** Writes the result of `compileMutants` to `dist/lib/chaos/mutants/compiled.json.gz`; the rest of `dist/lib` must be there. */
 export function writeMutants(compiled) {
   const mutants = compiled.map(({ mutant, stale, modules }) => {
     const { edits: _edits, ...words } = mutant;
@@ -108,9 +109,9 @@ export function writeMutants(compiled) {
     const splices = modules.map(([file, after]) => spliceOf(file, source(`dist/lib/${file}`), after));
     return { ...words, hint: fullHint(mutant.hint), stale, splices };
   });
-  const target = join(root, 'dist/lib/chaos/mutants/compiled.json');
+  const target = join(root, 'dist/lib/chaos/mutants/compiled.json.gz');
   mkdirSync(dirname(target), { recursive: true });
-  writeFileSync(target, `${JSON.stringify(mutants)}\n`);
+  writeFileSync(target, gzipSync(JSON.stringify(mutants)));
 }
 
 /** What `flotilla chaos mutants -o json` gave, into the lists: `node scripts/compile-mutants.mjs result.json …`. */

@@ -3,12 +3,13 @@
  * compiled modules. The bugs themselves are edits of the sources, in `list/*.json`; `scripts/compile-mutants.mjs` compiles them.
  *
  * ```
- *  list/elections.json ─build─▶ dist/lib/chaos/mutants/compiled.json ─▶ a copy of dist/lib with the bug ─▶ seeds until one fails
+ *  list/elections.json ─build─▶ dist/lib/chaos/mutants/compiled.json.gz ─▶ a copy of dist/lib with the bug ─▶ seeds until one fails
  * ```
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 
 /** What a campaign is to draw instead of its own: makes the bug's schedule likely. */
 export interface Hint {
@@ -69,9 +70,9 @@ function completeBuild(root: string): boolean {
 
 /** All planted bugs of this build, in order; null when there is no build and none can be made. */
 export function readMutants(root: string = packageRoot()): readonly Mutant[] | null {
-  const path = join(root, 'dist/lib/chaos/mutants/compiled.json');
+  const path = join(root, 'dist/lib/chaos/mutants/compiled.json.gz');
   if (!completeBuild(root) || !existsSync(path)) return null;
-  return (JSON.parse(readFileSync(path, 'utf8')) as readonly Mutant[]).map((mutant) => ({
+  return (JSON.parse(gunzipSync(readFileSync(path)).toString()) as readonly Mutant[]).map((mutant) => ({
     ...mutant,
     canary: mutant.canary === true,
   }));
