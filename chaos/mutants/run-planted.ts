@@ -8,11 +8,20 @@ import type { Mutant } from './mutant.ts';
 
 const BROKEN = 2;
 const INTERRUPTED = 130;
+const PLANTED_VARIABLE = '_FLOTILLA_PLANTED';
+
+/** In a command that {@link runPlanted} started: the id and name of its bug. */
+export function plantedBug(): string | undefined {
+  return process.env[PLANTED_VARIABLE];
+}
 
 /** Resolves to the command's exit code. */
 export async function runPlanted(mutant: Mutant, args: readonly string[]): Promise<number> {
   const copy = copyWith(packageRoot(), mutant);
-  const child = spawn(process.execPath, [join(copy.program, '../../main.js'), ...args], { stdio: 'inherit' });
+  const child = spawn(process.execPath, [join(copy.program, '../../main.js'), ...args], {
+    stdio: 'inherit',
+    env: { ...process.env, [PLANTED_VARIABLE]: `${mutant.id} (${mutant.name})` },
+  });
   const interrupt = (): void => void child.kill('SIGTERM');
   process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
   try {

@@ -74,9 +74,39 @@ function tickStep(length) {
   return power * ([1, 2, 5].find((factor) => length / (power * factor) <= 14) ?? 10);
 }
 const tickText = (t, step) => (step >= 100 ? Number((t / 1000).toFixed(1)) + ' s' : Number(t.toFixed(1)) + ' ms');
+/** The first view of a failure compresses the long stretches in which no node, leader or fault changes. */
+function quietStretches() {
+  if (!p.failure || from !== first || until !== p.until) return [];
+  const spans = [...p.lives, ...p.pauses, ...p.leads].flatMap((s) => [s.from, s.until]);
+  const times = [from, until, p.healedAt, p.failure.at, ...spans, ...p.decisions.flatMap((d) => [d.at, d.until])]
+    .filter((t) => t !== null && t >= from && t <= until)
+    .sort((a, b) => a - b);
+  const margin = (until - from) / 100;
+  return times
+    .slice(1)
+    .map((t, at) => ({ from: times[at] + margin, until: t - margin, shown: 2 * margin }))
+    .filter((s) => s.until - s.from > 10 * margin);
+}
+/** The length of the axis up to the time t, in uncompressed milliseconds. */
+const along = (t, quiet) =>
+  quiet.reduce((sum, s) => sum - Math.max(0, Math.min(t, s.until) - s.from) * (1 - s.shown / (s.until - s.from)), t - from);
+/** The time at a pixel of the picture. */
+function timeAt(px) {
+  const quiet = quietStretches();
+  const wanted = ((px - LEFT) / (svg.clientWidth - LEFT - 16)) * along(until, quiet);
+  let [low, high] = [from, until];
+  while (high - low > 0.001) {
+    const t = (low + high) / 2;
+    if (along(t, quiet) < wanted) low = t;
+    else high = t;
+  }
+  return low;
+}
 function draw() {
   const width = svg.clientWidth || 1200;
-  const x = (t) => LEFT + ((t - from) / (until - from)) * (width - LEFT - 16);
+  const quiet = quietStretches();
+  const length = along(until, quiet);
+  const x = (t) => LEFT + (along(t, quiet) / length) * (width - LEFT - 16);
   const out = [];
   const rect = (a, b, yy, h, fill, title, more) => {
     if (b < from || a > until) return;
@@ -100,8 +130,9 @@ function draw() {
         '</title></rect>',
     );
   };
-  const step = tickStep(until - from);
+  const step = tickStep(length);
   for (let t = Math.ceil(from / step) * step; t <= until; t += step) {
+    if (quiet.some((s) => t > s.from && t < s.until)) continue;
     out.push('<line x1="' + x(t) + '" x2="' + x(t) + '" y1="' + (TOP - 14) + '" y2="' + height + '" stroke="#eaeef2"/>');
     out.push('<text x="' + x(t) + '" y="12" text-anchor="middle" fill="#57606a">' + tickText(t, step) + '</text>');
   }
@@ -195,6 +226,13 @@ function draw() {
       }
     }
   }
+  for (const s of quiet) {
+    const text = ((s.until - s.from) / 1000).toFixed(1) + ' s compressed';
+    rect(s.from, s.until, TOP, height - TOP, '#57606a', text + ': no node, leader or fault changes', 'opacity=".25"');
+    out.push('<text x="' + x((s.from + s.until) / 2) + '" y="' + (TOP + 9) + '" text-anchor="middle" fill="#57606a">' + text + '</text>');
+  }
+  // Labels stand left of their lines. That of the heal gives way to that of a failure close to it.
+  const healX = (t) => (p.failure && Math.abs(x(p.failure.at) - x(t)) < 48 ? x(p.failure.at) - 48 : x(t));
   const mark = (t, fill, text, dash) => {
     if (t >= from && t <= until)
       out.push(
@@ -213,7 +251,7 @@ function draw() {
           '><title>' +
           esc(text) +
           '</title></line><text x="' +
-          x(t) +
+          (dash ? healX(t) : x(t)) +
           '" y="' +
           (TOP - 4) +
           '" text-anchor="end" dx="-4" fill="' +
@@ -341,8 +379,7 @@ svg.addEventListener('click', (event) => {
   const box = svg.getBoundingClientRect();
   const px = event.clientX - box.left,
     py = event.clientY - box.top;
-  const at = from + ((px - LEFT) / (svg.clientWidth - LEFT - 16)) * (until - from);
-  messages(at, lanes.find((l) => py >= l.y && py <= l.y + l.h) ?? null);
+  messages(timeAt(px), lanes.find((l) => py >= l.y && py <= l.y + l.h) ?? null);
 });
 svg.addEventListener(
   'wheel',
@@ -350,10 +387,7 @@ svg.addEventListener(
     if (!event.ctrlKey) return;
     event.preventDefault();
     const box = svg.getBoundingClientRect();
-    zoom(
-      event.deltaY < 0 ? 0.8 : 1.25,
-      from + ((event.clientX - box.left - LEFT) / (svg.clientWidth - LEFT - 16)) * (until - from),
-    );
+    zoom(event.deltaY < 0 ? 0.8 : 1.25, timeAt(event.clientX - box.left));
   },
   { passive: false },
 );

@@ -1,5 +1,6 @@
 /** Whoever trusts a green suite should have seen it red: a planted bug in the compiled package. `chaos check` catches all canaries. */
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { scratchFolder } from './user-project.ts';
@@ -46,8 +47,9 @@ it('shrinks a bug to a few faults, whose replay fails with the bug and passes wi
   expect(schedule).toContainEqual(expect.stringMatching(/^[\d.]+ \S+ node\d/));
   expect(schedule.length).toBeLessThanOrEqual(20);
   expect(stderr).toContain(schedule.join('\n    '));
-  const planted = await chaos('replay', replay, '-o', 'json');
+  const planted = await chaos('replay', replay, '--html', join(scratch, 'run.html'), '-o', 'json');
   expect([planted.code, JSON.parse(planted.stdout).isSame]).toEqual([1, true]);
+  expect(readFileSync(join(scratch, 'run.html'), 'utf8')).toMatch(/<h1>.*planted bug M12/);
   expect(await chaos('replay', replay, '--no-plant')).toMatchObject({ code: 0 });
 });
 

@@ -114,4 +114,36 @@ describe('the page of a run', () => {
     press('n');
     expect(element('when').textContent).toMatch(/^Messages of node2 around 1.000 s/);
   });
+
+  test('compresses the wait before a failure, and keeps the labels of the heal and the failure apart', () => {
+    const kill = {
+      at: 1000,
+      until: null,
+      kind: 'kill',
+      text: 'kill node1',
+      place: 'node1',
+      family: 'process',
+    } as const;
+    const run = { title: '', notes: [], nodes: 1, until: 9001, healedAt: 9000, failure: { at: 9001, text: 'R7' } };
+    const lanes = {
+      lives: [],
+      pauses: [],
+      leads: [],
+      decisions: [kill],
+      operations: [],
+      messages: [],
+      messagesTotal: 0,
+    };
+    const element = open(pageOf({ ...run, ...lanes }));
+    const xOf = (pattern: string): number => Number(new RegExp(pattern).exec(element('picture').innerHTML)?.[1]);
+    const labelX = (label: string): number => xOf(`<text x="([\\d.]+)"[^>]*>${label}<`);
+    expect(labelX('failure') - labelX('heal')).toBeGreaterThan(40);
+    expect(element('picture').innerHTML).toContain('7.8 s compressed');
+    const killX = xOf('<path d="M([\\d.]+) \\d+ l-4');
+    expect(killX).toBeGreaterThan(500);
+    element('picture').listeners.get('click')?.({ clientX: killX, clientY: 0 });
+    expect(element('when').textContent).toContain('around 1.000 s');
+    element('all').listeners.get('click')?.({});
+    expect(element('picture').innerHTML).not.toContain('compressed');
+  });
 });
