@@ -94,8 +94,7 @@ function Accounting({ queue, counts }: QueuePartProps): VNode {
   );
 }
 
-function Overview(props: QueuePartProps): VNode {
-  const { queue, counts } = props;
+function Charts({ queue, counts }: QueuePartProps): VNode {
   const id = `${queue.instance} ${counts.instance ?? counts.group}`;
   return (
     <>
@@ -113,13 +112,13 @@ function Overview(props: QueuePartProps): VNode {
         </Card>
       </div>
       <PastWrites topic={queue.topic} />
-      <Messages title="Messages" {...props} />
     </>
   );
 }
 
 const TABS: Readonly<Record<string, (props: QueuePartProps) => VNode | null>> = {
-  messages: Overview,
+  messages: (props) => <Messages title="Messages" {...props} />,
+  charts: Charts,
   consumers: ({ queue: { topic } }) => (
     <Card>
       <ConnectionList query={{ topic }} empty="No connection consumes from it." />

@@ -13,7 +13,7 @@ const PLACES = [
   ...below(`groups/${LONG}`, 'lag members rebalances'),
   ...below(
     'queues/jobs',
-    'messages consumers timers failures dead-letters schedules history bindings trace?message=0:0 policy',
+    'messages charts consumers timers failures dead-letters schedules history bindings trace?message=0:0 policy',
   ),
   ...below('exchanges', 'exchanges bindings policies vhosts'),
   'queues/news/policy',
@@ -145,5 +145,14 @@ it.each([390, 1366])('every page and dialog fits %i pixels', { timeout: 300_000 
   expect(seen.size).toBeGreaterThan(30);
   await page.evaluate(() => void (document.querySelector('main').style.minWidth = '2000px'));
   expect(await page.evaluate(overflows), 'the check finds a planted overflow').not.toEqual([]);
+  await page.close();
+});
+
+it("a queue's first message is on a laptop's first screen", async () => {
+  // What a browser's own bars leave of 768 pixels.
+  const page = await browser.newPage({ viewport: { width: 1366, height: 650 } });
+  await page.goto(`${cluster.nodes[0].admin}/#/queues/jobs`);
+  const { y, height } = await page.locator('tbody tr', { hasText: '1234567' }).first().boundingBox();
+  expect(y + height).toBeLessThan(650);
   await page.close();
 });
