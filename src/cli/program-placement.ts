@@ -33,8 +33,10 @@ export function placementCommands(program: Command, on: On, common: (command: Co
   const move = moveOptions(add('partition', 'move', 'move a partition to other nodes'))
     .argument('<topic>')
     .argument('<index>', 'partition number', wholeNumber('<index>', 0, INT32_MAX))
-    .option('--to <nodes>', 'comma-separated node ids, preferred leader first', (text) =>
-      text.split(',').map((id) => wholeNumber('--to', 0, INT32_MAX)(id.trim())),
+    .option(
+      '--to <nodes>',
+      'comma-separated node ids; the first is the preferred leader, unless leader.preferred.racks prefers another',
+      (text) => text.split(',').map((id) => wholeNumber('--to', 0, INT32_MAX)(id.trim())),
     )
     .option('--cancel', 'return to the original replicas');
   on(move, async (context, [topic = '', index], options) =>

@@ -8,8 +8,10 @@ const EMOJI = /\p{Emoji_Presentation}|\p{Emoji}\ufe0f/u;
 /** The blocks that are wide or fullwidth in Unicode's East Asian Width (UAX #11). */
 const EAST_ASIAN_WIDE =
   /^[\u1100-\u115f\u2329\u232a\u2e80-\u303e\u3041-\u4dbf\u4e00-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe10-\ufe19\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{16fe0}-\u{1b2ff}\u{1f200}-\u{1f2ff}\u{20000}-\u{3fffd}]/u;
-/** A word with the spaces before it. A command in backticks is one word, so that it can be copied. */
-const WORD = / *(?:`[^`]*`|[^ ])+/g;
+/** A path goes on after a space if a separator or the end of the line follows within three words. */
+const PATH_WITH_SPACES = /["'(]?(?:\.{0,2}|~|[A-Z]:)[\\/]\S*(?:(?: [^\s\\/`,;:]+){1,3}(?:[\\/]\S*|$))+/;
+/** A word with the spaces before it. A path, or a command in backticks, is one word, so that it can be copied. */
+const WORD = new RegExp(` *(?:${PATH_WITH_SPACES.source}|(?:\`[^\`]*\`|[^ ])+)`, 'g');
 
 // oxlint-disable-next-line flotilla/no-module-state -- a process has one terminal, and runs one command line
 let isWide = false;

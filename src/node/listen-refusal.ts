@@ -16,6 +16,11 @@ export function listenRefusal(
     case 'denied':
       return { message, next: `choose other ports, above 1023 (${settings})` };
     case 'in-use':
-      return { message, next: `stop the process that uses it, or choose other ports (${settings}; up: --base-port)` };
+      return {
+        message,
+        next:
+          `\`flotilla up --base-port 0\` starts a local cluster on free ports.\n` +
+          `Otherwise stop the process that uses this port, or change the node's ports (${settings}).`,
+      };
   }
 }

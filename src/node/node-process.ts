@@ -46,5 +46,9 @@ export function shutdownOnSignals(real: RealPorts, stay: boolean, alone: () => v
   process.on('SIGINT', () => {
     if (!process.connected) shutdown('SIGINT');
   });
+  // So does the hangup of a closed terminal. It can arrive twice, and the second one must not end the shutdown.
+  process.on('SIGHUP', () => {
+    if (!process.connected && !stopping) shutdown('SIGHUP');
+  });
   if (!stay) process.on('disconnect', () => shutdown('the parent has gone'));
 }

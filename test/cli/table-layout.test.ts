@@ -75,6 +75,17 @@ it('wraps prose, but not a command or an indented line', () => {
   );
 });
 
+it.each(['/home/ann/My Side Projects/shop/flotilla-data', './my data', 'C:\\Program Files (x86)\\my data'])(
+  'does not wrap %s at its spaces',
+  (path) => {
+    expect(wrapProse(`data and logs in ${path}`, 20)).toBe(`data and logs in\n${path}`);
+  },
+);
+
+it('wraps the prose after a path', () => {
+  expect(wrapProse('/a b/c is in use by another process', 16)).toBe('/a b/c is in use\nby another\nprocess');
+});
+
 it('every help fits 80 columns', () => {
   const helpOf = (command) => {
     let text = '';

@@ -38,8 +38,8 @@ async function startIn(dataDir: string, nodes = 3): Promise<RealCluster> {
 }
 
 /** Resolves to the exit code of `up`. */
-function terminate(cluster: RealCluster): Promise<number | null> {
-  process.kill(cluster.pid('up'), 'SIGTERM');
+function terminate(cluster: RealCluster, signal = 'SIGTERM'): Promise<number | null> {
+  process.kill(cluster.pid('up'), signal);
   return within('up ends', 20_000, cluster.exited);
 }
 
@@ -77,6 +77,16 @@ describe('a cluster that is stopped in order', () => {
       Array.from({ length: 100 }, (_, index) => index),
     );
     expect(await terminate(second)).toBe(0);
+  });
+
+  it('logs a shutdown on every node when its terminal closes', async () => {
+    const cluster = await startIn(await temporaryDirectory());
+    const ids = cluster.nodes.map(({ id }) => id);
+    // A terminal signals the whole process group.
+    for (const id of ids) process.kill(cluster.pid(id), 'SIGHUP');
+    expect(await terminate(cluster, 'SIGHUP')).toBe(0);
+    for (const id of ids)
+      expect(await readFile(join(cluster.dataDir, 'logs', `node-${id}.log`), 'utf8')).toContain('controlled shutdown');
   });
 
   it('tells nobody that it is ready when it is stopped before', async () => {

@@ -12,6 +12,7 @@ it('does not found a cluster with a peer that connects after the refusal', async
   expect(await cluster.wait(startNode(cluster.config(2), ports))).toMatchObject({
     exitCode: 78,
     message: expect.stringContaining('9092: the port is in use'),
+    next: expect.stringMatching(/^`flotilla up --base-port 0`.*kafka\.port/s),
   });
   const { store } = await cluster.wait(cluster.start(1));
   await cluster.run(2000);

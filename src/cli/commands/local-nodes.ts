@@ -194,8 +194,8 @@ export async function addLocalNode(options: LocalNodeOptions): Promise<void> {
     '',
     facts(Object.entries(addresses)),
     '',
-    'It serves clients as an observer. Unless Autopilot is off, it gets a share of the',
-    'data once it is stable (30 s), and a vote if the cluster lacks one.',
+    'It serves clients as an observer. Unless Autopilot is off, it gets a share of the data once it is stable (30 s), ' +
+      'and a vote if the cluster lacks one.',
     `  ${PROGRAM} cluster autopilot      shows the progress`,
     `  ${PROGRAM} cluster rebalance      moves the data now`,
   ];

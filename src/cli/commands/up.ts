@@ -139,7 +139,7 @@ export function upTable(line: UpLine, controller: number | null, dataDir: string
     '',
     ...(line.security === undefined ? [] : describeClientAccess(line.security)),
     'try:',
-    `  ${PROGRAM} topic create orders --partitions 6`,
+    `  ${PROGRAM} topic create orders`,
     `  ${process.platform === 'win32' ? 'echo hello' : 'seq 1000'} | ${PROGRAM} produce orders`,
     `  ${PROGRAM} consume orders --from beginning`,
     `  ${PROGRAM} cluster status`,
@@ -328,6 +328,7 @@ function endOnSignals({ supervisor, faults, note, cluster }: Running): Promise<n
     });
     process.on('SIGINT', onSignal);
     process.on('SIGTERM', onSignal);
-    process.on('SIGHUP', onSignal);
+    // A terminal that closes can send it twice.
+    process.on('SIGHUP', stop);
   });
 }
