@@ -100,6 +100,8 @@ import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
+import { orderServices } from './service-order.ts';
+import { Services } from './services.ts';
 import { SettingsWatch } from './settings-watch.ts';
 import { SpaceReports } from './space-reports.ts';
 
@@ -164,6 +166,7 @@ export class ClusterNode implements NodeServices {
   readonly #quorums: QuorumGroups;
   readonly protocols: Record<string, ProtocolServer>;
   readonly #updateGate: () => void;
+  readonly #services: Services;
   readonly #settingsWatch = new SettingsWatch(this);
   /** The bound port of each protocol. */
   readonly #boundPorts = new Map<string, number>();
@@ -242,6 +245,10 @@ export class ClusterNode implements NodeServices {
     this.health = new HealthMonitor(this, () => this.#onHealth());
     this.scrub = nodeScrubber(this);
     this.maintenance = new LogMaintenance(options, image, this);
+    this.#services = new Services(
+      orderServices(this, {
+      }),
+    );
   }
 
   #makeServing(self: BrokerLife): NodeServing {
@@ -592,6 +599,7 @@ export class ClusterNode implements NodeServices {
     this.lifecycle.start();
     this.health.start();
     this.maintenance.start();
+    this.#services.start();
   }
 
   #openMetadata(): ReturnType<typeof MetadataGroup.open> {
@@ -646,6 +654,7 @@ export class ClusterNode implements NodeServices {
     await this.lifecycle.shutdown(config.timing.controlledShutdown);
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
+    await this.#services.stop();
     this.clients.stop();
     this.mirrors.close();
     this.routing.close();
@@ -775,7 +784,7 @@ export class ClusterNode implements NodeServices {
     this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.lifecycle.onApplied();
     this.#waiters.onImage();
-    this.serving.onImage(image);
+    this.#services.onImage(image);
   }
 
   #dependsOn({ topicId, index }: ReplicaSpec['id'], nodes: readonly NodeId[] | undefined): boolean {

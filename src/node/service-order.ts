@@ -1,0 +1,17 @@
+/**
+ * The order of a node's services. A service comes after those that it uses: it then sees an image after they have applied it, and
+ * stops while they still work. To add a service, give it the methods of `Service` that it needs and list it here.
+ */
+import type { ClusterNode } from './cluster-node.ts';
+import type { Service } from './services.ts';
+
+/** The services that the node does not expose. */
+interface PrivateServices {
+}
+
+export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
+  return [
+    // These tell waiting requests and clients about an image, so every other service must have applied it.
+    node.serving,
+  ];
+}

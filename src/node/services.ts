@@ -1,0 +1,39 @@
+/** The life cycle of a node's services. `service-order.ts` lists them. */
+import { TopicChanges } from '../cluster/metadata/index.ts';
+import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
+
+export interface Service {
+  /** Called once the metadata group runs. Images can arrive earlier, while its log is replayed. */
+  start?(): void;
+  /** Called with each metadata image, and the topics that changed since the previous one. */
+  onImage?(image: MetadataImage, changes: readonly TopicChange[]): void;
+  /** Cancels the service's timers. It is called even if `start` was not. */
+  stop?(): void | Promise<void>;
+}
+
+/** Starts and notifies services in the order of the list, and stops them in reverse. */
+export class Services {
+  readonly #list: readonly Service[];
+  readonly #topicChanges = new TopicChanges();
+
+  constructor(list: readonly Service[]) {
+    this.#list = list;
+  }
+
+  start(): void {
+    for (const service of this.#list) service.start?.();
+  }
+
+  onImage(image: MetadataImage): void {
+    const changes = this.#topicChanges.upTo(image);
+    for (const service of this.#list) service.onImage?.(image, changes);
+  }
+
+  async stop(): Promise<void> {
+    for (const service of this.#list.toReversed()) {
+      const stopping = service.stop?.();
+      // Nothing else runs between two services that stop at once.
+      if (stopping !== undefined) await stopping;
+    }
+  }
+}
