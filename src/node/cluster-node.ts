@@ -247,6 +247,7 @@ export class ClusterNode implements NodeServices {
     this.maintenance = new LogMaintenance(options, image, this);
     this.#services = new Services(
       orderServices(this, {
+        waiters: this.#waiters,
       }),
     );
   }
@@ -783,7 +784,6 @@ export class ClusterNode implements NodeServices {
     this.#quorums.onImage();
     this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.lifecycle.onApplied();
-    this.#waiters.onImage();
     this.#services.onImage(image);
   }
 

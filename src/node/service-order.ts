@@ -7,11 +7,13 @@ import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
+  readonly waiters: Service;
 }
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
     // These tell waiting requests and clients about an image, so every other service must have applied it.
+    own.waiters,
     node.serving,
   ];
 }
