@@ -597,7 +597,6 @@ export class ClusterNode implements NodeServices {
     if (voters !== null) opened.replica.input({ kind: 'bootstrap', voters });
     this.#connectPeers();
     this.#discovery.start(this);
-    this.lifecycle.start();
     this.health.start();
     this.maintenance.start();
     this.#services.start();
@@ -783,7 +782,6 @@ export class ClusterNode implements NodeServices {
     this.maintenance.onImage();
     this.#quorums.onImage();
     this.#requests.onImage(image, this.hosting.quorumPartitions());
-    this.lifecycle.onApplied();
     this.#services.onImage(image);
   }
 

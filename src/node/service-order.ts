@@ -12,7 +12,8 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
-    // These tell waiting requests and clients about an image, so every other service must have applied it.
+    // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
+    { start: () => node.lifecycle.start(), onImage: () => node.lifecycle.onApplied() },
     own.waiters,
     node.serving,
   ];
