@@ -655,7 +655,6 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
-    this.clients.stop();
     this.mirrors.close();
     this.routing.close();
     this.queues.close();

@@ -12,6 +12,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    node.clients,
     // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
     { start: () => node.lifecycle.start(), onImage: () => node.lifecycle.onApplied() },
     own.waiters,
