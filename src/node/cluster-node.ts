@@ -247,6 +247,7 @@ export class ClusterNode implements NodeServices {
     this.maintenance = new LogMaintenance(options, image, this);
     this.#services = new Services(
       orderServices(this, {
+        requests: this.#requests,
         waiters: this.#waiters,
       }),
     );
@@ -667,7 +668,6 @@ export class ClusterNode implements NodeServices {
     this.hosting.close();
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
-    this.#requests.stop();
     this.#quorums.stop();
     this.#discovery.stop();
     this.failed.stop();
@@ -780,7 +780,6 @@ export class ClusterNode implements NodeServices {
     this.failed.onImage();
     this.maintenance.onImage();
     this.#quorums.onImage();
-    this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.#services.onImage(image);
   }
 

@@ -2,16 +2,19 @@
  * The order of a node's services. A service comes after those that it uses: it then sees an image after they have applied it, and
  * stops while they still work. To add a service, give it the methods of `Service` that it needs and list it here.
  */
+import type { ControllerRequests } from '../partition/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
+  readonly requests: ControllerRequests;
   readonly waiters: Service;
 }
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    { onImage: (image) => own.requests.onImage(image, node.hosting.quorumPartitions()), stop: () => own.requests.stop() },
     node.clients,
     // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
     { start: () => node.lifecycle.start(), onImage: () => node.lifecycle.onApplied() },
