@@ -247,6 +247,7 @@ export class ClusterNode implements NodeServices {
     this.maintenance = new LogMaintenance(options, image, this);
     this.#services = new Services(
       orderServices(this, {
+        quorums: this.#quorums,
         requests: this.#requests,
         waiters: this.#waiters,
       }),
@@ -668,7 +669,6 @@ export class ClusterNode implements NodeServices {
     this.hosting.close();
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
-    this.#quorums.stop();
     this.#discovery.stop();
     this.failed.stop();
     this.security.stop();
@@ -779,7 +779,6 @@ export class ClusterNode implements NodeServices {
     this.mirrors.reconcile();
     this.failed.onImage();
     this.maintenance.onImage();
-    this.#quorums.onImage();
     this.#services.onImage(image);
   }
 

@@ -8,12 +8,14 @@ import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
+  readonly quorums: Service;
   readonly requests: ControllerRequests;
   readonly waiters: Service;
 }
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    own.quorums,
     { onImage: (image) => own.requests.onImage(image, node.hosting.quorumPartitions()), stop: () => own.requests.stop() },
     node.clients,
     // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
