@@ -670,7 +670,6 @@ export class ClusterNode implements NodeServices {
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
     this.#discovery.stop();
-    this.failed.stop();
     this.security.stop();
     this.#client.stop();
     ports.clock.stop();
@@ -777,7 +776,6 @@ export class ClusterNode implements NodeServices {
     this.#gaps.onTopics(changes);
     this.routing.onImage(image);
     this.mirrors.reconcile();
-    this.failed.onImage();
     this.maintenance.onImage();
     this.#services.onImage(image);
   }
