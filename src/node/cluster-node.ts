@@ -629,7 +629,7 @@ export class ClusterNode implements NodeServices {
         onLeadershipLost: () => this.controller.onLeadershipLost(),
         onLeader: (leader, term) => {
           this.#metadataLeader = { leader, term };
-          this.mirrors.reconcile();
+          this.mirrors.onImage();
           if (leader === null) return;
           this.transport.updateIdentity({ empty: false });
           this.#client.onControllerKnown();
@@ -657,7 +657,6 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
-    this.mirrors.close();
     this.routing.close();
     this.queues.close();
     this.#gaps.stop();
@@ -775,7 +774,6 @@ export class ClusterNode implements NodeServices {
     this.coordinators.onTopics(changes, this.hosting);
     this.#gaps.onTopics(changes);
     this.routing.onImage(image);
-    this.mirrors.reconcile();
     this.maintenance.onImage();
     this.#services.onImage(image);
   }

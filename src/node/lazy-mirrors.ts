@@ -38,14 +38,14 @@ export class LazyMirrors implements MirrorService {
     return this.#host.image().mirrors.size === 0 ? [] : (await this.requests()).list();
   }
 
-  /** Called when the metadata or the controller has changed. */
-  reconcile(): void {
+  /** Also called when the controller has changed. */
+  onImage(): void {
     if (this.#engine !== null) return this.#engine.reconcile();
     if (this.#isClosed || this.#host.image().mirrors.size === 0) return;
     const { clock, log } = this.#host.options.ports;
     this.#load().catch((error: unknown) => {
       log.log('error', 'cannot load the mirror engine; retrying', { error: String(error) });
-      clock.setTimer(RETRY, () => this.reconcile());
+      clock.setTimer(RETRY, () => this.onImage());
     });
   }
 
@@ -53,7 +53,7 @@ export class LazyMirrors implements MirrorService {
     return this.#engine?.metrics() ?? [];
   }
 
-  close(): void {
+  stop(): void {
     this.#isClosed = true;
     this.#engine?.close();
   }

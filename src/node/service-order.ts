@@ -15,6 +15,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    node.mirrors,
     node.failed,
     own.quorums,
     { onImage: (image) => own.requests.onImage(image, node.hosting.quorumPartitions()), stop: () => own.requests.stop() },
