@@ -657,7 +657,6 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
-    this.routing.close();
     this.queues.close();
     this.#gaps.stop();
     this.backups.stop();
@@ -773,7 +772,6 @@ export class ClusterNode implements NodeServices {
     this.coordinators.transactions.onImage(image);
     this.coordinators.onTopics(changes, this.hosting);
     this.#gaps.onTopics(changes);
-    this.routing.onImage(image);
     this.maintenance.onImage();
     this.#services.onImage(image);
   }

@@ -15,6 +15,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    node.routing,
     node.mirrors,
     node.failed,
     own.quorums,

@@ -141,7 +141,7 @@ export class NodeRouting implements RoutingService {
     this.#parts.temporaries.onTable(before, table);
   }
 
-  close(): void {
+  stop(): void {
     this.#abandoned.close();
     this.#unused.close();
     this.#parts.temporaries.deferred.close();
