@@ -247,6 +247,7 @@ export class ClusterNode implements NodeServices {
     this.maintenance = new LogMaintenance(options, image, this);
     this.#services = new Services(
       orderServices(this, {
+        gaps: this.#gaps,
         quorums: this.#quorums,
         requests: this.#requests,
         waiters: this.#waiters,
@@ -658,7 +659,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.queues.close();
-    this.#gaps.stop();
     this.backups.stop();
     this.repairs.stop();
     await this.maintenance.stop();
@@ -771,7 +771,6 @@ export class ClusterNode implements NodeServices {
     this.queues.onImage(image);
     this.coordinators.transactions.onImage(image);
     this.coordinators.onTopics(changes, this.hosting);
-    this.#gaps.onTopics(changes);
     this.maintenance.onImage();
     this.#services.onImage(image);
   }

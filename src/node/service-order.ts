@@ -8,6 +8,7 @@ import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
+  readonly gaps: Service;
   readonly quorums: Service;
   readonly requests: ControllerRequests;
   readonly waiters: Service;
@@ -15,6 +16,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    own.gaps,
     node.routing,
     node.mirrors,
     node.failed,

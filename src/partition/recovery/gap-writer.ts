@@ -9,7 +9,7 @@ import { batchesOf, failureOf, RangeDamaged } from '../../../storage/index.ts';
 import type { Clock, ReplicaLog, Timer } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
-import type { Gap, TopicChange } from '../../cluster/metadata/index.ts';
+import type { Gap, MetadataImage, TopicChange } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
 import type { Hosting } from '../hosting/hosting.ts';
@@ -49,7 +49,7 @@ export class GapWriter {
     this.#ports = ports;
   }
 
-  onTopics(changes: readonly TopicChange[]): void {
+  onImage(_image: MetadataImage, changes: readonly TopicChange[]): void {
     for (const { before, after } of changes) {
       if (before !== undefined) this.#listed.delete(before.id);
       if (after?.gaps === undefined) continue;
