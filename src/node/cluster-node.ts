@@ -658,7 +658,6 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
-    this.queues.close();
     this.backups.stop();
     this.repairs.stop();
     await this.maintenance.stop();
@@ -768,7 +767,6 @@ export class ClusterNode implements NodeServices {
     this.backups.holds.onImage(image);
     this.hosting.apply(image);
     this.queueEngine.onImage(image);
-    this.queues.onImage(image);
     this.coordinators.transactions.onImage(image);
     this.coordinators.onTopics(changes, this.hosting);
     this.maintenance.onImage();

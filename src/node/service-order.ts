@@ -16,6 +16,8 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    // After the coordinators: it commits through them until it has stopped.
+    node.queues,
     own.gaps,
     node.routing,
     node.mirrors,

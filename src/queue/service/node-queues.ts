@@ -114,7 +114,7 @@ export class NodeQueues implements QueueService {
   }
 
   /** Call after the listeners have stopped: what their connections released is still sent. */
-  close(): void {
+  stop(): void {
     this.#parts.turn.run();
     this.leaders.close();
     this.committer.close();
