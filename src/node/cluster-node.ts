@@ -659,7 +659,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.backups.stop();
-    this.repairs.stop();
     await this.maintenance.stop();
     await this.scrub.stop();
     this.coordinators.close();
