@@ -601,7 +601,6 @@ export class ClusterNode implements NodeServices {
     this.#connectPeers();
     this.#discovery.start(this);
     this.health.start();
-    this.maintenance.start();
     this.#services.start();
   }
 
@@ -659,7 +658,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.backups.stop();
-    await this.maintenance.stop();
     await this.scrub.stop();
     this.coordinators.close();
     this.hosting.close();
@@ -768,7 +766,6 @@ export class ClusterNode implements NodeServices {
     this.queueEngine.onImage(image);
     this.coordinators.transactions.onImage(image);
     this.coordinators.onTopics(changes, this.hosting);
-    this.maintenance.onImage();
     this.#services.onImage(image);
   }
 

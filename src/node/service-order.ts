@@ -16,6 +16,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    node.maintenance,
     node.repairs,
     // After the coordinators: it commits through them until it has stopped.
     node.queues,
