@@ -658,7 +658,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.backups.stop();
-    await this.scrub.stop();
     this.coordinators.close();
     this.hosting.close();
     this.#metadata?.replica.input({ kind: 'resign' });

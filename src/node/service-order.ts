@@ -16,6 +16,8 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    // The stops of these two wait for the disk. The scrub starts when the node first serves.
+    { stop: () => node.scrub.stop() },
     node.maintenance,
     node.repairs,
     // After the coordinators: it commits through them until it has stopped.
