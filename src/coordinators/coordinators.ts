@@ -48,6 +48,7 @@ export interface CoordinatorsOptions {
   readonly image: () => MetadataImage;
   readonly isStale: () => boolean;
   readonly rpc: RpcClient;
+  readonly hosting: Pick<Hosting, 'all'>;
   readonly producerIds: { next(): Promise<number | null> };
   /** Has an internal topic made, once at a time. */
   readonly ensureTopic: (name: string, settings: InternalTopicSettings) => void;
@@ -58,6 +59,7 @@ export class Coordinators {
   readonly lag: ConsumerLag;
   readonly transactions: TransactionCoordinator;
   readonly verifier: RemoteVerifier;
+  readonly #hosting: Pick<Hosting, 'all'>;
   #forgotten: ForgottenTransactions | null = null;
   #lostMarkers: LostMarkers | null = null;
   #pool: TransactionPool | null = null;
@@ -65,6 +67,7 @@ export class Coordinators {
   constructor(options: CoordinatorsOptions) {
     const { config, ports, image, rpc, producerIds, ensureTopic } = options;
     const { clock, log: sink } = ports;
+    this.#hosting = options.hosting;
     const rewrites = {
       compactionBytesMin: config.thresholds?.coordinatorRewrite ?? DEFAULT_COORDINATOR_SETTINGS.compactionBytesMin,
       rewriteBatchBytes: config.thresholds?.coordinatorRewriteBatch ?? DEFAULT_COORDINATOR_SETTINGS.rewriteBatchBytes,
@@ -159,13 +162,14 @@ export class Coordinators {
     if (topic === TRANSACTIONS_TOPIC) this.transactions.partitions().find(isLoaded)?.rewriteLog();
   }
 
-  onTopics(changes: readonly TopicChange[], hosting: Pick<Hosting, 'all'>): void {
+  onImage(image: MetadataImage, changes: readonly TopicChange[]): void {
+    this.transactions.onImage(image);
     if (changes.some(({ before, after }) => after?.name === TRANSACTIONS_TOPIC && after.gaps !== before?.gaps))
-      for (const partition of hosting.all()) this.#forgotten?.check(partition);
+      for (const partition of this.#hosting.all()) this.#forgotten?.check(partition);
   }
 
   /** Ends all; every waiting request is answered with 16. */
-  close(): void {
+  stop(): void {
     this.groups.close();
     this.transactions.close();
     this.#pool?.close();

@@ -223,6 +223,7 @@ export class ClusterNode implements NodeServices {
       ports,
       image,
       rpc: this.rpc,
+      hosting: this.hosting,
       producerIds,
       isStale: () => this.serving.staleness !== null,
       ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
@@ -658,7 +659,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.backups.stop();
-    this.coordinators.close();
     this.hosting.close();
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
@@ -763,8 +763,6 @@ export class ClusterNode implements NodeServices {
     this.backups.holds.onImage(image);
     this.hosting.apply(image);
     this.queueEngine.onImage(image);
-    this.coordinators.transactions.onImage(image);
-    this.coordinators.onTopics(changes, this.hosting);
     this.#services.onImage(image);
   }
 
