@@ -762,7 +762,6 @@ export class ClusterNode implements NodeServices {
     this.security.onImage(image);
     this.backups.holds.onImage(image);
     this.hosting.apply(image);
-    this.queueEngine.onImage(image);
     this.#services.onImage(image);
   }
 
