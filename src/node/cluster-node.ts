@@ -659,7 +659,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.backups.stop();
-    this.hosting.close();
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
     this.#discovery.stop();
@@ -761,7 +760,6 @@ export class ClusterNode implements NodeServices {
       if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
     this.security.onImage(image);
     this.backups.holds.onImage(image);
-    this.hosting.apply(image);
     this.#services.onImage(image);
   }
 

@@ -16,6 +16,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    { onImage: (image) => node.hosting.apply(image), stop: () => node.hosting.close() },
     node.queueEngine,
     node.coordinators,
     // The stops of these two wait for the disk. The scrub starts when the node first serves.
