@@ -658,7 +658,6 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
-    this.backups.stop();
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
     this.#discovery.stop();
@@ -759,7 +758,6 @@ export class ClusterNode implements NodeServices {
     for (const { before, after } of changes)
       if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
     this.security.onImage(image);
-    this.backups.holds.onImage(image);
     this.#services.onImage(image);
   }
 

@@ -16,6 +16,8 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    // Before hosting: a partition asks whether a backup holds it.
+    node.backups,
     { onImage: (image) => node.hosting.apply(image), stop: () => node.hosting.close() },
     node.queueEngine,
     node.coordinators,

@@ -96,6 +96,10 @@ export class NodeBackups {
     return ended.kind === 'applied' ? null : ended;
   }
 
+  onImage(image: MetadataImage): void {
+    this.holds.onImage(image);
+  }
+
   stop(): void {
     this.holds.stop();
     this.#participant.stop();
