@@ -661,7 +661,6 @@ export class ClusterNode implements NodeServices {
     this.#metadata?.replica.input({ kind: 'resign' });
     this.controller.onLeadershipLost();
     this.#discovery.stop();
-    this.security.stop();
     this.#client.stop();
     ports.clock.stop();
     this.rpc.close();
@@ -757,7 +756,6 @@ export class ClusterNode implements NodeServices {
     // Committed offsets go with their topic.
     for (const { before, after } of changes)
       if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
-    this.security.onImage(image);
     this.#services.onImage(image);
   }
 

@@ -16,6 +16,8 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    // It starts before the listeners, in the node.
+    { onImage: (image) => node.security.onImage(image), stop: () => node.security.stop() },
     // Before hosting: a partition asks whether a backup holds it.
     node.backups,
     { onImage: (image) => node.hosting.apply(image), stop: () => node.hosting.close() },
