@@ -753,9 +753,6 @@ export class ClusterNode implements NodeServices {
     reportIgnoredConfigs(this.ignoredOptions, changes);
     this.heldNames.onImage(image, changes);
     if (this.metadataLeader === this.options.config.node) logQueueWarnings(this.options.ports.log, image, changes);
-    // Committed offsets go with their topic.
-    for (const { before, after } of changes)
-      if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
     this.#services.onImage(image);
   }
 

@@ -3,6 +3,7 @@
  * stops while they still work. To add a service, give it the methods of `Service` that it needs and list it here.
  */
 import type { ControllerRequests } from '../partition/index.ts';
+import type { TopicChange } from '../cluster/metadata/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import type { Service } from './services.ts';
 
@@ -16,6 +17,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    { onImage: (_image, changes) => deleteOffsets(node, changes) },
     // It starts before the listeners, in the node.
     { onImage: (image) => node.security.onImage(image), stop: () => node.security.stop() },
     // Before hosting: a partition asks whether a backup holds it.
@@ -41,4 +43,10 @@ export function orderServices(node: ClusterNode, own: PrivateServices): readonly
     own.waiters,
     node.serving,
   ];
+}
+
+/** Committed offsets go with their topic. */
+function deleteOffsets({ coordinators }: ClusterNode, changes: readonly TopicChange[]): void {
+  for (const { before, after } of changes)
+    if (before !== undefined && after === undefined) coordinators.groups.topicDeleted(before.name, before.id);
 }
