@@ -751,7 +751,6 @@ export class ClusterNode implements NodeServices {
     if (this.#metadata !== null) this.#connectPeers();
     const changes = this.#topicChanges.upTo(image);
     reportIgnoredConfigs(this.ignoredOptions, changes);
-    this.heldNames.onImage(image, changes);
     if (this.metadataLeader === this.options.config.node) logQueueWarnings(this.options.ports.log, image, changes);
     this.#services.onImage(image);
   }

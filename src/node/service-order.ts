@@ -17,6 +17,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    node.heldNames,
     { onImage: (_image, changes) => deleteOffsets(node, changes) },
     // It starts before the listeners, in the node.
     { onImage: (image) => node.security.onImage(image), stop: () => node.security.stop() },
