@@ -32,7 +32,6 @@ import {
   ImageWaiters,
   integerOf,
   setBrokerConfig,
-  TopicChanges,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { NodeServing } from '../cluster/serving/index.ts';
@@ -62,7 +61,7 @@ import {
 import type { ReplicaSpec } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import { longNow } from '../platform/ports/index.ts';
-import { IgnoredOptions, reportIgnoredConfigs } from '../protocols/index.ts';
+import { IgnoredOptions } from '../protocols/index.ts';
 import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
@@ -90,7 +89,6 @@ import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
-import { logQueueWarnings } from './queue-warnings.ts';
 import { protocolGate } from './protocol-gate.ts';
 import { lazySchemas } from './lazy-schemas.ts';
 import { loadProtocol } from './protocol-servers.ts';
@@ -161,7 +159,6 @@ export class ClusterNode implements NodeServices {
   readonly #discovery: VoterDiscovery;
   readonly #found: FoundLogs;
   readonly #waiters: ImageWaiters;
-  readonly #topicChanges = new TopicChanges();
   readonly #requests: ControllerRequests;
   readonly #quorums: QuorumGroups;
   readonly protocols: Record<string, ProtocolServer>;
@@ -749,9 +746,6 @@ export class ClusterNode implements NodeServices {
     joinCluster(image, this.options.store, this.transport);
     this.controller.onApplied(image);
     if (this.#metadata !== null) this.#connectPeers();
-    const changes = this.#topicChanges.upTo(image);
-    reportIgnoredConfigs(this.ignoredOptions, changes);
-    if (this.metadataLeader === this.options.config.node) logQueueWarnings(this.options.ports.log, image, changes);
     this.#services.onImage(image);
   }
 

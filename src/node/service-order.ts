@@ -3,8 +3,10 @@
  * stops while they still work. To add a service, give it the methods of `Service` that it needs and list it here.
  */
 import type { ControllerRequests } from '../partition/index.ts';
-import type { TopicChange } from '../cluster/metadata/index.ts';
+import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
+import { reportIgnoredConfigs } from '../protocols/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
+import { logQueueWarnings } from './queue-warnings.ts';
 import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
@@ -17,6 +19,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
     node.heldNames,
     { onImage: (_image, changes) => deleteOffsets(node, changes) },
     // It starts before the listeners, in the node.
@@ -44,6 +47,12 @@ export function orderServices(node: ClusterNode, own: PrivateServices): readonly
     own.waiters,
     node.serving,
   ];
+}
+
+function warnAboutTopics(node: ClusterNode, image: MetadataImage, changes: readonly TopicChange[]): void {
+  const { config, ports } = node.options;
+  reportIgnoredConfigs(node.ignoredOptions, changes);
+  if (node.metadataLeader === config.node) logQueueWarnings(ports.log, image, changes);
 }
 
 /** Committed offsets go with their topic. */
