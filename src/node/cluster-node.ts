@@ -245,6 +245,7 @@ export class ClusterNode implements NodeServices {
     this.maintenance = new LogMaintenance(options, image, this);
     this.#services = new Services(
       orderServices(this, {
+        peers: { onImage: () => (this.#metadata === null ? undefined : this.#connectPeers()) },
         gaps: this.#gaps,
         quorums: this.#quorums,
         requests: this.#requests,
@@ -745,7 +746,6 @@ export class ClusterNode implements NodeServices {
     this.versions.onImage(image);
     joinCluster(image, this.options.store, this.transport);
     this.controller.onApplied(image);
-    if (this.#metadata !== null) this.#connectPeers();
     this.#services.onImage(image);
   }
 

@@ -11,6 +11,7 @@ import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
+  readonly peers: Service;
   readonly gaps: Service;
   readonly quorums: Service;
   readonly requests: ControllerRequests;
@@ -19,6 +20,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    own.peers,
     { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
     node.heldNames,
     { onImage: (_image, changes) => deleteOffsets(node, changes) },
