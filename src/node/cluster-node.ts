@@ -656,8 +656,6 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
-    this.#metadata?.replica.input({ kind: 'resign' });
-    this.controller.onLeadershipLost();
     this.#discovery.stop();
     this.#client.stop();
     ports.clock.stop();
@@ -745,7 +743,6 @@ export class ClusterNode implements NodeServices {
     this.#settingsWatch.onImage(image);
     this.versions.onImage(image);
     joinCluster(image, this.options.store, this.transport);
-    this.controller.onApplied(image);
     this.#services.onImage(image);
   }
 

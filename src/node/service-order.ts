@@ -20,6 +20,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    { onImage: (image) => node.controller.onApplied(image), stop: () => resign(node) },
     own.peers,
     { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
     node.heldNames,
@@ -49,6 +50,11 @@ export function orderServices(node: ClusterNode, own: PrivateServices): readonly
     own.waiters,
     node.serving,
   ];
+}
+
+function resign({ metadata, controller }: ClusterNode): void {
+  metadata?.replica.input({ kind: 'resign' });
+  controller.onLeadershipLost();
 }
 
 function warnAboutTopics(node: ClusterNode, image: MetadataImage, changes: readonly TopicChange[]): void {
