@@ -245,6 +245,7 @@ export class ClusterNode implements NodeServices {
     this.maintenance = new LogMaintenance(options, image, this);
     this.#services = new Services(
       orderServices(this, {
+        controllerClient: this.#client,
         peers: { onImage: () => (this.#metadata === null ? undefined : this.#connectPeers()) },
         gaps: this.#gaps,
         quorums: this.#quorums,
@@ -657,7 +658,6 @@ export class ClusterNode implements NodeServices {
     for (const server of Object.values(this.protocols)) await server.stop();
     await this.#services.stop();
     this.#discovery.stop();
-    this.#client.stop();
     ports.clock.stop();
     this.rpc.close();
     await this.transport.stop();

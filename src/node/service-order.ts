@@ -11,6 +11,7 @@ import type { Service } from './services.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
+  readonly controllerClient: Service;
   readonly peers: Service;
   readonly gaps: Service;
   readonly quorums: Service;
@@ -20,6 +21,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    own.controllerClient,
     { onImage: (image) => node.controller.onApplied(image), stop: () => resign(node) },
     own.peers,
     { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
