@@ -88,7 +88,7 @@ import { LazyMirrors } from './lazy-mirrors.ts';
 import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
-import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
+import { peerAddresses, transportOptions } from './peer-wiring.ts';
 import { protocolGate } from './protocol-gate.ts';
 import { lazySchemas } from './lazy-schemas.ts';
 import { loadProtocol } from './protocol-servers.ts';
@@ -742,7 +742,6 @@ export class ClusterNode implements NodeServices {
   #onImage(image: MetadataImage): void {
     this.#settingsWatch.onImage(image);
     this.versions.onImage(image);
-    joinCluster(image, this.options.store, this.transport);
     this.#services.onImage(image);
   }
 

@@ -6,6 +6,7 @@ import type { ControllerRequests } from '../partition/index.ts';
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 import { reportIgnoredConfigs } from '../protocols/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
+import { joinCluster } from './peer-wiring.ts';
 import { logQueueWarnings } from './queue-warnings.ts';
 import type { Service } from './services.ts';
 
@@ -21,6 +22,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    { onImage: (image) => joinCluster(image, node.options.store, node.transport) },
     own.controllerClient,
     { onImage: (image) => node.controller.onApplied(image), stop: () => resign(node) },
     own.peers,
