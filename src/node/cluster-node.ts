@@ -741,7 +741,6 @@ export class ClusterNode implements NodeServices {
 
   #onImage(image: MetadataImage): void {
     this.#settingsWatch.onImage(image);
-    this.versions.onImage(image);
     this.#services.onImage(image);
   }
 

@@ -22,6 +22,8 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    // Before any service that may write a new format.
+    node.versions,
     { onImage: (image) => joinCluster(image, node.options.store, node.transport) },
     own.controllerClient,
     { onImage: (image) => node.controller.onApplied(image), stop: () => resign(node) },
