@@ -100,7 +100,6 @@ import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
 import { orderServices } from './service-order.ts';
 import { Services } from './services.ts';
-import { SettingsWatch } from './settings-watch.ts';
 import { SpaceReports } from './space-reports.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
@@ -164,7 +163,6 @@ export class ClusterNode implements NodeServices {
   readonly protocols: Record<string, ProtocolServer>;
   readonly #updateGate: () => void;
   readonly #services: Services;
-  readonly #settingsWatch = new SettingsWatch(this);
   /** The bound port of each protocol. */
   readonly #boundPorts = new Map<string, number>();
   #metadata: MetadataGroup | null = null;
@@ -621,7 +619,7 @@ export class ClusterNode implements NodeServices {
       onDue: (due, replica) => this.replicas.noteDue(due, replica),
       fatal: (reason) => ports.host.exit(70, reason),
       events: {
-        onImage: (image) => this.#onImage(image),
+        onImage: (image) => this.#services.onImage(image),
         onLeadership: (term, termStart, cause) => {
           this.controller.onLeadership(term, termStart, cause);
           this.onElected?.(term);
@@ -737,11 +735,6 @@ export class ClusterNode implements NodeServices {
   #connectPeers(): void {
     const brokers = this.#metadata?.knownBrokers ?? this.startupRepair.brokers;
     this.transport.setPeers(peerAddresses(brokers, this.options.config, this.#discovery.addresses));
-  }
-
-  #onImage(image: MetadataImage): void {
-    this.#settingsWatch.onImage(image);
-    this.#services.onImage(image);
   }
 
   #dependsOn({ topicId, index }: ReplicaSpec['id'], nodes: readonly NodeId[] | undefined): boolean {

@@ -9,6 +9,7 @@ import type { ClusterNode } from './cluster-node.ts';
 import { joinCluster } from './peer-wiring.ts';
 import { logQueueWarnings } from './queue-warnings.ts';
 import type { Service } from './services.ts';
+import { SettingsWatch } from './settings-watch.ts';
 
 /** The services that the node does not expose. */
 interface PrivateServices {
@@ -22,6 +23,7 @@ interface PrivateServices {
 
 export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
   return [
+    new SettingsWatch(node),
     // Before any service that may write a new format.
     node.versions,
     { onImage: (image) => joinCluster(image, node.options.store, node.transport) },
@@ -49,7 +51,10 @@ export function orderServices(node: ClusterNode, own: PrivateServices): readonly
     node.mirrors,
     node.failed,
     own.quorums,
-    { onImage: (image) => own.requests.onImage(image, node.hosting.quorumPartitions()), stop: () => own.requests.stop() },
+    {
+      onImage: (image) => own.requests.onImage(image, node.hosting.quorumPartitions()),
+      stop: () => own.requests.stop(),
+    },
     node.clients,
     // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
     { start: () => node.lifecycle.start(), onImage: () => node.lifecycle.onApplied() },
