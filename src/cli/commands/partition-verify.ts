@@ -1,6 +1,7 @@
 /** `flotilla partition verify`: has one node verify the replicas on all nodes, and follows its progress. */
 import type { VerifyReport, VerifyResult } from '../../partition/index.ts';
 import { progressBar } from '../backup/progress.ts';
+import { retryDelayMs } from '../../platform/ports/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -36,8 +37,8 @@ async function follow(context: CliContext, admin: string, first: VerifyReport): 
   const state = { isInterrupted: false };
   context.onInterrupt(() => (state.isInterrupted = true));
   try {
-    for (let waitMs = POLL_MIN_MS; !state.isInterrupted; waitMs = Math.min(POLL_MAX_MS, 2 * waitMs)) {
-      await access.kafka.sleep(waitMs);
+    for (let polls = 0; !state.isInterrupted; polls++) {
+      await access.kafka.sleep(retryDelayMs(POLL_MIN_MS, POLL_MAX_MS, polls));
       const { result, checkedBytes, totalBytes } = (await access.get(admin, path)) as VerifyReport;
       if (result !== null) return result;
       if (totalBytes > 0) bar.update(checkedBytes, totalBytes);

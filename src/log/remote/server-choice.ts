@@ -3,7 +3,7 @@
  * It stays with a healthy follower, which forwards to the leader, and with the group that it first met.
  */
 import { millis } from '../../../raft/index.ts';
-import { formatAddress } from '../../platform/ports/index.ts';
+import { formatAddress, RetryDelay } from '../../platform/ports/index.ts';
 import type { Clock, Endpoint, Network, Timer } from '../../platform/ports/index.ts';
 import { LogError } from '../errors.ts';
 import { Link } from './link.ts';
@@ -49,7 +49,7 @@ export class ServerChoice {
   /** Since then, only servers of another group have responded. */
   #replacedSince: number | null = null;
   #redial: Timer | null = null;
-  #redialMs = REDIAL_MIN_MS;
+  readonly #redialDelay = new RetryDelay(REDIAL_MIN_MS, REDIAL_MAX_MS);
   #grace: Timer | null = null;
   #isStopped = false;
 
@@ -97,8 +97,7 @@ export class ServerChoice {
     if (this.#isOverdue((this.#outageSince ??= this.#options.clock.now()))) this.#options.onOutage();
     for (const server of this.#options.servers)
       if (!this.#links.has(server)) this.#links.set(server, new Link(this.#owner, server));
-    this.#redial = this.#options.clock.setTimer(millis(this.#redialMs), () => this.#dial());
-    this.#redialMs = Math.min(2 * this.#redialMs, REDIAL_MAX_MS);
+    this.#redial = this.#options.clock.setTimer(millis(this.#redialDelay.nextMs()), () => this.#dial());
   }
 
   #isOverdue(since: number): boolean {
@@ -145,7 +144,7 @@ export class ServerChoice {
     }
     if (this.healthy !== null) {
       this.#group = this.healthy.state?.group ?? null;
-      this.#redialMs = REDIAL_MIN_MS;
+      this.#redialDelay.reset();
       this.#outageSince = null;
       this.#grace?.cancel();
       this.#grace = null;

@@ -12,6 +12,7 @@ import type { MirroredTopic } from '../../cluster/metadata/index.ts';
 import { errorCode, errorName } from '../../kafka-wire/index.ts';
 import type { API_TABLE, Decoded, Encodable } from '../../kafka-wire/index.ts';
 import type { ImportOutcome, Partition } from '../../partition/index.ts';
+import { RetryDelay } from '../../platform/ports/index.ts';
 import { batchesDiffer } from './batch-comparison.ts';
 import { CompactionGuard } from './compaction-guard.ts';
 
@@ -66,7 +67,7 @@ export class PartitionCopy {
   #asked: { readonly epoch: number; readonly offset: number; readonly at: number } | null = null;
   #uncommittedBytes = 0;
   #retryAt = 0;
-  #retryMs = RETRY_MS.first;
+  readonly #retryDelay = new RetryDelay(RETRY_MS.first, RETRY_MS.max);
 
   constructor(owner: CopyOwner, partition: Partition, { sourceTopicId, starts, safeUntil }: MirroredTopic) {
     this.#owner = owner;
@@ -145,8 +146,7 @@ export class PartitionCopy {
     this.error = error;
     const now = this.#owner.clock.now();
     // Several imports can fail at once. They count as one attempt.
-    if (now >= this.#retryAt)
-      [this.#retryAt, this.#retryMs] = [now + this.#retryMs, Math.min(RETRY_MS.max, 2 * this.#retryMs)];
+    if (now >= this.#retryAt) this.#retryAt = now + this.#retryDelay.nextMs();
     [this.#verifiedEpoch, this.#asked] = [null, null];
   }
 
@@ -239,7 +239,8 @@ export class PartitionCopy {
   }
 
   #succeed(): void {
-    [this.error, this.#retryMs] = [null, RETRY_MS.first];
+    this.error = null;
+    this.#retryDelay.reset();
   }
 
   #count(bytes: number): void {

@@ -7,6 +7,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
+import { RetryDelay } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { STOP_ALL } from '../node-report.ts';
 import type { NodeReport } from '../node-report.ts';
@@ -61,7 +62,7 @@ class Worker<Socket> {
   refusal: Refusal | null = null;
   restarts = 0;
   startedAt = 0;
-  delayMs = RESTART_DELAY_MIN_MS;
+  readonly restartDelay = new RetryDelay(RESTART_DELAY_MIN_MS, RESTART_DELAY_MAX_MS);
   timer: Timer | null = null;
 
   constructor(index: number) {
@@ -231,8 +232,8 @@ export class Supervisor<Socket extends Closable> {
 
   #restartLater(worker: Worker<Socket>, cause: number | string): void {
     const { clock, log } = this.#options;
-    const delayMs = clock.now() - worker.startedAt >= STABLE_MS ? RESTART_DELAY_MIN_MS : worker.delayMs;
-    worker.delayMs = Math.min(2 * delayMs, RESTART_DELAY_MAX_MS);
+    if (clock.now() - worker.startedAt >= STABLE_MS) worker.restartDelay.reset();
+    const delayMs = worker.restartDelay.nextMs();
     const reason = worker.refusal === null ? {} : { reason: worker.refusal.message };
     log.log('warn', 'worker exited and will be restarted', { worker: worker.index, cause, ...reason, delayMs });
     worker.timer = clock.setTimer(millis(delayMs), () => {

@@ -8,6 +8,7 @@
  * ```
  */
 import type { Term } from '../../../raft/index.ts';
+import { retryDelayMs } from '../../platform/ports/index.ts';
 
 export type ReplicaStage =
   | 'opening'
@@ -108,7 +109,7 @@ export function nextState(state: ReplicaState, event: ReplicaEvent): ReplicaStat
     case 'reopen':
     case 'rebuild': {
       const pauseMax = event.kind === 'reopen' ? REOPEN_MS_MAX : REBUILD_MS_MAX;
-      const retryAt = event.now + Math.min(pauseMax, RETRY_MS_MIN * 2 ** state.retries);
+      const retryAt = event.now + retryDelayMs(RETRY_MS_MIN, pauseMax, state.retries);
       return { ...state, isReopening: true, retries: state.retries + 1, triedAt: event.now, retryAt };
     }
     case 'removed':

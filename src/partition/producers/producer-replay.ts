@@ -13,6 +13,7 @@ import { readBatchHeader } from '../../../storage/batch/index.ts';
 import { batchesOf, covers, RangeDamaged } from '../../../storage/index.ts';
 import type { BatchRun, Hole, OffsetRange, PrefixState } from '../../../storage/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
+import { RetryDelay } from '../../platform/ports/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
 import type { ProducerState } from './producer-state.ts';
 
@@ -74,7 +75,7 @@ export class ProducerReplay {
   #offered: PrefixState | null = null;
   /** The term in which it was fetched. A later leader's log may never reach it. */
   #offeredIn = 0;
-  #retryMs = RETRY_MS_MIN;
+  readonly #retryDelay = new RetryDelay(RETRY_MS_MIN, RETRY_MS_MAX);
   #isStopped = false;
 
   constructor(replica: Replica, state: ProducerState, hooks: ReplayHooks) {
@@ -107,7 +108,7 @@ export class ProducerReplay {
 
   /** The log's holes, its start or its leader have changed. */
   wake(): void {
-    this.#retryMs = RETRY_MS_MIN;
+    this.#retryDelay.reset();
     for (const wake of this.#wakers) wake();
     this.#wakers.clear();
   }
@@ -234,8 +235,7 @@ export class ProducerReplay {
   /** Until {@link wake}, or until `peers` may be asked again. */
   async #pause(peers: ProducerPeers | null): Promise<void> {
     if (this.#isStopped) return;
-    const durationMs = this.#retryMs;
-    this.#retryMs = Math.min(2 * durationMs, RETRY_MS_MAX);
+    const durationMs = this.#retryDelay.nextMs();
     await (peers?.sleep(durationMs, this.#wakers) ?? new Promise<void>((resolve) => this.#wakers.add(resolve)));
   }
 

@@ -11,6 +11,7 @@ import type { SuccessorFacts } from '../../cluster/serving/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
+import { RetryDelay } from '../../platform/ports/index.ts';
 
 /** Below the timeout of `TRANSFER_LEADERS`. */
 const SUCCESSOR_WAIT_MS = 3000;
@@ -35,7 +36,7 @@ interface Led {
 
 export class QuorumHandover {
   readonly #ports: QuorumHandoverPorts;
-  readonly #backoffs = new WeakMap<Replica, { readonly until: number; readonly pauseMs: number }>();
+  readonly #backoffs = new WeakMap<Replica, { readonly until: number; readonly delay: RetryDelay }>();
   readonly #asking = new WeakSet<Replica>();
   #lowOnSpace: readonly NodeId[] = [];
   #givesWayAt = 0;
@@ -143,10 +144,9 @@ export class QuorumHandover {
       SUCCESSOR_WAIT_MS + rpc.allowanceMs,
     );
     for (const { replica, transfer } of started) {
-      const last = this.#backoffs.get(replica)?.pauseMs;
-      const pauseMs = last === undefined ? BACKOFF_MS.first : Math.min(2 * last, BACKOFF_MS.most);
+      const delay = this.#backoffs.get(replica)?.delay ?? new RetryDelay(BACKOFF_MS.first, BACKOFF_MS.most);
       if (isDone(image(), transfer)) this.#backoffs.delete(replica);
-      else this.#backoffs.set(replica, { until: clock.now() + pauseMs, pauseMs });
+      else this.#backoffs.set(replica, { until: clock.now() + delay.nextMs(), delay });
     }
     return null;
   }

@@ -17,6 +17,7 @@ export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, ListenError } from './network.ts';
 export { mapInTurns } from './map-in-turns.ts';
 export { checkEvery, longNow } from './long-periods.ts';
+export { RetryDelay, retryDelayMs } from './retry-delay.ts';
 export { sleep } from './sleep.ts';
 export { isTlsHandshake, networkFor, NODE_CERTIFICATE_NAME, SECURITY_PROTOCOLS } from './tls.ts';
 export type { ClientAuth, SecurityProtocol, Tls, TlsFiles, TlsPolicy } from './tls.ts';

@@ -26,7 +26,7 @@ import { OutgoingLink } from './outgoing-link.ts';
 import type { LinkEnd } from './outgoing-link.ts';
 import type { PeerContext } from './peer-context.ts';
 import type { AttachmentOwner, PeerIdentity, PeerStatus } from './peer-transport.ts';
-import { formatAddress } from '../../platform/ports/index.ts';
+import { formatAddress, retryDelayMs } from '../../platform/ports/index.ts';
 import { PeerAddress, sameEndpoint } from './peer-address.ts';
 import type { PeerEndpoint } from './peer-address.ts';
 
@@ -272,7 +272,7 @@ export class Peer {
   #dialLater(): void {
     const { clock, random, timings } = this.#context;
     if (this.#failures === 0) return this.#dialNow();
-    const pause = Math.min(timings.retryMax, timings.retryMin * 2 ** Math.min(20, this.#failures - 1));
+    const pause = retryDelayMs(timings.retryMin, timings.retryMax, Math.min(20, this.#failures - 1));
     this.#retry?.cancel();
     this.#retry = clock.setTimer(millis(pause * (1 - random.fraction() / 2)), () => this.#dialNow());
   }

@@ -21,6 +21,7 @@ import type {
   Timer,
   UnprovenOffer,
 } from '../../../storage/index.ts';
+import { retryDelayMs } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { hasFields } from '../rpc/index.ts';
 import type { RpcResult, StreamMethod, Streams } from '../rpc/index.ts';
@@ -289,7 +290,7 @@ export class LogRepairs {
     this.#running.delete(group);
     if (this.#stopped) return;
     damage.unfilled = outcome.holes.filter((hole) => outside([hole], tried).length === 0);
-    const backoff = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** damage.failures);
+    const backoff = retryDelayMs(RETRY_MIN_MS, RETRY_MAX_MS, damage.failures);
     const rest = damage.failures < 3 ? 0 : Math.min(SLOW_RETRY_MAX_MS, 4 * (clock.now() - began));
     damage.failures += 1;
     damage.answered = outcome.unasked.length === 0 && outcome.error === null ? damage.answered + 1 : 0;

@@ -12,7 +12,7 @@
 import { assert, millis } from '../../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { sleep } from '../../../platform/ports/index.ts';
+import { RetryDelay, sleep } from '../../../platform/ports/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
 import type { BrokerLife, IsrProposal, ItemResult, Outcome } from './command.ts';
 import type { Controller } from '../controller.ts';
@@ -84,7 +84,7 @@ export class ControllerClient {
   async ask<C extends RemoteCommand>(command: C, timeout: Millis, repeat: Repeatable): Promise<Outcome<C>> {
     const deadline = this.#ports.clock.now() + timeout;
     let hint: NodeId | null = null;
-    let wait: number = this.#settings.backoffMin;
+    const delay = new RetryDelay(this.#settings.backoffMin, this.#settings.backoffMax);
     let last: Outcome<C> = { kind: 'not-controller', controller: null };
     while (!this.#stopped) {
       const left = deadline - this.#ports.clock.now();
@@ -101,10 +101,9 @@ export class ControllerClient {
       if (next === null || hint !== null) {
         await sleep(
           this.#ports.clock,
-          Math.min(wait, Math.max(0, deadline - this.#ports.clock.now())),
+          Math.min(delay.nextMs(), Math.max(0, deadline - this.#ports.clock.now())),
           this.#listeners,
         );
-        wait = Math.min(wait * 2, this.#settings.backoffMax);
       }
       hint = hint === null ? next : null;
     }

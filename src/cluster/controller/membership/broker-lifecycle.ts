@@ -15,6 +15,7 @@
 import { millis } from '../../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId } from '../../../../raft/index.ts';
 import type { Clock, Timer } from '../../../../storage/index.ts';
+import { retryDelayMs } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import type { BrokerHeartbeat, FoundReplica, Outcome, RegisterBroker } from '../commands/command.ts';
@@ -292,7 +293,7 @@ export class BrokerLifecycle {
     const eager = this.#refused === null && (this.#isEager() || this.#wantsShutdown);
     const { eagerInterval, heartbeatInterval } = this.#settings;
     // Whoever waits for others, maybe for long, asks less and less often.
-    const delay = eager ? Math.min(heartbeatInterval, eagerInterval * 2 ** this.#idleRounds) : heartbeatInterval;
+    const delay = eager ? retryDelayMs(eagerInterval, heartbeatInterval, this.#idleRounds) : heartbeatInterval;
     this.#idleRounds = Math.min(this.#idleRounds + 1, IDLE_ROUNDS_MAX);
     this.#nextAt = clock.now() + delay;
     await new Promise<void>((resolve) => {

@@ -6,7 +6,7 @@
 import { groupId } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { sleep } from '../../../platform/ports/index.ts';
+import { retryDelayMs, sleep } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import { mayFill, STEP_BYTES_MAX, Verification } from '../../../replication/repair/index.ts';
 import type { Disagreement, VerifiedReplica } from '../../../replication/repair/index.ts';
@@ -71,7 +71,7 @@ interface Job extends Removal {
   expiresAt: number;
   renewedAt: number;
   retryAt: number;
-  retryMs: number;
+  retries: number;
 }
 
 interface Ports {
@@ -170,7 +170,7 @@ export class MoveVerifications implements MoveGate {
       const group = groupId(`${topicId}:${index}`);
       const verification = new Verification(this.#ports.rpc, group, [...staying, ...unfenced], silent);
       const topic = image.topicsById.get(topicId);
-      const times = { expiresAt: now, renewedAt: now, retryAt: now, retryMs: RETRY_MIN_MS };
+      const times = { expiresAt: now, renewedAt: now, retryAt: now, retries: 0 };
       job = {
         key,
         topic: topic?.name ?? topicId,
@@ -297,11 +297,11 @@ export class MoveVerifications implements MoveGate {
           reason: failure.reason,
         });
     // What was read before a long wait proves little now, so the next decision starts a new job.
-    if (obstacle === null && job.retryMs === RETRY_MAX_MS && this.#running.has(job)) this.#jobs.delete(job.key);
+    const delayMs = retryDelayMs(RETRY_MIN_MS, RETRY_MAX_MS, job.retries++);
+    if (obstacle === null && delayMs === RETRY_MAX_MS && this.#running.has(job)) this.#jobs.delete(job.key);
     job.obstacle = obstacle;
     job.state = obstacle === null ? 'verified' : 'blocked';
-    job.retryAt = this.#ports.clock.now() + job.retryMs;
-    job.retryMs = Math.min(RETRY_MAX_MS, 2 * job.retryMs);
+    job.retryAt = this.#ports.clock.now() + delayMs;
   }
 
   /** A hole is no obstacle once it is certain that no leaving replica can fill any of it. */

@@ -7,6 +7,7 @@ import type { NodeId } from '../../../../raft/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { Hosting, Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { retryDelayMs } from '../../../platform/ports/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import type {
   CallerListener,
@@ -146,7 +147,7 @@ export class Attachment<Sent = unknown, Received = unknown> {
   #onEnd(result: Result<unknown>): void {
     if (result.kind === 'ok' || result.code !== 'unavailable' || this.#router.closed) return this.finish(result);
     this.#failures += 1;
-    this.#interrupt(result, Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (this.#failures - 1)));
+    this.#interrupt(result, retryDelayMs(BACKOFF_MIN_MS, BACKOFF_MAX_MS, this.#failures - 1));
   }
 
   #interrupt(error: QueueError, delayMs: number): void {
