@@ -41,6 +41,7 @@ import {
   readPropertiesFile,
   readPassword,
   readYamlFile,
+  watchDescriptors,
 } from '../platform/runtime/index.ts';
 import { persistRebalances } from '../coordinators/groups/index.ts';
 import { httpPorts } from './admin-port.ts';
@@ -209,6 +210,7 @@ function openPorts({ settings }: Configured, link: WorkerLink | null): RealPorts
     link === null ? undefined : { index: link.start.worker, bind: link.bind },
     settings['fetch.zero.copy.enable'] === true,
   );
+  watchDescriptors(real.ports.clock, real.ports.log);
   if (process.send === undefined) return real;
   return {
     ...real,

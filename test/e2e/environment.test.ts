@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -34,9 +35,9 @@ async function setUp() {
       async () => child.exitCode !== null || (await fetch(`http://127.0.0.1:${port + 552}/readyz`)).ok,
     );
     expect(child.exitCode, log).toBeNull();
-    return kill;
+    return Object.assign(kill, { log: () => log });
   };
-  return { cwd, start, bootstrap: ['--bootstrap', `127.0.0.1:${port}`] };
+  return { cwd, start, port, bootstrap: ['--bootstrap', `127.0.0.1:${port}`] };
 }
 
 it('expands ~ and warns about foreign variables', async () => {
@@ -65,6 +66,18 @@ it('keeps all input when the output of produce is closed, and restarts with more
   await kill();
   await start();
   expect(await consumed()).toBe(1000);
+});
+
+it('logs that it is out of file descriptors, and serves again when connections close', async () => {
+  const { start, port, bootstrap } = await setUp();
+  const { log } = await start();
+  expect(log()).not.toContain('out of file descriptors');
+  const sockets = Array.from({ length: 120 }, () => connect(port, '127.0.0.1').resume());
+  onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
+  await Promise.any(sockets.map((socket) => new Promise((closed) => socket.on('error', closed).on('close', closed))));
+  await until('the warning is logged', 60_000, () => /out of file descriptors.*EMFILE/.test(log()));
+  for (const socket of sockets) socket.destroy();
+  expect((await runCommand(['topic', 'list', ...bootstrap])).code).toBe(0);
 });
 
 it('recovers a journal whose decoded records would not fit in the heap', () => {

@@ -229,7 +229,7 @@ export class NodeNetwork implements Network {
     this.#nextAt = Math.min(...[...this.#expected].map(({ at }) => at));
   };
 
-  /** @param warn told of slow or failed name lookups, and of failures to accept a connection (out of file handles) */
+  /** @param warn told of slow or failed name lookups, and of the failures to accept a connection that libuv reports */
   constructor(warn: (message: string) => void, bind = listenTcp) {
     this.#bind = bind;
     this.#warn = warn;
