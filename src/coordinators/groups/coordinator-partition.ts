@@ -13,11 +13,11 @@
  */
 import { assert, millis } from '../../../raft/index.ts';
 import type { Millis, Random } from '../../../raft/index.ts';
-import type { Clock, Timer } from '../../../storage/index.ts';
+import type { Clock } from '../../../storage/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { LogMarker, PartitionLog, RecordRun, Settled } from '../log/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { checkEvery } from '../../platform/ports/index.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
@@ -70,7 +70,7 @@ export class CoordinatorPartition {
   readonly #term: PartitionTerm;
   readonly #alarm: Alarm;
   #lastRequest: RequestNumber = 0;
-  #retentionChecks: Timer | null = null;
+  #retentionChecks: Periodic | null = null;
 
   constructor(options: CoordinatorPartitionOptions) {
     const { log, settings, clock, codec } = options;
@@ -132,7 +132,13 @@ export class CoordinatorPartition {
     const { clock, settings } = this.options;
     // Until the first check, clients can return after an outage.
     if (this.#active)
-      this.#retentionChecks = checkEvery(clock, settings.offsetsRetentionCheckIntervalMs, () => this.expireOffsets());
+      this.#retentionChecks = new Periodic(
+        clock,
+        settings.offsetsRetentionCheckIntervalMs,
+        () => void this.expireOffsets(),
+        'long',
+      );
+    this.#retentionChecks?.start();
     return { groups: this.#groups.size + this.consumers.size + this.shares.size };
   }
 
@@ -153,7 +159,7 @@ export class CoordinatorPartition {
 
   #end(): void {
     this.#alarm.close();
-    this.#retentionChecks?.cancel();
+    this.#retentionChecks?.stop();
     this.writer.close();
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();

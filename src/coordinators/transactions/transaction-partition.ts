@@ -13,11 +13,11 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
-import type { Clock, Timer } from '../../../storage/index.ts';
+import type { Clock } from '../../../storage/index.ts';
 import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { KeyValueRecord, PartitionLog } from '../log/index.ts';
-import { checkEvery, sleep } from '../../platform/ports/index.ts';
+import { Periodic, sleep } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
@@ -77,7 +77,7 @@ export class TransactionPartition {
   readonly #marked = new Map<string, { readonly ending: Transaction; readonly due: Millis }>();
   #timeoutScan: Millis;
   readonly #open = new OpenTransactions();
-  #expiryScans: Timer | null = null;
+  #expiryScans: Periodic | null = null;
 
   constructor(options: TransactionPartitionOptions) {
     const { log, settings, clock, sink, codec } = options;
@@ -233,7 +233,7 @@ export class TransactionPartition {
 
   #end(): void {
     this.#alarm.close();
-    this.#expiryScans?.cancel();
+    this.#expiryScans?.stop();
     this.#writer.close();
     const waiting = [...this.#waiting.values()].flatMap((waiters) => [...waiters]);
     this.#waiting.clear();
@@ -345,8 +345,8 @@ export class TransactionPartition {
   #setAlarm(): void {
     if (this.image.size + this.image.sessions.size > 0 && this.#term.condition !== 'closed') {
       const { clock, settings } = this.options;
-      const firstMs = Math.min(settings.expiryScanMs, RECONNECT_MS);
-      this.#expiryScans ??= checkEvery(clock, settings.expiryScanMs, () => this.#forgetExpired(), firstMs);
+      this.#expiryScans ??= new Periodic(clock, settings.expiryScanMs, () => this.#forgetExpired(), 'long');
+      this.#expiryScans.start(Math.min(settings.expiryScanMs, RECONNECT_MS));
       this.#alarm.setBy(this.#timeoutScan);
     }
     const writes = this.#writer.due();

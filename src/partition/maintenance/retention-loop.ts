@@ -5,7 +5,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
-import { checkEvery } from '../../platform/ports/index.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import type { Partition } from '../partition.ts';
 import { topicChanges, topicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
@@ -20,7 +20,7 @@ export class RetentionLoop {
   readonly #clock: Clock;
   readonly #interval: Millis;
   readonly #partitions: () => readonly Partition[];
-  #timer: Timer | null = null;
+  readonly #checks: Periodic;
   #promptTimer: Timer | null = null;
   #image: MetadataImage | null = null;
   /** Ids of the topics that do not wait for the interval. */
@@ -30,20 +30,19 @@ export class RetentionLoop {
     this.#clock = clock;
     this.#interval = interval;
     this.#partitions = partitions;
+    this.#checks = new Periodic(clock, interval, () => this.checkNow(), 'long');
   }
 
   start(): void {
-    const firstMs = Math.min(this.#interval, FIRST_CHECK_MS_MAX);
-    this.#timer = checkEvery(this.#clock, this.#interval, () => this.checkNow(), firstMs);
+    this.#checks.start(Math.min(this.#interval, FIRST_CHECK_MS_MAX));
   }
 
   checkNow(): void {
-    if (this.#timer !== null) this.#enforce(this.#partitions());
+    if (this.#checks.isRunning) this.#enforce(this.#partitions());
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    this.#timer = null;
+    this.#checks.stop();
     this.#promptTimer?.cancel();
   }
 
@@ -62,7 +61,7 @@ export class RetentionLoop {
   }
 
   #checkSoon(topicId: string): void {
-    if (this.#timer === null) return;
+    if (!this.#checks.isRunning) return;
     this.#urgent.add(topicId);
     this.#promptTimer ??= this.#clock.setTimer(PROMPT_MS, () => {
       const partitions = this.#partitions().filter(({ id }) => this.#urgent.has(id.topicId));

@@ -16,7 +16,8 @@ export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-por
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, ListenError } from './network.ts';
 export { mapInTurns } from './map-in-turns.ts';
-export { checkEvery, longNow } from './long-periods.ts';
+export { longNow } from './long-periods.ts';
+export { Periodic } from './periodic.ts';
 export { RetryDelay, retryDelayMs } from './retry-delay.ts';
 export { sleep } from './sleep.ts';
 export { isTlsHandshake, networkFor, NODE_CERTIFICATE_NAME, SECURITY_PROTOCOLS } from './tls.ts';

@@ -4,8 +4,7 @@
  */
 import { forwardingTargets, isHalfTopic, isTransient } from '../../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { checkEvery } from '../../../platform/ports/index.ts';
-import type { Timer } from '../../../platform/ports/index.ts';
+import { Periodic } from '../../../platform/ports/index.ts';
 import { defineMethod } from '../../../replication/rpc/index.ts';
 import type { Subscription } from '../../engine/index.ts';
 import type { RoutingContext } from '../context.ts';
@@ -42,12 +41,13 @@ export class UnusedQueues {
   readonly #context: RoutingContext;
   readonly #deletions: QueueDeletions;
   readonly #halves = new WeakMap<Subscription, HalfUse>();
-  #checks: Timer | null = null;
+  readonly #checks: Periodic;
   #isChecking = false;
 
   constructor(context: RoutingContext, deletions: QueueDeletions) {
     this.#context = context;
     this.#deletions = deletions;
+    this.#checks = new Periodic(context.ports.clock, CHECK_MS, () => void this.#check(), 'long');
     context.rpc.serve(REFERENCED, (names) => this.#referencedHere(names));
     context.engine.onSubscription((subscription) => {
       const topic = context.image().topicsById.get(subscription.partition.id.topicId);
@@ -55,12 +55,12 @@ export class UnusedQueues {
         const { published } = subscription.stats().events;
         this.#halves.set(subscription, { idle: new IdleTime(context, subscription), published });
       } else if (!isTransient(topic)) return;
-      this.#checks ??= checkEvery(context.ports.clock, CHECK_MS, () => void this.#check());
+      this.#checks.start();
     });
   }
 
   close(): void {
-    this.#checks?.cancel();
+    this.#checks.stop();
   }
 
   async #check(): Promise<void> {
