@@ -13,11 +13,12 @@ import {
   sameVoters,
 } from '../../../raft/index.ts';
 import type { CatchUpRound, NodeId, Voter } from '../../../raft/index.ts';
-import type { Clock, Timer } from '../../../storage/index.ts';
+import type { Clock } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportQuorumVoters } from '../../cluster/controller/index.ts';
 import { machineOf, partitionVoters, reachesTarget, targetVoters } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
@@ -53,26 +54,23 @@ interface LedGroup {
 export class VoterReconciler {
   readonly #ports: VoterReconcilerPorts;
   #rounds = new Map<Replica, CatchUpRound>();
-  #timer: Timer | null = null;
+  readonly #checks: Periodic;
   /** The replica list for which each leader last reset its progress. */
   readonly #probed = new WeakMap<Replica, readonly NodeId[]>();
   #reporting = false;
-  #stopped = false;
 
   constructor(ports: VoterReconcilerPorts) {
     this.#ports = ports;
+    this.#checks = new Periodic(ports.clock, CHECK_INTERVAL, () => this.#check());
   }
 
   /** Every new leadership and every new target shows in an image. */
   onImage(): void {
-    if (this.#stopped) return;
-    if (this.#timer !== null || this.#ledGroups().every(isSettled)) return;
-    this.#timer = this.#ports.clock.setTimer(CHECK_INTERVAL, () => this.#check());
+    if (!this.#checks.isRunning && !this.#ledGroups().every(isSettled)) this.#checks.start();
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#checks.stop();
   }
 
   /** A leader waits until the image shows its own term. The image is then newer than any that its predecessors acted on. */
@@ -106,7 +104,7 @@ export class VoterReconciler {
       if (group.replica.log.failure === null) this.#step(group, round);
     }
     this.#rounds = rounds;
-    this.#timer = groups.length === 0 ? null : this.#ports.clock.setTimer(CHECK_INTERVAL, () => this.#check());
+    if (groups.length === 0) this.#checks.pause();
   }
 
   /** A node that was a replica earlier in this term has deleted what it acknowledged. Its progress restarts as after a reconnect. */
