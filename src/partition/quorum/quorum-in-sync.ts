@@ -4,12 +4,13 @@
  */
 import { hearsMajority, keepsPace, lagsAt, millis, stallsAt } from '../../../raft/index.ts';
 import type { CoreState, Millis, NodeId, PeerStatus } from '../../../raft/index.ts';
-import type { Clock, Timer } from '../../../storage/index.ts';
+import type { Clock } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { hasVote, isLive, isOfflineReplica, partitionVoters } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import type { Partition } from '../partition.ts';
 
 const CHECK_INTERVAL = millis(100);
@@ -56,21 +57,21 @@ export class QuorumInSync {
   readonly #ports: QuorumInSyncPorts;
   /** Records with a proposal that is under way or accepted. */
   readonly #proposed = new WeakSet<PartitionRecord>();
-  #timer: Timer | null = null;
-  #stopped = false;
+  readonly #checks: Periodic;
 
   constructor(ports: QuorumInSyncPorts) {
     this.#ports = ports;
+    this.#checks = new Periodic(ports.clock, CHECK_INTERVAL, () => this.#check(), 'aligned');
   }
 
   /** Every new leadership shows in an image. */
   onImage(): void {
-    if (this.#timer === null && !this.#stopped && this.#ports.image().featureLevel >= FeatureLevel.V5) this.#check();
+    if (!this.#checks.isRunning && !this.#checks.isStopped && this.#ports.image().featureLevel >= FeatureLevel.V5)
+      this.#check();
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#checks.stop();
   }
 
   #check(): void {
@@ -78,7 +79,8 @@ export class QuorumInSync {
     const led = hosting.quorumPartitions().filter(({ leading }) => leading !== null);
     const [image, now] = [this.#ports.image(), clock.now()];
     for (const partition of led) this.#review(partition, image, now);
-    this.#timer = led.length === 0 ? null : clock.setTimer(CHECK_INTERVAL, () => this.#check(), 'aligned');
+    if (led.length === 0) this.#checks.pause();
+    else this.#checks.start();
   }
 
   #review({ id: { topicId, index }, replica: { core } }: Partition, image: MetadataImage, now: Millis): void {
