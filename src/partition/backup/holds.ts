@@ -6,9 +6,9 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import type { Timer } from '../../../storage/index.ts';
 import type { BackupChange, CommandPort } from '../../cluster/controller/index.ts';
 import type { BackupHold, MetadataImage } from '../../cluster/metadata/index.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { PartitionId } from '../partition.ts';
 
@@ -42,11 +42,11 @@ interface AppliedHold {
 export class Holds {
   readonly #options: HoldsOptions;
   #applied: readonly AppliedHold[] = [];
-  #timer: Timer | null = null;
-  #stopped = false;
+  readonly #checks: Periodic;
 
   constructor(options: HoldsOptions) {
     this.#options = options;
+    this.#checks = new Periodic(options.ports.clock, CHECK_MS, () => this.#check());
   }
 
   covers({ topicId, index }: PartitionId): boolean {
@@ -57,7 +57,7 @@ export class Holds {
 
   onImage({ backups: { holds } }: MetadataImage): void {
     const before = this.#applied;
-    if (this.#stopped || (holds.length === 0 && before.length === 0)) return;
+    if (this.#checks.isStopped || (holds.length === 0 && before.length === 0)) return;
     const { clock } = this.#options.ports;
     const isReleased = before.some(
       ({ hold }) => holds.find(({ id }) => id === hold.id)?.liftedBecause !== hold.liftedBecause,
@@ -69,7 +69,7 @@ export class Holds {
       known.hold = hold;
       return known;
     });
-    this.#timer ??= clock.setTimer(CHECK_MS, () => this.#check());
+    this.#checks.start();
     if (isReleased) this.#options.onReleased();
   }
 
@@ -82,13 +82,12 @@ export class Holds {
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#checks.stop();
   }
 
   #check(): void {
     const { self, ports, isLowOnSpace } = this.#options;
-    this.#timer = this.#applied.length === 0 ? null : ports.clock.setTimer(CHECK_MS, () => this.#check());
+    if (this.#applied.length === 0) this.#checks.pause();
     for (const applied of this.#applied) {
       const { holdMs, renewals, liftedBecause } = applied.hold;
       if (ports.clock.now() - applied.renewedAt >= holdMs) void this.#submit(applied, { kind: 'expire', renewals });
