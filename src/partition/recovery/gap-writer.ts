@@ -6,10 +6,11 @@ import { byteCount, millis, offset, present } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { readBatchHeader } from '../../../storage/batch/index.ts';
 import { batchesOf, failureOf, RangeDamaged } from '../../../storage/index.ts';
-import type { Clock, ReplicaLog, Timer } from '../../../storage/index.ts';
+import type { Clock, ReplicaLog } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
 import type { Gap, MetadataImage, TopicChange } from '../../cluster/metadata/index.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
 import type { Hosting } from '../hosting/hosting.ts';
@@ -42,11 +43,11 @@ export class GapWriter {
   /** By topic id and partition, for the replicas of this node. */
   readonly #listed = new Map<string, ReadonlyMap<number, readonly Gap[]>>();
   readonly #progress = new WeakMap<Partition, Progress>();
-  #timer: Timer | null = null;
-  #stopped = false;
+  readonly #checks: Periodic;
 
   constructor(ports: GapWriterPorts) {
     this.#ports = ports;
+    this.#checks = new Periodic(ports.clock, CHECK_MS, () => this.#checkAll());
   }
 
   onImage(_image: MetadataImage, changes: readonly TopicChange[]): void {
@@ -80,8 +81,7 @@ export class GapWriter {
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#checks.stop();
   }
 
   #progressOf(partition: Partition): Progress {
@@ -92,9 +92,8 @@ export class GapWriter {
   }
 
   #checkAll(): void {
-    this.#timer?.cancel();
-    if (this.#stopped || this.#listed.size === 0) return;
-    this.#timer = this.#ports.clock.setTimer(CHECK_MS, () => this.#checkAll());
+    if (this.#checks.isStopped || this.#listed.size === 0) return this.#checks.pause();
+    this.#checks.start();
     for (const [topicId, partitions] of this.#listed)
       for (const [index, gaps] of partitions) {
         const partition = this.#ports.hosting.partition(topicId, index);
