@@ -8,7 +8,7 @@ import { millis } from '../../../raft/index.ts';
 import { isAfter } from '../../message/index.ts';
 import type { ForwardId } from '../../message/index.ts';
 import type { ForwardMark, Partition } from '../../partition/index.ts';
-import type { Timer } from '../../platform/ports/index.ts';
+import { Periodic } from '../../platform/ports/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { PartitionRef, Result } from '../service/index.ts';
 import { wasDeleted } from './context.ts';
@@ -45,29 +45,27 @@ export class PinRelease {
   readonly #ask: (source: PartitionRef, query: SettledQuery, timeoutMs: number) => Promise<Result<boolean>>;
   readonly #pinned = new Set<Partition>();
   readonly #progress = new WeakMap<ForwardMark, 'seen' | 'asking'>();
-  #timer: Timer | null = null;
-  #closed = false;
+  readonly #checks: Periodic;
 
   constructor(context: ForwardingContext) {
     this.#context = context;
+    this.#checks = new Periodic(context.clock, INTERVAL, () => this.#check());
     this.#ask = context.queues.leaders.define('forward-settled', (source, query: SettledQuery) =>
       isSettled(context, source, query),
     );
   }
 
   onPinned(partition: Partition): void {
-    if (this.#closed) return;
     this.#pinned.add(partition);
-    this.#timer ??= this.#context.clock.setTimer(INTERVAL, () => this.#check());
+    this.#checks.start();
   }
 
   close(): void {
-    this.#closed = true;
-    this.#timer?.cancel();
+    this.#checks.stop();
   }
 
   #check(): void {
-    this.#timer = null;
+    this.#checks.pause();
     const partitions = [...this.#pinned];
     this.#pinned.clear();
     for (const partition of partitions) {
