@@ -95,7 +95,7 @@ import { loadProtocol } from './protocol-servers.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
 import { Security } from '../security/index.ts';
-import { ClientServer } from '../server/index.ts';
+import { ClientServer, LoadMonitor } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
 import { orderServices } from './service-order.ts';
@@ -142,6 +142,7 @@ export class ClusterNode implements NodeServices {
   readonly heldNames = new HeldNames(() => this.options.ports.clock.now());
   readonly lifecycle: BrokerLifecycle;
   readonly clients: ClientServer;
+  readonly load: LoadMonitor;
   readonly health: HealthMonitor;
   readonly serving: NodeServing;
   /** Called when the node starts or stops sending its queue clients away. */
@@ -235,6 +236,8 @@ export class ClusterNode implements NodeServices {
     this.#forwarding = new Forwarding({ ...context, exchanges: this.routing.router }, this.rpc.allowanceMs);
     this.schemas = lazySchemas(this);
     this.clients = this.#makeClients();
+    // Without the API there is no list of connections, so nothing else names the clients either.
+    this.load = new LoadMonitor(ports, this.clients.connections, config.adminApi !== 'off');
     this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };
     this.#updateGate = protocolGate(this.serving, this.protocols, sink, (isOpen) => this.onAvailability?.(isOpen));

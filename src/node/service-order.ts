@@ -56,6 +56,7 @@ export function orderServices(node: ClusterNode, own: PrivateServices): readonly
       stop: () => own.requests.stop(),
     },
     node.clients,
+    node.load,
     // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
     { start: () => node.lifecycle.start(), onImage: () => node.lifecycle.onApplied() },
     own.waiters,

@@ -1,4 +1,5 @@
 /** The registry of a node's client connections, on all ports. */
+import type { WorkBudget } from '../../storage/index.ts';
 import type { Endpoint, TlsPolicy } from '../platform/ports/index.ts';
 import { hostOf } from '../security/index.ts';
 import type { Principal } from '../security/index.ts';
@@ -33,6 +34,8 @@ export interface ConnectionInfo {
   readonly published: number;
   readonly delivered: number;
   readonly work: ClientWork;
+  /** Absent for HTTP. */
+  readonly budget?: Pick<WorkBudget, 'usedMs' | 'waitedMs'>;
   consumers(): readonly ConsumerInfo[];
   details?(): SessionDetails | null;
   close(cause: CloseCause): void;
@@ -42,6 +45,7 @@ export interface ConnectionInfo {
 export class ConnectionRegistry {
   /** Of connections to virtual hosts, and their channels. Their sessions count here. */
   readonly churn = { connections: { opened: 0, closed: 0 }, channels: { opened: 0, closed: 0 } };
+  onDeleted: ((entry: ConnectionInfo) => void) | null = null;
   readonly #byId = new Map<number, ConnectionInfo>();
   /** By protocol, and by protocol and address. */
   readonly #counts = new Map<string, number>();
@@ -62,7 +66,9 @@ export class ConnectionRegistry {
   }
 
   delete(entry: ConnectionInfo): void {
-    if (this.#byId.delete(entry.id)) this.#count(entry, -1);
+    if (!this.#byId.delete(entry.id)) return;
+    this.#count(entry, -1);
+    this.onDeleted?.(entry);
   }
 
   #count({ protocol, remote }: ConnectionInfo, change: number): void {

@@ -10,6 +10,8 @@ export { ClientServer } from './client-server.ts';
 export type { ClientConnection, ConnectionLimits, ProtocolStats } from './connection.ts';
 export type { ConnectionInfo } from './connections.ts';
 export type { ClientListener } from './listener.ts';
+export { LoadMonitor } from './load-monitor.ts';
+export type { ClientLoad, NodeLoad } from './load-monitor.ts';
 export type { ListenerPort } from './connections.ts';
 export type { Reader, ReadTurns } from './read-turns.ts';
 export { OrderedReplies } from './replies.ts';

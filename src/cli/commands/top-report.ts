@@ -7,6 +7,7 @@ import { brokerState } from './cluster.ts';
 
 type TopicActivity = ActivityView['topics'][number];
 type QueueActivity = ActivityView['queues'][number];
+type ClientLoad = NonNullable<ActivityView['load']>['clients'][number];
 type Counters = ActivityView['otherTraffic'];
 type Figures<Name extends string> = Readonly<Record<Name, number | null>>;
 /** Per second. */
@@ -23,7 +24,7 @@ export interface TopSelection {
   readonly internal?: boolean;
 }
 
-interface NodeRow extends Rates, Figures<'replicaLag' | 'cpuPercent'> {
+interface NodeRow extends Rates, Figures<'replicaLag' | 'cpuPercent' | 'schedulerWaitMs' | 'coreWaitPercent'> {
   readonly node: number;
   readonly state: string;
   readonly leaders: number;
@@ -36,13 +37,17 @@ type QueueRow = Placed &
     readonly group: string | null;
   };
 
+type ClientRow = ClientLoad & { readonly node: number };
+
 export interface TopReport extends Pick<ClusterStatusView, 'controller' | 'metadataTerm' | 'verdict'> {
   readonly time: number;
   readonly nodes: readonly NodeRow[];
   readonly topics: readonly TopicRow[];
   readonly queues: readonly QueueRow[];
+  /** The busiest of each node. */
+  readonly clients: readonly ClientRow[];
   /** Rows beyond the limit. */
-  readonly omitted: { readonly topics: number; readonly queues: number };
+  readonly omitted: { readonly topics: number; readonly queues: number; readonly clients: number };
   /** Nodes that gave no figures. */
   readonly missingNodes: readonly number[];
 }
@@ -126,6 +131,8 @@ function nodeRow(broker: BrokerStatus, shares: readonly NodeShare[]): NodeRow {
     ...(own?.rates ?? UNKNOWN),
     replicaLag: own === undefined ? null : shares.reduce((lag, { view }) => lag + (view.followerLag[node] ?? 0), 0),
     cpuPercent: own?.cpuPercent ?? null,
+    schedulerWaitMs: own?.view.load?.schedulerWaitMs ?? null,
+    coreWaitPercent: own?.view.load?.coreWaitPercent ?? null,
   };
 }
 
@@ -172,6 +179,16 @@ function selected<Row extends Placed>(
   return rows.toSorted((left, right) => byWeight(left, right) || byQueueName(left, right)).slice(0, limit);
 }
 
+function clientRows(views: readonly ActivityView[], { sort }: TopSelection): readonly ClientRow[] {
+  const weight = sort === 'lag' ? 'waitPercent' : 'loopPercent';
+  return views
+    .flatMap(({ node, load }) => (load?.clients ?? []).map((client) => ({ node, ...client })))
+    .sort(
+      (left, right) =>
+        (sort === 'name' ? 0 : right[weight] - left[weight]) || left.clientName.localeCompare(right.clientName),
+    );
+}
+
 export function topReport(before: Sample, { status, views }: Sample, selection: TopSelection, time: number): TopReport {
   const earlier = new Map(before.views.map((view) => [`${view.node} ${view.incarnation}`, view]));
   // The first share of a topic names its leaders, so the newest metadata comes first.
@@ -196,6 +213,8 @@ export function topReport(before: Sample, { status, views }: Sample, selection: 
     rate: ({ messagesIn, acks }) => (messagesIn ?? 0) + (acks ?? 0),
     lag: ({ ready }) => ready ?? 0,
   });
+  const allClients = clientRows(views, selection);
+  const clients = allClients.slice(0, selection.limit);
   const { controller, metadataTerm, verdict, brokers } = status;
   return {
     time,
@@ -205,7 +224,12 @@ export function topReport(before: Sample, { status, views }: Sample, selection: 
     nodes: brokers.map((broker) => nodeRow(broker, shares)),
     topics,
     queues,
-    omitted: { topics: allTopics.length - topics.length, queues: allQueues.length - queues.length },
+    clients,
+    omitted: {
+      topics: allTopics.length - topics.length,
+      queues: allQueues.length - queues.length,
+      clients: allClients.length - clients.length,
+    },
     missingNodes: brokers.map(({ node }) => node).filter((node) => !views.some((view) => view.node === node)),
   };
 }

@@ -37,11 +37,20 @@ function leadersText({ leaders, partitions }: Placed): string {
   return [...named, ...(leaderless > 0 ? [`none:${leaderless}`] : [])].join(' ');
 }
 
-function sectionsOf({ nodes, topics, queues, omitted }: TopReport): readonly Section[] {
+function sectionsOf({ nodes, topics, queues, clients, omitted }: TopReport): readonly Section[] {
   return [
     {
-      headers: ['node', 'state', 'leaders', ...RATE_HEADERS, 'replica lag', 'cpu %'],
-      rows: nodes.map((row) => [row.node, row.state, row.leaders, ...rateCells(row), row.replicaLag, row.cpuPercent]),
+      headers: ['node', 'state', 'leaders', ...RATE_HEADERS, 'replica lag', 'cpu %', 'wait ms', 'core wait %'],
+      rows: nodes.map((row) => [
+        row.node,
+        row.state,
+        row.leaders,
+        ...rateCells(row),
+        row.replicaLag,
+        row.cpuPercent,
+        whole(row.schedulerWaitMs),
+        whole(row.coreWaitPercent),
+      ]),
       omitted: 0,
     },
     {
@@ -69,6 +78,19 @@ function sectionsOf({ nodes, topics, queues, omitted }: TopReport): readonly Sec
         row.delayed,
       ]),
       omitted: omitted.queues,
+    },
+    {
+      headers: ['client', 'node', 'loop %', 'wait %', 'connections', 'protocol', 'user'],
+      rows: clients.map((row) => [
+        row.clientName || row.address,
+        row.node,
+        whole(row.loopPercent),
+        whole(row.waitPercent),
+        row.connections,
+        row.protocol,
+        row.user,
+      ]),
+      omitted: omitted.clients,
     },
   ].filter(({ rows }) => rows.length > 0);
 }

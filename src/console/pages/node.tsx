@@ -1,6 +1,7 @@
 /** One node: its state and figures, its replicas, its links to the other nodes, its clients and its history. */
 import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded, NodeLink, NodeLinks, Notice, Stat, Tabs } from '../parts/basics.tsx';
+import { NodeLoad } from '../parts/node-load.tsx';
 import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
@@ -112,6 +113,7 @@ function Overview({ node }: Pick<NodeProps, 'node'>): VNode {
           />
         </Card>
       </div>
+      {live?.load != null && <NodeLoad load={live.load} />}
     </>
   );
 }

@@ -15,6 +15,10 @@ export interface Host {
   memoryLimitBytes?(): number;
   /** Seconds of CPU this process used (user and system). */
   cpuSeconds(): number;
+  /** Seconds for which the event loop's thread was ready to run but had no core. Absent or null: unknown. */
+  coreWaitSeconds?(): number | null;
+  /** Seconds for which a CPU quota stopped the process's cgroup, summed over the cores. Absent or null: unknown, or no quota. */
+  throttledSeconds?(): number | null;
   /** Ends the process at once (fail-stop). Never returns; in the simulator the incarnation's ports are poisoned. */
   exit(code: number, reason: string): never;
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import type { Host } from '../ports/index.ts';
+import { coreWaitSeconds, throttledSeconds } from './cpu-limit.ts';
 
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id';
 
@@ -32,6 +33,14 @@ export class NodeHost implements Host {
   cpuSeconds(): number {
     const usage = process.cpuUsage();
     return (usage.user + usage.system) / 1e6;
+  }
+
+  coreWaitSeconds(): number | null {
+    return coreWaitSeconds();
+  }
+
+  throttledSeconds(): number | null {
+    return throttledSeconds();
   }
 
   exit(code: number, reason: string): never {

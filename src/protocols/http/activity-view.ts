@@ -4,6 +4,7 @@ import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { queueNames } from '../../operations/index.ts';
 import type { QueueNames } from '../../operations/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import type { NodeLoad } from '../../server/index.ts';
 import type { ObservedNode } from './observed-node.ts';
 import type { RouteCall } from './route.ts';
 
@@ -48,6 +49,8 @@ export interface ActivityView {
   readonly sampledAt: number;
   readonly metadataEnd: number;
   readonly cpuSeconds: number;
+  /** Null in the node's first seconds, and absent from older releases. */
+  readonly load?: NodeLoad | null;
   /** Records that each follower lacks, over the partitions that this node leads. */
   readonly followerLag: Readonly<Record<number, number>>;
   /** Those that this node has figures for. The controller lists all. */
@@ -139,6 +142,7 @@ export async function activityView(node: ObservedNode, call: Pick<RouteCall, 'al
     sampledAt: ports.clock.now(),
     metadataEnd: image.end,
     cpuSeconds: ports.host.cpuSeconds(),
+    load: node.load.latest(),
     followerLag,
     topics,
     otherTraffic: otherTraffic(node, new Set(topics.map(({ topic }) => topic))),

@@ -11,7 +11,7 @@ import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { ClusterStatusView } from './admin-view.ts';
 import type { ObservedNode } from './observed-node.ts';
 
-function histogram(
+export function histogram(
   name: string,
   help: string,
   latency: LatencyHistogram,

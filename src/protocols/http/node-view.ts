@@ -58,6 +58,7 @@ import type { ObservedNode } from './observed-node.ts';
 import { refusedSends, waitingForSpace, writeFailure } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 import { linkMetrics, linkViews } from './link-view.ts';
+import { loadMetrics } from './load-metrics.ts';
 
 function namesOf(partitions: readonly PartitionName[]): BoundedList<PartitionName> {
   return boundedList(partitions.map(({ topic, partition }) => ({ topic, partition })));
@@ -121,6 +122,7 @@ export class NodeView implements AdminView {
     return [
       ...nodeMetrics(this.#node, this.status(), writeFailure(this.#node) === null),
       ...linkMetrics(this.#node),
+      ...loadMetrics(this.#node),
       ...autopilotMetrics(this.#node),
       ...integrityMetrics(this.#node),
       ...workloadMetrics(this.#node, this.#lag),

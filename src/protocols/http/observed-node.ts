@@ -2,11 +2,13 @@
 import type { LatencyHistogram } from '../../../storage/index.ts';
 import type { Controller } from '../../cluster/controller/index.ts';
 import type { LogRepairs, Scrubber } from '../../replication/repair/index.ts';
+import type { LoadMonitor } from '../../server/index.ts';
 import type { NodeServices, ProtocolServer } from '../index.ts';
 
 export interface ObservedNode extends NodeServices {
   readonly protocols: Readonly<Record<string, ProtocolServer>>;
   readonly controller: Pick<Controller, 'waitingMoves' | 'autopilot'>;
+  readonly load: LoadMonitor;
   readonly repairs: LogRepairs;
   readonly scrub: Pick<Scrubber, 'status'>;
   /** The nodes that are low on disk space, as the controller last said. */

@@ -134,6 +134,7 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
     },
     waitingMoves: node.controller.waitingMoves().slice(0, LIST_MAX),
     rates,
+    load: node.load.latest(),
     peers,
   };
 }

@@ -10,6 +10,7 @@ import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
 import { COPIES_DIFFER, integrityView } from '../integrity-view.ts';
 import { refusedSends, waitingForSpace } from '../space-view.ts';
+import { cpuUse } from './cpu-check.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
 import { rackProblems } from './rack-checks.ts';
@@ -400,6 +401,7 @@ export function checkNode(
   return Object.entries({
     fsync: [fsync(disk)],
     'event-loop': [eventLoop(node, eventLoopLagMs)],
+    cpu: cpuUse(node.load.lastMinute()),
     'disk-space': [diskSpace(node, disk), ...queueSpace(node), ...repairSpace(unrepairable)],
     'file-limit': [fileLimit(node, descriptorLimit)],
     peers: orPassed(peers(node), 'connected to all other nodes'),

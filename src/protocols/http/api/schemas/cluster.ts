@@ -3,6 +3,27 @@ import { Type } from '@sinclair/typebox';
 import { Count, MissingNodes, Nodes, nullable, oneOf, Rates, Time } from './parts.ts';
 import { Health, QueueName } from './topics.ts';
 
+const NodeLoad = Type.Object({
+  windowMs: Count,
+  schedulerWaitMs: Type.Number({ description: "The mean wait of the clients' work that had to wait." }),
+  waitingConnections: Type.Number({ description: 'The mean number of connections that wait for the scheduler.' }),
+  overloadRefusals: Count,
+  coreWaitPercent: nullable(Type.Number(), 'Time in which the event loop had no core. Null except on Linux.'),
+  throttledPercent: nullable(Type.Number(), 'Time in which a CPU quota stopped the cgroup. Null without a quota.'),
+  clients: Type.Array(
+    Type.Object({
+      protocol: Type.String(),
+      user: nullable(Type.String()),
+      clientName: Type.String(),
+      address: Type.String({ description: 'Of one of its connections.' }),
+      connections: Count,
+      loopPercent: Type.Number({ description: "Its share of the event loop's time." }),
+      waitPercent: Type.Number({ description: 'Time in which its average connection waited for the scheduler.' }),
+    }),
+    { description: 'Up to 10 clients that used at least 1% of the event loop, the busiest first.' },
+  ),
+});
+
 export const NodeSummary = Type.Object({
   role: Type.String({ description: 'In the metadata quorum.' }),
   term: Count,
@@ -14,6 +35,9 @@ export const NodeSummary = Type.Object({
   freeBytes: nullable(Type.Number()),
   connections: Count,
   rates: Rates,
+  load: Type.Optional(
+    nullable(NodeLoad, "Over the last 5 s. Null in the node's first seconds, and absent from older releases."),
+  ),
   integrity: Type.Optional(
     Type.Object({
       damagedRanges: Count,
