@@ -6,6 +6,7 @@ import type { Ports } from '../platform/ports/index.ts';
 import { clientKey, ClientLoads } from './client-loads.ts';
 import type { ClientUsage } from './client-loads.ts';
 import type { ConnectionRegistry } from './connections.ts';
+import { EventLoopProbe } from './event-loop-probe.ts';
 
 export interface ClientLoad extends Omit<ClientUsage, 'usedMs' | 'waitedMs'> {
   /** Its share of the event loop's time. */
@@ -54,6 +55,8 @@ const LISTED_SHARE = 0.01;
 const rounded = (value: number): number => Math.round(10 * value) / 10;
 
 export class LoadMonitor {
+  /** Its reader starts it. */
+  readonly eventLoop: EventLoopProbe;
   readonly #ports: Pick<Ports, 'clock' | 'host'>;
   readonly #connections: ConnectionRegistry;
   /** Null: clients are not named. */
@@ -63,6 +66,7 @@ export class LoadMonitor {
   #windows: readonly Window[] = [];
 
   constructor(ports: Pick<Ports, 'clock' | 'host'>, connections: ConnectionRegistry, namesClients: boolean) {
+    this.eventLoop = new EventLoopProbe(ports.clock);
     this.#ports = ports;
     this.#connections = connections;
     this.#clients = namesClients ? new ClientLoads() : null;
@@ -77,6 +81,7 @@ export class LoadMonitor {
 
   stop(): void {
     this.#sampling.stop();
+    this.eventLoop.stop();
   }
 
   /** Over the last 5 s. Null until the first window has ended. */

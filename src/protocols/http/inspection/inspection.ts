@@ -16,7 +16,7 @@ import type { NodeView } from '../node-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import { verifyRoutes } from '../verify-routes.ts';
 import { checkNode } from './node-checks.ts';
-import { DiskProbe, EventLoopProbe } from './probes.ts';
+import { DiskProbe } from './probes.ts';
 
 export interface ClusterHistoryView {
   readonly events: readonly ClusterEvent[];
@@ -51,7 +51,6 @@ export class Inspection {
   readonly #view: NodeView;
   readonly #descriptorLimit: () => number;
   readonly #disk: DiskProbe;
-  readonly #eventLoop: EventLoopProbe;
   readonly #budget: WorkBudget;
   #replays: Promise<unknown> = Promise.resolve();
 
@@ -61,7 +60,7 @@ export class Inspection {
     this.#view = view;
     this.#descriptorLimit = descriptorLimit;
     this.#disk = new DiskProbe(ports, config.dataDirectory);
-    this.#eventLoop = new EventLoopProbe(ports.clock);
+    node.load.eventLoop.start();
     this.#budget = Scheduler.of(ports.clock).background;
   }
 
@@ -107,7 +106,7 @@ export class Inspection {
     const disk = await this.#disk.sample();
     return checkNode(this.#node, {
       disk,
-      eventLoopLagMs: this.#eventLoop.lagMs,
+      eventLoopLagMs: this.#node.load.eventLoop.lagMs,
       descriptorLimit: this.#descriptorLimit(),
       unrepairable: (await this.#node.controller.autopilot?.unrepairableLosses()) ?? [],
     });

@@ -1,7 +1,7 @@
-/** Measures the fsync latency of the data disk on request, and event-loop lag continuously. */
+/** Measures the fsync latency of the data disk on request. */
 import { millis } from '../../../../raft/index.ts';
 import { DiskError, logsPath, orDiskError } from '../../../../storage/index.ts';
-import type { Clock, Ports } from '../../../platform/ports/index.ts';
+import type { Ports } from '../../../platform/ports/index.ts';
 
 export type DiskSample =
   | { readonly fsyncMs: number; readonly freeBytes: number; readonly totalBytes: number }
@@ -11,9 +11,6 @@ const SYNCS = 5;
 const PROBE_TIMEOUT = millis(3000);
 /** Requests within this time share a result, so that polling does not load the disk. */
 const REUSE_MS = millis(2000);
-const SAMPLE_INTERVAL = millis(200);
-/** Five minutes. */
-const SAMPLES = 1500;
 
 export class DiskProbe {
   readonly #ports: Pick<Ports, 'disk' | 'clock'>;
@@ -60,29 +57,5 @@ export class DiskProbe {
       freeBytes: await disk.freeBytes(this.#directory),
       totalBytes: await disk.totalBytes(this.#directory),
     };
-  }
-}
-
-export class EventLoopProbe {
-  readonly #clock: Clock;
-  readonly #delays = new Float32Array(SAMPLES);
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    this.#schedule(0);
-  }
-
-  /** The longest recent delay of a timer. */
-  get lagMs(): number {
-    return Math.round(Math.max(...this.#delays));
-  }
-
-  #schedule(slot: number): void {
-    const due = this.#clock.now() + SAMPLE_INTERVAL;
-    const sample = (): void => {
-      this.#delays[slot] = Math.max(0, this.#clock.now() - due);
-      this.#schedule((slot + 1) % SAMPLES);
-    };
-    this.#clock.setTimer(SAMPLE_INTERVAL, sample, 'aligned');
   }
 }
