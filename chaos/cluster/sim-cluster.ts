@@ -316,6 +316,8 @@ export class SimCluster extends SimNodes {
     if (running === undefined) return;
     this.stopping.add(running);
     await running.stop();
+    const leak = await this.machine(number).drainTimers();
+    if (leak !== null) this.world.fail(leak);
     this.stopping.delete(running);
     this.endProcess(number);
     this.onStopped?.(number);

@@ -53,6 +53,11 @@ export class EventQueue {
     return this.#heap.length - this.#cancelled;
   }
 
+  /** In no particular order. */
+  eventsOf(owner: EventOwner): readonly SimEvent[] {
+    return this.#heap.filter((event) => event.owner === owner && !event.cancelled);
+  }
+
   push(event: SimEvent): void {
     this.#heap.push(event);
     this.#rise(this.#heap.length - 1);

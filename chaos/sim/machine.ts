@@ -67,6 +67,7 @@ export class Machine implements NetworkMachine {
   readonly #scheduler: Scheduler;
   readonly #stores: SimKeyValueStores;
   #life: Life | null = null;
+  #processClock: SimClock | null = null;
   readonly #threads = new Set<Life>();
   #blocks = 0;
   #lives = 0;
@@ -129,9 +130,10 @@ export class Machine implements NetworkMachine {
     this.#blocks = 0;
     life.watch = this.#watch;
     this.#life = life;
+    this.#processClock = new SimClock(life, this.clock);
     this.powerOn();
     return {
-      clock: new SimClock(life, this.clock),
+      clock: this.#processClock,
       random: this.#random.fork(`node ${label}`),
       disk: new SimDiskPort(life, this.disk, this),
       keyValues: new SimKeyValueOpener(life, this.#stores),
@@ -178,6 +180,11 @@ export class Machine implements NetworkMachine {
     if (life === null || !life.alive) return;
     life.note('exit', code, 0, reason);
     this.#exited(life.label, code, reason);
+  }
+
+  /** Fires the timers that a stopped process has left. Kill it afterwards. Resolves to an error if they do not end. */
+  drainTimers(): Promise<Error | null> {
+    return this.#processClock?.drainTimers() ?? Promise.resolve(null);
   }
 
   /** kill -9 of the process; nothing happens when none runs. */

@@ -73,6 +73,11 @@ export class Scheduler {
     this.#queue.cancel(event);
   }
 
+  /** Those that wait, in no particular order. */
+  eventsOf(owner: EventOwner): readonly SimEvent[] {
+    return this.#queue.eventsOf(owner);
+  }
+
   /** Virtual time of the next event; null when there is none. */
   nextAt(): number | null {
     return this.#queue.peek()?.at ?? null;

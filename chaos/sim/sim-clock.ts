@@ -11,6 +11,8 @@ import type { Clock, Timer } from '../../storage/index.ts';
 import type { Life } from './life.ts';
 import { LongTimers } from './long-timers.ts';
 import type { Scheduler } from './scheduler.ts';
+import { TimerDrain } from './timer-drain.ts';
+import type { TimerLeak } from './timer-drain.ts';
 
 /** Places in `MachineClock`'s numbers. */
 const BASE = 0;
@@ -164,6 +166,7 @@ export class SimClock implements Clock {
   readonly #life: Life;
   readonly #clock: MachineClock;
   #longTimers: LongTimers | null = null;
+  #drain: TimerDrain | null = null;
 
   constructor(life: Life, clock: MachineClock) {
     this.#life = life;
@@ -171,11 +174,11 @@ export class SimClock implements Clock {
   }
 
   now(): Millis {
-    return millis(this.#clock.now());
+    return millis(this.#clock.now() + (this.#drain?.elapsedMs ?? 0));
   }
 
   wallNow(): number {
-    return this.#clock.wallNow();
+    return this.#clock.wallNow() + Math.floor(this.#drain?.elapsedMs ?? 0);
   }
 
   get advancedMs(): number {
@@ -184,6 +187,7 @@ export class SimClock implements Clock {
 
   setTimer(delay: Millis, callback: () => void, timing?: 'aligned' | 'long' | 'aligned-long'): Timer {
     const life = this.#life;
+    if (this.#drain !== null) return this.#drain.setTimer(delay, callback);
     if (timing === 'long' || timing === 'aligned-long')
       return (this.#longTimers ??= this.#clock.longTimers(life, this)).set(delay, callback);
     if (!life.alive) return new SimTimer(() => undefined);
@@ -201,7 +205,14 @@ export class SimClock implements Clock {
   }
 
   defer(callback: () => void): void {
-    if (this.#life.alive) this.#life.schedule('defer', 0, callback);
+    if (this.#drain !== null) this.#drain.setTimer(0, callback);
+    else if (this.#life.alive) this.#life.schedule('defer', 0, callback);
+  }
+
+  /** For a process that has stopped and is about to end. */
+  drainTimers(): Promise<TimerLeak | null> {
+    this.#drain = new TimerDrain(this.#life);
+    return this.#drain.run();
   }
 
   /** Work takes no simulated time. Idle and busy seconds alternate, so that runs reach what depends on either. */
