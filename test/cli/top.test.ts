@@ -50,6 +50,21 @@ it('sorts before it limits', () => {
   expect(['name', 'rate', 'lag'].flatMap(first)).toEqual(['a', 'b', 'c']);
 });
 
+it('shows the waits and the busiest clients, and none for an older node', () => {
+  const client = (clientName, loopPercent, waitPercent) => ({
+    ...{ protocol: 'kafka', user: 'eve\u001b', address: '10.0.0.1:5', connections: 2 },
+    ...{ clientName, loopPercent, waitPercent },
+  });
+  const clients = [client('bulk', 60, 10), client('', 20, 70)];
+  const view = { load: { schedulerWaitMs: 120, coreWaitPercent: null, clients } };
+  expect(report({}, view).nodes[0]).toMatchObject({ schedulerWaitMs: 120, coreWaitPercent: null });
+  expect(topText(report({}, view))).toMatch(/\nbulk +1 +60 +10 +2 +kafka +eve\S+\n10\.0\.0\.1:5 +1 +20 /);
+  expect(topText(report({}, view))).not.toContain('\u001b');
+  expect(report({}, view, { sort: 'lag', limit: 1 })).toMatchObject({ clients: [clients[1]], omitted: { clients: 1 } });
+  expect(report({}, {}).nodes[0]).toMatchObject({ schedulerWaitMs: null, coreWaitPercent: null });
+  expect(report({}, {}).clients).toEqual([]);
+});
+
 it('fits 10,000 hostile names on any screen', () => {
   const topics = Array.from({ length: 10_000 }, (_, at) =>
     topic(`\u001b[2J\n\u202e${'x'.repeat(200)}${at}`, at, { isQueue: at % 2 === 0 }),

@@ -1,7 +1,7 @@
 /** The settings of each worker, and the count that `auto` chooses. */
 import { expect, it } from 'vitest';
 import { autoWorkerCount, nodeConfig, readSettings, workerProblems, workerSettings } from '../../src/config/index.ts';
-import { cgroupCores } from '../../src/platform/runtime/cpu-limit.ts';
+import { cgroupCores, coreWaitSeconds, throttledSeconds } from '../../src/platform/runtime/cpu-limit.ts';
 
 const GIB = 2 ** 30;
 const settingsOf = (text) =>
@@ -73,6 +73,20 @@ it('fits auto to cores, memory and the peer limit, but never below the existing 
     autoWorkerCount({ voters: Array.from({ length: voters }) }, { cores, memoryBytes: gibs * GIB, existing });
   expect([auto(16, 64), auto(2.5, 64), auto(0.5, 64), auto(16, 2), auto(192, 512)]).toEqual([16, 2, 1, 4, 64]);
   expect([auto(2, 64, 8), auto(192, 512, 1, 5), auto(4, 64, 1, 0)]).toEqual([8, 51, 4]);
+});
+
+it('reads the wait for a core and the throttled time, or says that they are unknown', () => {
+  const waits = ['7 2500000000 3\n', '0 0 0\n', ''].map((text) => coreWaitSeconds(() => text));
+  expect(waits).toEqual([2.5, null, null]);
+  const throttled = (groups, files) =>
+    throttledSeconds((path) =>
+      path === '/proc/self/cgroup' ? groups : (files[path.replace('/sys/fs/cgroup', '')] ?? ''),
+    );
+  const stats = { '/a/cpu.stat': 'nr_throttled 4\nthrottled_usec 1500000\n', '/a/b/cpu.stat': 'throttled_usec 0\n' };
+  expect(throttled('0::/a/b\n', { ...stats, '/a/cpu.max': '50000 100000\n' })).toBe(1.5);
+  expect(throttled('0::/a/b\n', stats)).toBeNull();
+  const quota = { '/cpu/cpu.cfs_quota_us': '50000\n', '/cpu/cpu.cfs_period_us': '100000\n' };
+  expect(throttled('4:cpu:/\n', { ...quota, '/cpu/cpu.stat': 'throttled_time 3000000000\n' })).toBe(3);
 });
 
 it('finds the lowest CPU quota of the cgroup and its ancestors', () => {
