@@ -13,6 +13,12 @@ const PROMISE_ROUNDS = 50;
 
 export class TimerLeak extends Error {
   override readonly name = 'TimerLeak';
+
+  constructor(process: string, elapsedMs: number) {
+    super(`${process} still sets timers ${Math.round(elapsedMs / 1000)} s after it has stopped`);
+    // Reports print only the message, and the stack shows who set the timer.
+    this.message = [this.message, ...(this.stack ?? '').split('\n').slice(3, 9)].join('\n');
+  }
 }
 
 interface Call {
@@ -39,11 +45,8 @@ export class TimerDrain {
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    // The error's stack shows who set the timer.
     if (this.elapsedMs > RETRY_MS_MAX || this.#calls > CALLS_MAX)
-      this.#leak ??= new TimerLeak(
-        `${this.#life.label} still sets timers ${Math.round(this.elapsedMs / 1000)} s after it has stopped: ${callback}`,
-      );
+      this.#leak ??= new TimerLeak(this.#life.label, this.elapsedMs);
     const call = { dueMs: this.elapsedMs + delayMs, callback };
     this.#pending.add(call);
     return { cancel: () => void this.#pending.delete(call) };

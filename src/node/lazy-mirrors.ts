@@ -40,8 +40,9 @@ export class LazyMirrors implements MirrorService {
 
   /** Also called when the controller has changed. */
   onImage(): void {
+    if (this.#isClosed) return;
     if (this.#engine !== null) return this.#engine.reconcile();
-    if (this.#isClosed || this.#host.image().mirrors.size === 0) return;
+    if (this.#host.image().mirrors.size === 0) return;
     const { clock, log } = this.#host.options.ports;
     this.#load().catch((error: unknown) => {
       log.log('error', 'cannot load the mirror engine; retrying', { error: String(error) });

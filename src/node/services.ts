@@ -7,13 +7,13 @@ export interface Service {
   start?(): void;
   /** Called with each metadata image, and the topics that changed since the previous one. */
   onImage?(image: MetadataImage, changes: readonly TopicChange[]): void;
-  /** Cancels the service's timers. It is called even if `start` was not. */
+  /** Cancels the service's timers. It is called even if `start` was not, and no image follows it. */
   stop?(): void | Promise<void>;
 }
 
 /** Starts and notifies services in the order of the list, and stops them in reverse. */
 export class Services {
-  readonly #list: readonly Service[];
+  #list: readonly Service[];
   readonly #topicChanges = new TopicChanges();
 
   constructor(list: readonly Service[]) {
@@ -31,6 +31,8 @@ export class Services {
 
   async stop(): Promise<void> {
     for (const service of this.#list.toReversed()) {
+      // A later image would start its timers again.
+      if (service.stop !== undefined) this.#list = this.#list.filter((other) => other !== service);
       const stopping = service.stop?.();
       // Nothing else runs between two services that stop at once.
       if (stopping !== undefined) await stopping;
