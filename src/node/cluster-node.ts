@@ -214,16 +214,7 @@ export class ClusterNode implements NodeServices {
     this.queueHoles = new QueueHoles({ ...around, recovery, rpc: this.rpc });
     this.#quorums = this.#makeQuorums(life);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
-    this.coordinators = new Coordinators({
-      config,
-      ports,
-      image,
-      rpc: this.rpc,
-      hosting: this.hosting,
-      producerIds,
-      isStale: () => this.serving.staleness !== null,
-      ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
-    });
+    this.coordinators = this.#makeCoordinators(producerIds);
     const coordinatorOf = (groupId: string): NodeId | null => this.coordinators.groups.topic.leaderOf(groupId);
     this.shares = new SharePartitions({ clock, sink, image, rpc: this.rpc, coordinatorOf, engine: this.queueEngine });
     this.lifecycle = this.#makeLifecycle();
@@ -244,16 +235,33 @@ export class ClusterNode implements NodeServices {
     this.health = new HealthMonitor(this, () => this.#onHealth());
     this.scrub = nodeScrubber(this);
     this.maintenance = new LogMaintenance(options, image, this);
-    this.#services = new Services(
-      orderServices(this, {
-        controllerClient: this.#client,
-        peers: { onImage: () => (this.#metadata === null ? undefined : this.#connectPeers()) },
-        gaps: this.#gaps,
-        quorums: this.#quorums,
-        requests: this.#requests,
-        waiters: this.#waiters,
-      }),
-    );
+    this.#services = this.#makeServices();
+  }
+
+  #makeServices(): Services {
+    const own = {
+      controllerClient: this.#client,
+      peers: { onImage: () => (this.#metadata === null ? undefined : this.#connectPeers()) },
+      gaps: this.#gaps,
+      quorums: this.#quorums,
+      requests: this.#requests,
+      waiters: this.#waiters,
+    };
+    return new Services(orderServices(this, own));
+  }
+
+  #makeCoordinators(producerIds: ProducerIds): Coordinators {
+    const { config, ports } = this.options;
+    return new Coordinators({
+      config,
+      ports,
+      image: () => this.image(),
+      rpc: this.rpc,
+      hosting: this.hosting,
+      producerIds,
+      isStale: () => this.serving.staleness !== null,
+      ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
+    });
   }
 
   #makeServing(self: BrokerLife): NodeServing {

@@ -135,7 +135,7 @@ export class CoordinatorPartition {
       this.#retentionChecks = new Periodic(
         clock,
         settings.offsetsRetentionCheckIntervalMs,
-        () => void this.expireOffsets(),
+        () => this.expireOffsets(),
         'long',
       );
     this.#retentionChecks?.start();
