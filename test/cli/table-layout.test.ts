@@ -75,7 +75,7 @@ it('wraps prose, but not a command or an indented line', () => {
   );
 });
 
-it.each(['/home/ann/My Side Projects/shop/flotilla-data', './my data', 'C:\\Program Files (x86)\\my data'])(
+it.each(['/srv/My Side Projects/shop/flotilla-data', './my data', 'C:\\Program Files (x86)\\my data'])(
   'does not wrap %s at its spaces',
   (path) => {
     expect(wrapProse(`data and logs in ${path}`, 20)).toBe(`data and logs in\n${path}`);
