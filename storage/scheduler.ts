@@ -10,14 +10,14 @@ import { LatencyHistogram } from './latency-histogram.ts';
 import { SLICE_MS, WorkBudget } from './work-budget.ts';
 import { WorkGroup } from './work-group.ts';
 
-/** What busy budgets get in a turn while light clients are about. Short slices cost more CPU, because batches get smaller. */
+/** What light clients get in a turn without waiting, even if the slice is over. */
+const LIGHT_SLICE_MS = 4;
+/** What busy budgets get in a turn while quiet clients are about. Short slices cost more CPU, because batches get smaller. */
 const SHORT_SLICE_MS = 1;
 /** A short slice also gets this share of the last turn's other work, so that light clients and peers cannot starve the line. */
 const SHORT_SHARE = 1 / 4;
-/** Slices stay short for this many turns after a light client's request, which is enough to replicate it and to respond. */
+/** Slices stay short for this many turns after a quiet client's request, which is enough to replicate it and to respond. */
 const SHORT_TURNS = 16;
-/** A client with less recent CPU time than this, and no waiting work, is light. */
-const LIGHT_MS = 2;
 /** After a slice this long, the next one starts from a timer, so that overdue timers and input come first. */
 const OVERRUN_MS = 50;
 /** Charged for each wake-up, so that work which takes no measurable time still takes turns. */
@@ -102,13 +102,15 @@ export class Scheduler {
       this.#beginSlice(now);
       this.#clock.defer(this.#endSlice);
     }
+    budget.visit(this.#slice, now);
     const isLight = this.#isLight(budget);
     const mayRun =
       wasWoken ||
-      (isLight && this.#lightMs < SLICE_MS) ||
+      (isLight && this.#lightMs < LIGHT_SLICE_MS) ||
       ((this.#waiting === 0 || budget.wokenIn === this.#slice) && !this.#isSliceOver(now));
+    if (!mayRun && budget.hasBacklog) budget.loseHeadStart();
     if (!mayRun) return false;
-    if (isLight) this.#shortUntil = this.#slice + SHORT_TURNS;
+    if (isLight && budget.isQuiet) this.#shortUntil = this.#slice + SHORT_TURNS;
     this.#startRunning(budget, isLight, now);
     if (this.checksPerSlice !== Infinity) this.prepay(SLICE_MS / this.checksPerSlice);
     if (!this.#isLeaveDue) void RESOLVED.then(this.#leaveAfterCallback);
@@ -134,9 +136,7 @@ export class Scheduler {
   }
 
   #isLight(budget: WorkBudget): boolean {
-    const { clients } = this.#groups;
-    if (budget.group !== clients || budget === this.anyClient || budget.isWaiting) return false;
-    return budget.position - clients.baseline < LIGHT_MS;
+    return budget.group === this.#groups.clients && budget !== this.anyClient && budget.isLight;
   }
 
   #isSliceOver(now: number): boolean {
@@ -207,6 +207,7 @@ export class Scheduler {
       const waiter = budget?.takeWaiter();
       if (budget === undefined || waiter === undefined) return;
       this.#stopRunning(now);
+      budget.visit(this.#slice, now);
       this.#startRunning(budget, this.#isLight(budget), now);
       this.prepay(WAKE_MS);
       budget.wokenIn = this.#slice;

@@ -1,9 +1,15 @@
 /** One party's claim on the event loop: a client connection, replication, or background work. The `Scheduler` serves them. */
 import type { Scheduler } from './scheduler.ts';
 import type { Steps } from './steps.ts';
+import { HEAD_START_MS } from './work-group.ts';
 import type { WorkGroup } from './work-group.ts';
 
 export const SLICE_MS = 10;
+
+/** A client that runs more units of work than this in one slice, for longer than this, has a backlog. */
+const BURST = { units: 4, ms: 0.5 };
+/** A client is quiet while it stays below this share of a core, apart from so many milliseconds. */
+const QUIET = { share: 1 / 10, ms: 2 };
 
 export interface Waiter {
   readonly wake: () => void;
@@ -28,6 +34,10 @@ export class WorkBudget {
   #waitingSince = 0;
   #waitedMs = 0;
   #loopStartMs = 0;
+  /** The slice of its last unit of work, and what it has used since that slice began. */
+  readonly #visit = { slice: -1, at: 0, units: 0, ms: 0 };
+  /** Its CPU time beyond a quiet client's, before that slice. */
+  #excessMs = 0;
 
   constructor(scheduler: Scheduler, group: WorkGroup) {
     this.#scheduler = scheduler;
@@ -89,8 +99,40 @@ export class WorkBudget {
     return this.#afterFirst(steps.next(), steps);
   }
 
+  /** For the scheduler, before each unit of work. */
+  visit(slice: number, now: number): void {
+    const visit = this.#visit;
+    if (visit.slice !== slice) {
+      const excessMs = this.#excessMs + visit.ms - (now - visit.at) * QUIET.share;
+      this.#excessMs = Math.min(Math.max(excessMs, 0), 2 * QUIET.ms);
+      visit.slice = slice;
+      visit.at = now;
+      visit.units = visit.ms = 0;
+    }
+    visit.units += 1;
+  }
+
+  get hasBacklog(): boolean {
+    return this.#visit.units > BURST.units && this.#visit.ms > BURST.ms;
+  }
+
+  /** Little recent CPU time, and no more work than a few requests. */
+  get isLight(): boolean {
+    return !this.isWaiting && !this.hasBacklog && this.position - this.group.baseline < HEAD_START_MS / 2;
+  }
+
+  get isQuiet(): boolean {
+    return this.#excessMs < QUIET.ms;
+  }
+
+  /** For a budget with a backlog. Many clients that become busy together would otherwise each use their head start before any other runs. */
+  loseHeadStart(): void {
+    this.#position = Math.max(this.#position, this.group.baseline + HEAD_START_MS);
+  }
+
   /** For the scheduler. */
   charge(ms: number): void {
+    this.#visit.ms += ms;
     this.usedMs += ms;
     this.#position = this.position + ms;
     this.group.charge(ms);

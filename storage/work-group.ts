@@ -10,9 +10,7 @@ import { LatencyHistogram } from './latency-histogram.ts';
 import type { WorkBudget } from './work-budget.ts';
 
 /** How far the baseline stays behind the budgets that wait. A quiet client stays first even if it is charged a garbage collection. */
-const HEAD_START_MS = 20;
-/** While nobody waits, recent CPU time fades at this share of a core. */
-const IDLE_FADE = 1 / 20;
+export const HEAD_START_MS = 20;
 
 /** Times and positions are in milliseconds. Only the scheduler and its budgets change them. */
 export class WorkGroup {
@@ -40,9 +38,9 @@ export class WorkGroup {
     if (waiting > 0) this.baseline += ms / (2 * (waiting + 1));
   }
 
-  /** `ms` have passed since the last slice began. */
+  /** `ms` have passed since the last slice began. Time that nobody else wanted does not count against a budget. */
   fade(ms: number): void {
-    if (this.line.length === 0 && !this.#hasLongJob) this.baseline += ms * IDLE_FADE;
+    if (this.line.length === 0 && !this.#hasLongJob) this.baseline += ms;
   }
 
   takeNext(): WorkBudget | undefined {

@@ -76,6 +76,8 @@ export interface ConnectionOptions {
 /** What extends the deadline of a request: see `requestMs`. */
 const BYTES_PER_MS = 32;
 const PROGRESS_BYTES = 32_000;
+/** A connection that has to wait with this much input counts as busy before it has used any time. */
+const BACKLOG_BYTES = 4096;
 /** A client that is gone may block others for this long while its last requests wait. Those are then dropped. */
 const GONE_MS = 1000;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
@@ -266,10 +268,14 @@ export class ClientConnection implements ConnectionInfo {
     this.budget.leave();
   }
 
-  /** Ask before a request starts. True: it is another's turn, and the connection advances when it is this one's again. */
-  yields(): boolean {
+  /**
+   * Ask before a request starts. True: it is another's turn, and the connection advances when it is this one's again.
+   * @param waitingBytes of the requests that have not started
+   */
+  yields(waitingBytes: number): boolean {
     if (this.#isYielding) return true;
     this.#isYielding = this.budget.exhausted();
+    if (this.#isYielding && waitingBytes >= BACKLOG_BYTES) this.budget.loseHeadStart();
     if (this.#isYielding) this.budget.resumeLater(this.#endYield);
     return this.#isYielding;
   }
@@ -495,7 +501,7 @@ export class ClientConnection implements ConnectionInfo {
       if (this.#isSettling || (isScheduled && this.#isYielding)) return;
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
-        if (isScheduled && this.#bufferedBytes > 0 && this.yields()) return;
+        if (isScheduled && this.#bufferedBytes > 0 && this.yields(this.#bufferedBytes)) return;
         this.#next = session.read();
         if (this.#cause !== null) return;
         // The start of a large publish makes the session wait for its quota, so that no more of it is received.

@@ -82,6 +82,30 @@ it('busy clients get equal time, whatever the size of their requests and however
     expect(Math.abs(usedMs - 1000)).toBeLessThan(60);
 });
 
+it('time that nobody else wanted does not count against a client', async () => {
+  const { scheduler, work, turn, runFor, busyClients, request } = eventLoop();
+  const steady = scheduler.client();
+  for (let round = 0; round < 2000; round += 1) {
+    await request(steady, 1);
+    work(1);
+    await turn();
+  }
+  busyClients(3, 1);
+  await runFor(50);
+  expect(await request(steady, 1)).toBe(0);
+});
+
+it('many clients that become busy together do not get ahead of one that was busy before', async () => {
+  const { runFor, busyClients } = eventLoop();
+  const [old] = busyClients(1, 0.1);
+  await runFor(500);
+  busyClients(100, 0.1);
+  await runFor(50);
+  const before = old.usedMs;
+  await runFor(1300);
+  expect(old.usedMs).toBeGreaterThan(before);
+});
+
 it('groups get their shares, however many clients there are, and save up nothing while they are idle', async () => {
   const { scheduler, runFor, keepBusy, busyClients } = eventLoop();
   busyClients(100, 1);

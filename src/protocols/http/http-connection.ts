@@ -4,6 +4,8 @@
  * So that operators reach a saturated node, small requests never wait for memory, and `max.connections` does not apply.
  */
 import { Buffer } from 'node:buffer';
+import { Scheduler } from '../../../storage/index.ts';
+import type { WorkBudget } from '../../../storage/index.ts';
 import type { HttpAnswer, HttpRequest, HttpSocket, HttpWrite } from '../../platform/ports/index.ts';
 import type { Principal } from '../../security/index.ts';
 import { ClientLogin, ClientWork } from '../../server/index.ts';
@@ -63,6 +65,7 @@ export class HttpConnection implements ConnectionInfo {
   /** The running requests that wait for messages. */
   readonly waiting = new Set<ConsumerInfo>();
   readonly work = new ClientWork();
+  readonly budget: WorkBudget;
   /** Of the last request that needed one. */
   principal: Principal | null = null;
   clientName = '';
@@ -77,6 +80,7 @@ export class HttpConnection implements ConnectionInfo {
     this.#clients = clients;
     this.#socket = socket;
     this.id = clients.nextId();
+    this.budget = Scheduler.of(clients.clock).client();
     this.remote = remote;
     this.connectedAt = clients.clock.wallNow();
     this.login = new ClientLogin(clients.security, { remote }, null);
@@ -118,6 +122,7 @@ export class HttpConnection implements ConnectionInfo {
     };
     const settling = request.method === 'GET' ? null : (this.#clients.clock.settling?.() ?? null);
     if (settling !== null) await settling;
+    if (this.budget.exhausted()) await this.budget.nextSlice();
     const answered = await answer({ ...request, connection: this, readBody });
     release();
     const { body } = answered;
@@ -138,11 +143,12 @@ export class HttpConnection implements ConnectionInfo {
     });
     const onProgress = (bytes: number): Promise<void> | null =>
       account.receiving(expected, bytes) ? null : new Promise((resolve) => (resume = resolve));
-    const bytes = Promise.resolve(request.readBody?.(bytesMax, onProgress) ?? new Uint8Array()).then((body) => {
+    const bytes = Promise.resolve(request.readBody?.(bytesMax, onProgress) ?? new Uint8Array()).then(async (body) => {
       held = (body?.length ?? 0) * DECODED_FACTOR;
       account.received();
       account.running += 1;
       account.hold(held);
+      if (this.budget.exhausted()) await this.budget.nextSlice();
       return body;
     });
     const release = (): void => {

@@ -325,7 +325,7 @@ export class KafkaConnection implements Session<Buffer> {
       if (!turn.started) {
         // The response to a produce is small, so other clients' unread responses do not hold it back.
         const mustWait = turn.handler.pipelined ? this.#connection.isBacklogged : this.#connection.isCongested;
-        if (mustWait || this.#connection.yields()) return;
+        if (mustWait || this.#connection.yields(this.#pendingBytes)) return;
         this.#start(turn);
       }
       if (this.#closed) return;
