@@ -70,10 +70,12 @@ export async function followMoves(context: CliContext, moves: readonly Move[]): 
       await refuseHidden(context, 'cannot follow the moves', unlisted);
       const current = (move: Move): PlacedPartition | undefined => placement.partitions.get(nameOf(move));
       open = open.filter((move) => !hasArrived(move, current(move)));
+      if (open.some((move) => current(move)?.replicas.join() === move.to.join())) state.seenAt = context.now();
+      const isMissing = context.now() - state.seenAt > MISSING_MS;
+      if (isMissing) open = open.filter((move) => !hasMoreReplicas(move, current(move)));
       const [first] = open;
       if (first === undefined) return;
-      if (open.some((move) => current(move)?.replicas.join() === move.to.join())) state.seenAt = context.now();
-      if (context.now() - state.seenAt > MISSING_MS)
+      if (isMissing)
         throw new CliError(
           EXIT.data,
           `the move of ${nameOf(first)} was cancelled or changed`,
@@ -97,9 +99,15 @@ function retriable(error: unknown): string {
 }
 
 /** A deleted topic has nothing left to move, and a partition that Autopilot has given more replicas has outgrown its move. */
-function hasArrived({ from, to }: Move, now: PlacedPartition | undefined): boolean {
-  if (from.length === to.length && (now?.replicas.length ?? 0) > to.length) return true;
-  return now === undefined || (now.ongoing === null && now.hosts.join() === to.join());
+function hasArrived(move: Move, now: PlacedPartition | undefined): boolean {
+  if (now === undefined || (now.ongoing === null && now.hosts.join() === move.to.join())) return true;
+  // A running move has its old and its new replicas, and the node that lists the moves may not know of it yet.
+  const mayBeUnlisted = now.ongoing === null && now.hosts.every((node) => [...move.from, ...move.to].includes(node));
+  return hasMoreReplicas(move, now) && !mayBeUnlisted;
+}
+
+function hasMoreReplicas({ from, to }: Move, now: PlacedPartition | undefined): boolean {
+  return from.length === to.length && (now?.replicas.length ?? 0) > to.length;
 }
 
 function progressLine(moves: readonly Move[], open: ReadonlySet<Move>, { partitions, disks }: Placement): string {
