@@ -92,6 +92,36 @@ it('erases dead letters that no list proves', () =>
     expect(partition().logStart).toBeGreaterThan(at.c);
   }));
 
+it('keeps redriven jobs that no list proves through a purge, and delivers them after the recovery', () =>
+  withClient(OPTIONS, async ({ stage, cluster, client, run, drain }) => {
+    const dead = await run(client.queue('dead'));
+    const queue = await run(
+      client.queue('q', { config: { 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': 'dead' } }),
+    );
+    for (const id of 'ab') {
+      await run(queue.send(id.padEnd(20_000), { ttl: 1 }));
+      await cluster.run(3000);
+    }
+    await run(client.queue('q', { config: { 'queue.max.length': 1, 'queue.overflow': 'reject' } }));
+    await run(queue.send('c'));
+    expect(await run(dead.redrive())).toMatchObject({ redriven: 2 });
+    await cluster.run(10_000);
+    const { disk } = cluster.machine(1);
+    const { path, position } = storedBatches(stage, 1, 'dead').find(({ size }) => size > 20_000);
+    await cluster.wait(cluster.stop(1));
+    removeAtRest(disk, path.replace(/log$/, 'batches'));
+    overwriteAtRest(disk, path, position, Buffer.alloc(40));
+    await startAgain(stage, 'dead');
+    await cluster.run(30_000);
+    const { group } = cluster.replica(1, 'dead', 0).replica;
+    expect(leaderOf(stage, 'dead').repairs.lasting(group)).toMatchObject({ isLost: true, hasUnproven: true });
+
+    expect(await run(dead.purge())).toBe(0);
+    await accept(stage, 'dead');
+    const received = [...(await drain(queue)), ...(await drain(queue))];
+    expect(received.map(([id]) => id)).toEqual(['c', 'b']);
+  }));
+
 it('serves the other subscriptions while a new one waits at the hole', () =>
   withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, sender, receiver, letters }) => {
     expect(await letters(receiver)).toBe('abc');
