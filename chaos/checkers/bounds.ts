@@ -103,6 +103,7 @@ export class Bounds {
   #sweep(): void {
     const { world } = this.#cluster;
     let decided = this.#decided.at(-1)?.end ?? 0;
+    const narrow = this.#narrowLinks();
     for (const { node } of this.#cluster.nodes()) {
       decided = Math.max(decided, node.metadata?.replica.highWatermark ?? 0);
       const number = Number(node.options.config.node);
@@ -110,7 +111,7 @@ export class Bounds {
       const most = node.options.config.limits.openFilesMax + OTHER_FILES;
       this.most.files = Math.max(this.most.files, openFiles);
       if (openFiles > most) violated('L6', `node ${number} has ${openFiles} files open, ${most} are allowed`);
-      this.#judgeHeld(number, node);
+      this.#judgeHeld(number, node, narrow);
     }
     this.#judgeDecisions(world.now(), decided);
     const machines = world.machines().length;
@@ -122,13 +123,16 @@ export class Bounds {
     if (waiting > machines * PLANNED_MAX) violated('L6', `${waiting} events wait for ${machines} machines`);
   }
 
-  #judgeHeld(number: number, node: ClusterNode): void {
+  /** The links that have a bandwidth, each as `1>2` for that from node 1 to node 2. */
+  #narrowLinks(): ReadonlySet<string> {
     const cluster = this.#cluster;
-    const { index } = cluster.machine(number);
-    const narrow = [...cluster.world.network.links.all()].filter(
-      (link) => link.from === index && link.bottleneck !== null,
-    );
-    const isNarrow = (peer: number): boolean => narrow.some(({ to }) => cluster.numberOn(to) === peer);
+    const links = cluster.world.network.links.all().filter(({ bottleneck }) => bottleneck !== null);
+    return new Set(links.map(({ from, to }) => `${cluster.numberOn(from)}>${cluster.numberOn(to)}`));
+  }
+
+  #judgeHeld(number: number, node: ClusterNode, narrow: ReadonlySet<string>): void {
+    const cluster = this.#cluster;
+    const isNarrow = (peer: number): boolean => narrow.has(`${number}>${peer}`);
     const numbers = cluster.numbers();
     for (const peer of numbers.filter(isNarrow)) {
       const bytes = heldBytes(node, [peer]).peers;
