@@ -9,12 +9,10 @@ import { millis, present, seededRandom } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
-import { describeCluster } from '../checkers/index.ts';
-import { failureOf, shuffled } from '../nemesis/index.ts';
-import type { Failure, RunResult } from '../nemesis/index.ts';
+import { playSeeded, shuffled } from '../nemesis/index.ts';
+import type { RunResult } from '../nemesis/index.ts';
 import { Recorder } from '../report/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
-import { SimulationError } from '../sim/index.ts';
 import { startWorkload, violated } from '../workload/index.ts';
 import { setClusterConfig } from './change-context.ts';
 import type { ChangeContext } from './change-context.ts';
@@ -43,29 +41,13 @@ export async function growthCampaign(options: {
   const shape = drawGrowthShape(random.fork('shape'), options.shape);
   const stage = new GrowthStage(seed, shape);
   options.onRecorder?.(new Recorder(stage));
-  const { world } = stage.cluster;
   const faults: Record<string, number> = {};
-  let failure: Failure | null = null;
-  try {
-    await play(stage, random.fork('changes'), faults);
-  } catch (error) {
-    const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
-    failure = failureOf(error, world.now(), [...stage.lines, what, describeCluster(stage.cluster)].join('\n'));
-  }
-  return {
-    seed,
-    shape,
-    hash: world.traceHash(),
-    virtualMs: world.now(),
-    acked: stage.history.acked,
-    tolerated: Object.fromEntries(stage.history.tolerated),
+  return playSeeded({ seed, shape }, stage, {
+    lines: stage.lines,
     faults,
-    markers: [...stage.reached],
-    decisions: [],
-    misfits: [],
-    healedAt: null,
-    failure,
-  };
+    markers: stage.reached,
+    play: () => play(stage, random.fork('changes'), faults),
+  });
 }
 
 async function play(stage: GrowthStage, random: Random, faults: Record<string, number>): Promise<void> {

@@ -16,6 +16,7 @@ export type { ProfileName } from './profiles.ts';
 export { LEFT_OUT } from './left-out.ts';
 export { electQuietly, outageWithLateReplica } from './quiet-elections.ts';
 export type { QuietPlan } from './quiet-elections.ts';
+export { playSeeded } from './seeded-run.ts';
 export { drawShape, timeoutSettings } from './shape.ts';
 export type { CampaignShape, FixedShape, ShapeOptions } from './shape.ts';
 export { shrinkRun } from './shrink-run.ts';

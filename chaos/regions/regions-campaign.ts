@@ -13,13 +13,11 @@ import type { Random } from '../../raft/index.ts';
 import { ReassignmentAdmin } from '../../src/client/index.ts';
 import type { Partition } from '../../src/cluster/metadata/index.ts';
 import { checked } from '../activity.ts';
-import { describeCluster } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
-import { failureOf, timeoutSettings } from '../nemesis/index.ts';
-import type { Failure, RunResult } from '../nemesis/index.ts';
+import { playSeeded, timeoutSettings } from '../nemesis/index.ts';
+import type { RunResult } from '../nemesis/index.ts';
 import { Recorder } from '../report/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
-import { SimulationError } from '../sim/index.ts';
 import type { Bottleneck } from '../sim/index.ts';
 import { Stage, violated } from '../workload/index.ts';
 import type { RecordWriter } from '../workload/index.ts';
@@ -64,29 +62,7 @@ export async function regionsCampaign(options: {
   const stage = new Stage({ seed, nodes: shape.nodes, voters: 3, settings, watchesMarkers: false });
   stage.patience = patience;
   options.onRecorder?.(new Recorder(stage));
-  const { world } = stage.cluster;
-  const run = new RegionsRun(stage, shape, random);
-  let failure: Failure | null = null;
-  try {
-    await run.play();
-  } catch (error) {
-    const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
-    failure = failureOf(error, world.now(), [...run.lines, what, describeCluster(stage.cluster)].join('\n'));
-  }
-  return {
-    seed,
-    shape,
-    hash: world.traceHash(),
-    virtualMs: world.now(),
-    acked: stage.history.acked,
-    tolerated: Object.fromEntries(stage.history.tolerated),
-    faults: run.faults,
-    markers: [...run.markers],
-    decisions: [],
-    misfits: [],
-    healedAt: null,
-    failure,
-  };
+  return playSeeded({ seed, shape }, stage, new RegionsRun(stage, shape, random));
 }
 
 class RegionsRun {
