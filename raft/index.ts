@@ -25,6 +25,7 @@ export type {
   VoteReply,
 } from './message.ts';
 export { hearsMajority } from './election.ts';
+export { effectiveMinInsync } from './in-sync.ts';
 export { lagsAt, stallsAt } from './lag.ts';
 export { keepsPace, timeBehind } from './pace.ts';
 export { changeInProgress } from './membership.ts';

@@ -1,5 +1,5 @@
 /** What a replica has to know to share a full link: whether it has little to send, and whether its writers must slow down. */
-import { millis, offset } from '../../../raft/index.ts';
+import { effectiveMinInsync, millis, offset } from '../../../raft/index.ts';
 import type { CoreState, Millis, NodeId, Offset } from '../../../raft/index.ts';
 import type { StoredBatch } from '../../../storage/index.ts';
 
@@ -29,7 +29,7 @@ export class LightTail {
 
 /** The followers that a commit needs, and at least one. */
 function neededFollowers({ assignment }: CoreState): number {
-  return assignment === null ? 1 : Math.max(1, Math.min(assignment.minInsyncReplicas, assignment.replicas.length) - 1);
+  return assignment === null ? 1 : Math.max(1, effectiveMinInsync(assignment) - 1);
 }
 
 export function canCommit(core: CoreState): boolean {
