@@ -242,7 +242,10 @@ export class DataLane {
   }
 
   #withProbes(frames: readonly SentFrame[], bytes: number): readonly Uint8Array[] | null {
-    if (!this.#wantsProbe && !this.#window.needsProbe(bytes)) return null;
+    if (!this.#wantsProbe && !this.#window.needsProbe(bytes)) {
+      this.#window.onWritten(bytes);
+      return null;
+    }
     this.#wantsProbe = false;
     this.#probedAt = this.#options.clock.now();
     return this.#window.withProbes(frames, this.#probedAt);

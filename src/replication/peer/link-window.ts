@@ -22,7 +22,8 @@ const SPACING = { min: 16 * KIB, max: 1024 * KIB } as const;
 const PAIR_BYTES_MIN = SPACING.min / 2;
 /** A shorter gap counts as this share of the queue time. The window then at most doubles in a round trip. */
 const GAP_MIN_SHARE = 1 / 16;
-const SAMPLES = 11;
+const CAPACITY_SAMPLES = 11;
+const ROUND_TRIP_SAMPLES = 3;
 /** The share of the samples that lie below the capacity which sizes the window. Too large a window costs more than too small a one. */
 const CAPACITY_QUANTILE = 1 / 4;
 /** A full link runs empty once in this many round trips, which costs less than one of them. */
@@ -55,8 +56,8 @@ function quantile(values: readonly number[], share: number): number | null {
   return values.toSorted((left, right) => left - right)[Math.floor(share * values.length)] ?? null;
 }
 
-function addSample(values: number[], value: number): void {
-  if (values.push(value) > SAMPLES) values.shift();
+function addSample(values: number[], value: number, countMax: number): void {
+  if (values.push(value) > countMax) values.shift();
 }
 
 export class LinkWindow {
@@ -96,7 +97,7 @@ export class LinkWindow {
   }
 
   get roundTripMs(): number | null {
-    return quantile(this.#roundTrips.slice(-3), 1 / 2);
+    return quantile(this.#roundTrips, 1 / 2);
   }
 
   get leastRoundTripMs(): number | null {
@@ -113,13 +114,15 @@ export class LinkWindow {
     return this.#probes.length > 0;
   }
 
-  /** Whether a write of `bytes` needs a probe. If not, it is counted. */
   needsProbe(bytes: number): boolean {
     // A lane that has no probe under way is far from full.
     const spacing = this.hasProbes ? this.stepBytes : 3 * this.stepBytes;
-    if (this.sentBytes + bytes - this.#probedBytes >= spacing) return true;
+    return this.sentBytes + bytes - this.#probedBytes >= spacing;
+  }
+
+  /** Counts a write that has no probes. */
+  onWritten(bytes: number): void {
     this.sentBytes += bytes;
-    return false;
   }
 
   /** Counts a write, and returns its buffers with probes between the frames and after the last. */
@@ -182,7 +185,7 @@ export class LinkWindow {
   }
 
   #noteRoundTrip(roundTrip: number, isUnloaded: boolean, now: number): void {
-    addSample(this.#roundTrips, roundTrip);
+    addSample(this.#roundTrips, roundTrip, ROUND_TRIP_SAMPLES);
     if (isUnloaded && now - this.#least.since > LEAST_PERIOD_MS)
       this.#least = { current: roundTrip, previous: this.#least.current, since: now };
     else this.#least.current = Math.min(this.#least.current, roundTrip);
@@ -190,6 +193,6 @@ export class LinkWindow {
 
   #noteCapacity(bytes: number, gapMs: number, gapMinMs: number): void {
     const atLeast = Math.max(bytes / gapMinMs, quantile(this.#capacities, CAPACITY_QUANTILE) ?? 0);
-    addSample(this.#capacities, gapMs > gapMinMs ? bytes / gapMs : atLeast);
+    addSample(this.#capacities, gapMs > gapMinMs ? bytes / gapMs : atLeast, CAPACITY_SAMPLES);
   }
 }
