@@ -48,6 +48,22 @@ it.each([
   }),
 );
 
+it('pauses the publisher that fills the buffer, and one without unconfirmed messages only when it is twice as full', () =>
+  routingStory({ nodes: 1, settings }, async ({ cluster, connect }) => {
+    const [busy, quiet] = [connect(), connect()];
+    await bindAll(busy, names(3));
+    await cluster.run(200);
+    const sent = [];
+    const fillUntil = (session) => {
+      while (session.backpressure() === null) sent.push(busy.publish('all', '', Buffer.alloc(MIB / 8)));
+      return sent.length;
+    };
+    const [first, second] = [fillUntil(busy.session), fillUntil(quiet.session)];
+    expect(Math.round(second / first)).toBe(2);
+    await cluster.run(2000);
+    expect(new Set((await Promise.all(sent)).map(({ kind }) => kind))).toEqual(new Set(['ok']));
+  }));
+
 it('serves the other queues and publishers while some queues do not respond', () =>
   routingStory({ nodes: 1, settings }, async ({ cluster, connect }) => {
     const [client, queues] = [connect(), names(3)];

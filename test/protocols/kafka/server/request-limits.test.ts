@@ -1,6 +1,7 @@
 /** Connections share the request memory and the work budget of their node. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import { TestClock } from '../../../coordinators/groups/test-clock.ts';
 import { keepingSink } from '../../../replication/replica/fake-transport.ts';
 import { testClients } from '../../../server/test-clients.ts';
@@ -16,7 +17,7 @@ function node() {
   const shared = testClients({ clock, log: sink }, { memory: { requests: 4 * MIB } });
   const { requests } = shared;
   const clients = [];
-  const state = { requests, lines, peak: 0, isDiskStalled: false, connect, run };
+  const state = { clock, requests, lines, peak: 0, isDiskStalled: false, connect, run };
   function connect(unsent) {
     const rig = serverRig({ requestBytesMax: 100 * MIB, pendingBytesMax: 32 * MIB }, [], { clock, clients: shared });
     clients.push({ rig, unsent });
@@ -49,6 +50,19 @@ it('completes requests larger than the pool one after the other, and closes no h
   expect(clients.map((client) => client.answered())).toEqual(times(6, () => [1]));
   expect(server.peak).toBeLessThan(8 * MIB);
   expect(server.requests.bytes).toBe(0);
+});
+
+it('closes no client as stalled while its requests wait for the scheduler', async () => {
+  const server = node();
+  const scheduler = Scheduler.of(server.clock);
+  const [enter, enqueue] = [vi.spyOn(scheduler, 'enter').mockReturnValue(false), scheduler.enqueue.bind(scheduler)];
+  scheduler.enqueue = (budget) => server.clock.setTimer(8000, () => enqueue(budget));
+  const clients = times(8, () => server.connect(ordinary));
+  await server.run(7000, 20);
+  enter.mockRestore();
+  scheduler.enqueue = enqueue;
+  await server.run(5000, 20);
+  expect([clients.map((client) => client.answered()), server.lines]).toEqual([times(8, () => [1]), []]);
 });
 
 it('serves ordinary requests at once while unfinished large ones fill their pool', async () => {
