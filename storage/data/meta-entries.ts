@@ -6,6 +6,7 @@
  * of all checksums. A start compares the whole store with the seal, and later reads are served from here.
  * Values are stored unchanged, so releases without checksums can read them.
  */
+import { present } from '../../raft/index.ts';
 import { isJsonObject, isWhole, readJson } from '../json.ts';
 import type { KeyRange, KeyValueChange, KeyValueEntries, KeyValueReader } from '../key-value.ts';
 import { scan } from '../key-value-scan.ts';
@@ -19,11 +20,17 @@ function entryChecksum(key: string, value: Uint8Array): number {
   return checksum(value, checksum(Buffer.from(`${key}\0`, 'utf8')));
 }
 
+function familyOf(key: string): string | null {
+  return /^[^/]*\/[^/]*\//.exec(key)?.[0] ?? null;
+}
+
 /** One per store; call `load` first. */
 export class MetaEntries implements KeyValueReader {
   /** The number of the last batch. */
   sequence = 0;
   readonly #values = new Map<string, Uint8Array>();
+  /** The keys by all that precedes their second slash, such as `state/7/`. Deleting a log must not search all keys. */
+  readonly #families = new Map<string, Set<string>>();
   readonly #checksums = new Map<string, number>();
   #sum = 0;
 
@@ -70,8 +77,10 @@ export class MetaEntries implements KeyValueReader {
   /** The bounds must be ASCII. */
   range({ from = '', to, limit }: KeyRange): ReturnType<KeyValueReader['range']> {
     const found: (readonly [string, Uint8Array])[] = [];
-    for (const [key, value] of this.#values)
-      if (key >= from && (to === undefined || key < to)) found.push([key, value.slice()]);
+    const isFamily = familyOf(from) === from && to === `${from.slice(0, -1)}0`;
+    for (const key of isFamily ? (this.#families.get(from) ?? []) : this.#values.keys())
+      if (key >= from && (to === undefined || key < to))
+        found.push([key, present(this.#values.get(key), 'a value').slice()]);
     return Promise.resolve(found.sort(([left], [right]) => (left < right ? -1 : 1)).slice(0, limit));
   }
 
@@ -80,9 +89,18 @@ export class MetaEntries implements KeyValueReader {
     if (change.kind === 'put') this.#values.set(change.key, new Uint8Array(change.value));
     else this.#values.delete(change.key);
     if (change.key === SEAL_KEY) return;
+    this.#index(change);
     const added = change.kind === 'put' ? entryChecksum(change.key, change.value) : 0;
     this.#sum = (this.#sum + SUM_MODULUS + added - (this.#checksums.get(change.key) ?? 0)) % SUM_MODULUS;
     if (change.kind === 'put') this.#checksums.set(change.key, added);
     else this.#checksums.delete(change.key);
+  }
+
+  #index({ kind, key }: KeyValueChange): void {
+    const family = familyOf(key);
+    if (family === null) return;
+    const keys = this.#families.get(family) ?? new Set();
+    if (kind === 'put') this.#families.set(family, keys.add(key));
+    else if (keys.delete(key) && keys.size === 0) this.#families.delete(family);
   }
 }
