@@ -148,6 +148,8 @@ export class Scheduler {
     this.#running = budget;
     this.#isRunningLight = isLight;
     this.#runningSince = now;
+    // It has no batches that gain from a long slice, and a follower's appends would wait for one.
+    if (budget === this.background) this.#shortUntil = Math.max(this.#shortUntil, this.#slice);
   }
 
   #stopRunning(now: number): void {

@@ -105,7 +105,7 @@ export interface SnapshotStore {
   write(
     last: { readonly end: Offset; readonly term: Term },
     voters: SnapshotMeta['voters'],
-    state: Uint8Array,
+    state: Uint8Array | AsyncIterable<Uint8Array>,
   ): Promise<SnapshotMeta>;
   read(meta: SnapshotMeta, position: number, bytesMax: number): Promise<Uint8Array>;
   /** Reads the newest snapshot, bypassing caches. Resolves to its damage, or null. Rejects if the disk denies the read. */

@@ -177,7 +177,12 @@ export class ClusterNode implements NodeServices {
     const { config, ports, store, incarnation } = options;
     const self: Voter = { node: config.node, directory: store.identity.directory };
     this.#owner = { self, incarnation, random: ports.random };
-    this.history = new MetadataHistory(ports.disk, config.dataDirectory, ports.log);
+    this.history = new MetadataHistory(
+      ports.disk,
+      config.dataDirectory,
+      ports.log,
+      Scheduler.of(ports.clock).background,
+    );
     this.ignoredOptions = new IgnoredOptions(ports);
     this.#found = new FoundLogs(store, ports.log);
     this.#waiters = new ImageWaiters(ports.clock, () => this.image());

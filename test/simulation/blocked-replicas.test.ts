@@ -1,5 +1,6 @@
 /** A replica that may not use its files steps aside, loses nothing and returns by itself. */
 import { describe, expect, it } from 'vitest';
+import { finish } from '../../storage/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { Producer } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/node-view.ts';
@@ -36,7 +37,9 @@ describe.each([{ flush: 'always' }, { flush: 'os' }, { replication: 'quorum' }])
       await cluster.until(() => reader.count >= 40, 10_000, 'all is read');
       await cluster.run(2000);
       expect(counting(stage)).not.toContain(leader);
-      expect(new NodeView(cluster.node(leader).node, () => true).hosted('t')).toMatchObject([{ stage: 'blocked' }]);
+      expect(finish(new NodeView(cluster.node(leader).node, () => true).hosted('t'))).toMatchObject([
+        { stage: 'blocked' },
+      ]);
       expect(errors(stage, leader, 'replica is offline')[0]).toContain(files[0].replace(/log$/, ''));
       expect([segments(stage, leader, 't'), cluster.node(leader).node.failed.total]).toEqual([files, 1]);
       mend();

@@ -1,5 +1,6 @@
 /** The placement and replacement commands against a simulated cluster. */
 import { expect, it } from 'vitest';
+import { finish } from '../../storage/index.ts';
 import { checkHiddenTopics } from '../../src/cli/commands/doctor.ts';
 import { replaceNode, toleranceFacts } from '../../src/cli/commands/membership.ts';
 import {
@@ -26,7 +27,7 @@ function commandRunner(cluster, options = {}, name = 'cli') {
     kafka,
     admin: new AdminClient(kafka),
     status: async () => view().status(),
-    api: async () => view().topics(),
+    api: async () => finish(view().topics()),
     leaderTimeoutMs: 1000,
     topicNames: async () => [...(await kafka.refresh(null)).topics.keys()],
     requireTopic: (name) => kafka.topic(name),

@@ -1,5 +1,6 @@
 /** After an outage, nodes serve before they have checked the files of their idle logs. */
 import { expect, it, vi } from 'vitest';
+import { finish } from '../../storage/index.ts';
 import { Consumer, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/node-view.ts';
 import { electUncleanly, removeDirectory, segments, stages, untilFull } from './damage.ts';
@@ -85,11 +86,11 @@ it('a listing of replicas shows their new roles and starts no check', () =>
   afterOutage({}, async ({ cluster }) => {
     const nodes = [1, 2].map((number) => cluster.node(number).node);
     const term = cluster.record('t', 3).leaderTerm;
-    expect(nodes.map((node) => new NodeView(node, () => true).hosted('t')[3])).toMatchObject([
+    expect(nodes.map((node) => finish(new NodeView(node, () => true).hosted('t'))[3])).toMatchObject([
       { role: 'leader', term, logEnd: 1 },
       { role: 'follower', term, logEnd: 1 },
     ]);
-    expect(new NodeView(nodes[0], () => true).hosted('other')).toEqual([]);
+    expect(finish(new NodeView(nodes[0], () => true).hosted('other'))).toEqual([]);
     await cluster.run(200);
     expect(nodes.map(({ hosting }) => hosting.unchecked)).toEqual([4, 4]);
   }));

@@ -68,3 +68,9 @@ export const PARTITION_RULES = {
 } satisfies Record<string, PartitionRule>;
 
 export type PartitionFault = keyof typeof PARTITION_RULES;
+
+const RULES = Object.values<PartitionRule>(PARTITION_RULES);
+
+export function hasFault(partition: PartitionFacts): boolean {
+  return RULES.some(({ applies }) => applies(partition));
+}

@@ -4,7 +4,8 @@
  * Each query reads only the batches that are new since the last one. Partitions that change alike in one batch share an event.
  */
 import { batchEndOffset, readBatchHeader } from '../../../storage/batch/index.ts';
-import type { WorkBudget } from '../../../storage/index.ts';
+import { eachRow, inSlices } from '../../../storage/index.ts';
+import type { Steps, WorkBudget } from '../../../storage/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { batchesOf, recordsOf } from './history-queries.ts';
 import type { HistorySpan, MetadataHistory } from './metadata-history.ts';
@@ -65,27 +66,27 @@ export class ClusterTimeline {
       if (span.base.end <= this.#end) break;
     }
     for (const span of unread) {
-      if (span.base.end > this.#end) this.#restart(span.base);
+      if (span.base.end > this.#end) await inSlices(this.#budget, this.#restart(span.base));
       for (const batch of batchesOf(span)) {
         if (batchEndOffset(batch) <= this.#end) continue;
-        if (this.#budget.exhausted()) await this.#budget.nextSlice();
-        this.#read(batch);
+        await inSlices(this.#budget, this.#read(batch));
       }
     }
   }
 
-  #restart(image: MetadataImage): void {
+  *#restart(image: MetadataImage): Steps<void> {
     this.#end = image.end;
     this.#term = image.term;
     this.#topics.clear();
-    for (const { id, name, partitions } of image.topicsById.values())
+    yield* eachRow(image.topicsById.values(), ({ id, name, partitions }) =>
       this.#topics.set(id, {
         name,
         partitions: partitions.map((each) => placement(each.leader, each.isr, each.replicas)),
-      });
+      }),
+    );
   }
 
-  #read(batch: Buffer): void {
+  *#read(batch: Buffer): Steps<void> {
     const { baseOffset: offset, maxTimestamp: time, term } = readBatchHeader(batch);
     const found = new Map<string, TimelineEvent>();
     const emit: Emit = (change, topic, partition) => {
@@ -106,7 +107,7 @@ export class ClusterTimeline {
       if (partition !== undefined) event.partitions.get(topic)?.push(partition);
     };
     if (term !== this.#term) emit({ kind: 'controller', reason: 'elected', from: [this.#term], to: [term] });
-    for (const record of recordsOf(batch)) this.#apply(record, emit);
+    yield* eachRow(yield* recordsOf(batch), (record) => this.#apply(record, emit));
     this.#term = term;
     this.#end = batchEndOffset(batch);
     if (found.size > 0) this.#events = [...this.#events, ...found.values()].slice(-EVENTS_MAX);

@@ -7,7 +7,8 @@ import {
   readRecords,
   refuseCompressed,
 } from '../../../storage/batch/index.ts';
-import type { WorkBudget } from '../../../storage/index.ts';
+import { inSlices, mapRows } from '../../../storage/index.ts';
+import type { Steps, WorkBudget } from '../../../storage/index.ts';
 import { controlOf } from '../../replication/replica/index.ts';
 import { applyRecords, decodeRecord, withPosition, withVoters } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../metadata/index.ts';
@@ -47,11 +48,11 @@ export function* batchesOf({ batches }: HistorySpan): Generator<Buffer> {
 }
 
 /** Every batch in the history was applied once, so it decodes. */
-export function recordsOf(batch: Buffer): readonly MetadataRecord[] {
+export function* recordsOf(batch: Buffer): Steps<readonly MetadataRecord[]> {
   const read = readRecords(batch, refuseCompressed, batch.length);
   assert(read.kind !== 'refused', 'unreadable batch in the metadata history');
   if (read.header.control) return [];
-  return read.records.map(({ value }) => {
+  return yield* mapRows(read.records, ({ value }) => {
     const decoded = decodeRecord(value ?? new Uint8Array());
     assert(decoded.kind !== 'invalid', 'unreadable record in the metadata history');
     return decoded.record;
@@ -68,10 +69,9 @@ async function replayUntil(
   const pending: MetadataRecord[] = [];
   const applyPending = (): MetadataImage => applyRecords(image, pending.splice(0), image.end, image.term);
   for (const batch of batchesOf(span)) {
-    if (budget.exhausted()) await budget.nextSlice();
     const header = readBatchHeader(batch);
     if (header.maxTimestamp > time) return { image: applyPending(), exhausted: false };
-    for (const record of recordsOf(batch)) pending.push(record);
+    for (const record of await inSlices(budget, recordsOf(batch))) pending.push(record);
     if (header.term === image.term && !header.control && pending.length < RECORDS_PER_APPLY) continue;
     image = withPosition(applyPending(), batchEndOffset(batch), term(header.term));
     const control = controlOf(batch);
@@ -145,7 +145,7 @@ async function eventsIn(
   for (const batch of batchesOf(span)) {
     if (budget.exhausted()) await budget.nextSlice();
     const { baseOffset, maxTimestamp } = readBatchHeader(batch);
-    for (const [delta, record] of recordsOf(batch).entries()) {
+    for (const [delta, record] of (await inSlices(budget, recordsOf(batch))).entries()) {
       if (record.kind === 'broker-registered') pending.push(record);
       if (!('topicId' in record) || record.topicId !== topicId) continue;
       const isOwn = 'partition' in record && record.partition === index;

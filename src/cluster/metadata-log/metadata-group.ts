@@ -20,9 +20,9 @@ import type {
   Voter,
 } from '../../../raft/index.ts';
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
-import { crc32c, describeFailure, failureOf, lastingFailure } from '../../../storage/index.ts';
+import { crc32c, describeFailure, failureOf, inSlices, lastingFailure, Scheduler } from '../../../storage/index.ts';
 import type { Clock, LogFailure, LogSettings, ReplicaLog, Store } from '../../../storage/index.ts';
-import { decodeImage, emptyImage, encodeImage, encodeRecord } from '../metadata/index.ts';
+import { decodeImage, emptyImage, encodeImageSteps, encodeRecord } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import type { PeerTransport, Registration } from '../../replication/peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -158,6 +158,7 @@ export class MetadataGroup implements SnapshotSender {
       log,
       image,
       voters,
+      budget: Scheduler.of(options.clock).replication,
       history: options.history,
       onImage: (next) => this.#onImage(next),
       onRecords: (before, after, records) => {
@@ -365,6 +366,10 @@ export class MetadataGroup implements SnapshotSender {
     }
   }
 
+  async *#encode(image: MetadataImage): AsyncGenerator<Uint8Array> {
+    yield await inSlices(Scheduler.of(this.#options.clock).background, encodeImageSteps(image));
+  }
+
   async #takeSnapshot(): Promise<void> {
     this.#machine.resetAppliedBytes();
     const { image, voters } = this.#machine;
@@ -373,7 +378,7 @@ export class MetadataGroup implements SnapshotSender {
     this.#options.history?.startSpan(image);
     const { sink, store } = this.#options;
     const { end, term } = image;
-    await store.metadataSnapshots.write({ end, term }, voters, encodeImage(image)).then(
+    await store.metadataSnapshots.write({ end, term }, voters, this.#encode(image)).then(
       () => {
         this.replica.input({ kind: 'advance-log-start', to: end });
         sink.log('info', 'metadata snapshot taken', { end, term });

@@ -7,14 +7,16 @@
 import type { Voter } from '../../../raft/index.ts';
 import {
   DiskError,
+  inSlices,
   logsPath,
   orDiskError,
   readHistoryFile,
   readJson,
   writeHistoryFile,
 } from '../../../storage/index.ts';
+import type { WorkBudget } from '../../../storage/index.ts';
 import type { Disk, LogSink } from '../../platform/ports/index.ts';
-import { decodeImage, emptyImage, encodeImage, withVoters } from '../metadata/index.ts';
+import { decodeImage, emptyImage, encodeImageSteps, withVoters } from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 
 export interface HistorySpan {
@@ -35,12 +37,14 @@ export class MetadataHistory {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #sink: LogSink;
+  readonly #budget: WorkBudget;
   #base = emptyImage();
   #buffer = Buffer.alloc(0);
   #length = 0;
   #saved: Promise<void> = Promise.resolve();
 
-  constructor(disk: Disk, dataDirectory: string, sink: LogSink) {
+  constructor(disk: Disk, dataDirectory: string, sink: LogSink, budget: WorkBudget) {
+    this.#budget = budget;
     this.#disk = disk;
     this.#directory = logsPath(dataDirectory);
     this.#sink = sink;
@@ -99,7 +103,11 @@ export class MetadataHistory {
 
   async #save({ base, batches }: HistorySpan): Promise<void> {
     const own = fileName(base);
-    const parts = [Buffer.from(JSON.stringify(base.voters)), encodeImage(base), batches];
+    const parts = [
+      Buffer.from(JSON.stringify(base.voters)),
+      await inSlices(this.#budget, encodeImageSteps(base)),
+      batches,
+    ];
     this.#logged(await writeHistoryFile(this.#disk, `${this.#directory}/${own}`, parts));
     const names = await this.#files();
     // Later files are from before a restart, and their batches are being applied again.

@@ -7,10 +7,12 @@
  *
  * One reader at a time; images come in the order of the log. An image never reaches beyond the high watermark.
  */
-import { assert, byteCount, offset as toOffset, term as toTerm } from '../../../raft/index.ts';
+import { assert, byteCount, offset as toOffset, present, term as toTerm } from '../../../raft/index.ts';
 import type { Offset, Voter } from '../../../raft/index.ts';
 import { readRecords, refuseCompressed } from '../../../storage/batch/index.ts';
-import type { BatchRun, ReplicaLog } from '../../../storage/index.ts';
+import type { BatchHeader } from '../../../storage/batch/index.ts';
+import { finish, inSlices, mapRows } from '../../../storage/index.ts';
+import type { BatchRun, ReplicaLog, Steps, WorkBudget } from '../../../storage/index.ts';
 import { applyRecords, decodeRecord, withPosition, withVoters } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { controlOf } from '../../replication/replica/index.ts';
@@ -18,8 +20,23 @@ import type { MetadataHistory } from './metadata-history.ts';
 
 /** Holds several changes to 10,000 partitions, which the node then follows with one image. */
 const READ_BYTES = byteCount(4 << 20);
+/** About 300 partitions. */
+const LARGE_BYTES = 32 << 10;
+
+interface DecodedBatch {
+  readonly header: BatchHeader;
+  readonly control: ReturnType<typeof controlOf>;
+  readonly records: readonly MetadataRecord[];
+}
+
+interface Decoded {
+  readonly bytes: Uint8Array;
+  readonly batches: readonly DecodedBatch[];
+}
 
 export interface MachineOptions {
+  /** Without one, large changes are decoded at once. */
+  readonly budget?: WorkBudget;
   readonly log: ReplicaLog;
   readonly image: MetadataImage;
   /** Voters as of `image`. */
@@ -91,18 +108,14 @@ export class MetadataMachine {
         bytesMax: READ_BYTES,
         atLeastOne: true,
       });
-      if (!(run instanceof Promise)) {
+      if (!(run instanceof Promise) && !this.#isLarge(run)) {
         if (!this.apply(run)) return;
         continue;
       }
       this.#reading = true;
       const generation = this.#generation;
-      run.then(
-        (batches) => {
-          if (generation !== this.#generation) return;
-          this.#reading = false;
-          if (this.apply(batches)) this.#read();
-        },
+      void Promise.resolve(run).then(
+        (batches) => (generation === this.#generation ? this.#applyLater(batches, generation) : undefined),
         (error: unknown) => {
           if (generation === this.#generation) this.#options.fatal(`the metadata log cannot be read: ${String(error)}`);
         },
@@ -111,27 +124,61 @@ export class MetadataMachine {
     }
   }
 
+  #isLarge(run: BatchRun): boolean {
+    return this.#options.budget !== undefined && run.bytes >= LARGE_BYTES;
+  }
+
+  /** The records of a large change are decoded in slices. They are applied in one step, so no image shows a part of it. */
+  async #applyLater(run: BatchRun, generation: number): Promise<void> {
+    const { budget } = this.#options;
+    const steps = this.#decode(run);
+    const decoded = budget !== undefined && this.#isLarge(run) ? await inSlices(budget, steps) : finish(steps);
+    if (generation !== this.#generation) return;
+    this.#reading = false;
+    if (this.#applyDecoded(run, decoded)) this.#read();
+  }
+
   /** `run` continues the image. False when there was nothing to apply (the log is behind what is known to be committed). */
   apply(run: BatchRun): boolean {
-    const bytes = run.buffers.length === 1 ? run.buffers[0] : Buffer.concat(run.buffers);
-    if (bytes === undefined || run.positions.length === 0) return false;
+    return this.#applyDecoded(run, finish(this.#decode(run)));
+  }
+
+  *#decode(run: BatchRun): Steps<Decoded> {
+    const bytes = run.buffers.length === 1 ? present(run.buffers[0], 'a buffer') : Buffer.concat(run.buffers);
+    const batches: DecodedBatch[] = [];
     let at = 0;
     for (const position of run.positions) {
-      this.#applyBatch(bytes.subarray(at, at + position.bytes));
+      batches.push(yield* this.#decodeBatch(bytes.subarray(at, at + position.bytes)));
       at += position.bytes;
+      yield;
     }
+    return { bytes: bytes.subarray(0, at), batches };
+  }
+
+  *#decodeBatch(batch: Uint8Array): Steps<DecodedBatch> {
+    const read = readRecords(batch, refuseCompressed, batch.length);
+    if (read.kind === 'refused') this.#options.fatal(`a metadata batch cannot be read: ${read.detail}`);
+    const { header } = read;
+    const records = yield* mapRows(header.control ? [] : read.records, ({ value, offset }) => {
+      const decoded =
+        value === null ? { kind: 'invalid' as const, reason: 'a record without a value' } : decodeRecord(value);
+      if (decoded.kind === 'invalid') this.#options.fatal(`metadata record ${offset}: ${decoded.reason}`);
+      return decoded.record;
+    });
+    return { header, control: controlOf(batch), records };
+  }
+
+  #applyDecoded(run: BatchRun, { bytes, batches }: Decoded): boolean {
+    if (batches.length === 0) return false;
+    for (const batch of batches) this.#applyBatch(batch);
     this.#appliedBytes += run.bytes;
-    this.#options.history?.append(bytes.subarray(0, at), this.#image);
+    this.#options.history?.append(bytes, this.#image);
     run.release();
     this.#options.onImage(this.#image);
     return true;
   }
 
-  #applyBatch(batch: Uint8Array): void {
-    const control = controlOf(batch);
-    const read = readRecords(batch, refuseCompressed, batch.length);
-    if (read.kind === 'refused') this.#options.fatal(`a metadata batch cannot be read: ${read.detail}`);
-    const { header } = read;
+  #applyBatch({ header, control, records }: DecodedBatch): void {
     const end = toOffset(header.baseOffset + header.lastOffsetDelta + 1);
     const inTerm = toTerm(header.term);
     if (control?.kind === 'voters') this.#image = withVoters(this.#image, control.voters);
@@ -139,12 +186,6 @@ export class MetadataMachine {
       this.#image = withPosition(this.#image, end, inTerm);
       return;
     }
-    const records: MetadataRecord[] = read.records.map(({ value, offset }) => {
-      const decoded =
-        value === null ? { kind: 'invalid' as const, reason: 'a record without a value' } : decodeRecord(value);
-      if (decoded.kind === 'invalid') this.#options.fatal(`metadata record ${offset}: ${decoded.reason}`);
-      return decoded.record;
-    });
     const before = this.#image;
     this.#image = applyRecords(this.#image, records, toOffset(header.baseOffset), inTerm);
     this.#options.onRecords?.(before, this.#image, records);

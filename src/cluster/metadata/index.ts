@@ -7,7 +7,7 @@ export { decodeRecord, encodeRecord } from './record-codec.ts';
 export { isAllowedAtLevel } from './record-level.ts';
 export { applyRecords, withPosition } from './apply.ts';
 export type { ClusterEvent } from './cluster-events.ts';
-export { decodeImage, encodeImage } from './snapshot.ts';
+export { decodeImage, encodeImage, encodeImageSteps } from './snapshot.ts';
 export { describeConfigType, integerOf, invalidConfigValue, listOf, tidyConfigValue } from './config-definition.ts';
 export type { ConfigDefinition } from './config-definition.ts';
 export { TOPIC_CONFIGS, invalidTopicConfig, topicConfigDefinition } from './topic-config.ts';

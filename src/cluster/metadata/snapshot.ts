@@ -5,8 +5,11 @@
  * (invariant R10). The order of maps is the order of insertion and is kept, so equal images give equal bytes only
  * when they were made by the same records; compare images, not bytes.
  */
+import { Buffer } from 'node:buffer';
 import { AssertionError, nodeId, offset, present, term } from '../../../raft/index.ts';
 import type { NodeId, Term } from '../../../raft/index.ts';
+import { finish, mapRows } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
@@ -44,16 +47,21 @@ export type DecodedImage =
   | { readonly kind: 'image'; readonly image: MetadataImage }
   | { readonly kind: 'invalid'; readonly reason: string };
 
+const PARTITIONS_PER_PIECE = 64;
+
 /** Fresh bytes, owned by the caller; about 40 bytes a partition. */
 export function encodeImage(image: MetadataImage): Uint8Array {
-  const message = {
+  return finish(encodeImageSteps(image));
+}
+
+/** The fields are encoded in pieces, in the order of their numbers. Together they are the bytes of one message. */
+export function* encodeImageSteps(image: MetadataImage): Steps<Uint8Array> {
+  const head = {
     format: image.featureLevel,
     end: image.end,
     term: image.term,
     hasClusterId: image.clusterId !== null,
     clusterId: image.clusterId,
-    voters: [...image.voters],
-    assignedVoters: [...image.assignedVoters],
     brokers: [...image.brokers.values()].map((broker) => ({
       registered: writeRegistered(broker),
       fenced: broker.fenced,
@@ -62,18 +70,21 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       ...uncheckedFlag(broker),
       registeredAt: broker.registeredAt,
     })),
-    topics: [...image.topicsById.values()].map((topic) => ({
-      topicId: topic.id,
-      name: topic.name,
-      internal: topic.internal,
-      partitions: topic.partitions.map(writePartition),
-      configs: writeConfigs(topic.configs),
-      overridden: writeOverridden(topic.overridden),
-      gaps: writeGaps(topic.gaps),
-      subscriptions: writeSubscriptions(topic),
-      importing: topic.importing ?? null,
-      placement: topic.placement ? writePlacement(topic.placement) : null,
-    })),
+  };
+  const pieces = [wire.Image.encode(head).finish()];
+  let [topics, partitions]: [InstanceType<typeof wire.Image>['topics'], number] = [[], 0];
+  for (const topic of image.topicsById.values()) {
+    topics.push(yield* writeTopic(topic));
+    partitions += topic.partitions.length + 1;
+    if (partitions < PARTITIONS_PER_PIECE) continue;
+    pieces.push(wire.Image.encode({ topics }).finish());
+    [topics, partitions] = [[], 0];
+    yield;
+  }
+  const rest = {
+    topics,
+    voters: [...image.voters],
+    assignedVoters: [...image.assignedVoters],
     clusterConfigs: writeConfigs(image.clusterConfigs),
     brokerConfigs: [...image.brokerConfigs].map(([node, configs]) => ({ node, configs: writeConfigs(configs) })),
     groupConfigs: [...image.groupConfigs].map(([groupId, configs]) => ({ groupId, configs: writeConfigs(configs) })),
@@ -90,7 +101,22 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     upgradedAt: image.upgradedAt || null,
     autopilot: image.autopilot ? writeAutopilot(image.autopilot) : null,
   };
-  return wire.Image.encode(message).finish();
+  return Buffer.concat([...pieces, wire.Image.encode(rest).finish()]);
+}
+
+function* writeTopic(topic: Topic) {
+  return {
+    topicId: topic.id,
+    name: topic.name,
+    internal: topic.internal,
+    partitions: yield* mapRows(topic.partitions, writePartition),
+    configs: writeConfigs(topic.configs),
+    overridden: writeOverridden(topic.overridden),
+    gaps: writeGaps(topic.gaps),
+    subscriptions: writeSubscriptions(topic),
+    importing: topic.importing ?? null,
+    placement: topic.placement ? writePlacement(topic.placement) : null,
+  };
 }
 
 /** Reads what {@link encodeImage} wrote. Never throws: damage and newer formats are a reason. */

@@ -1,6 +1,8 @@
 /**
  * Metrics in Prometheus' text format 0.0.4: one HELP and one TYPE line for each name, then its samples.
  */
+import { eachRow, finish } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
 
 /** One line of /metrics. `help` and `type` of a name are those of its first sample. */
 export interface MetricSample {
@@ -25,6 +27,7 @@ export function counter(name: string, help: string, value: number, labels: Metri
 export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 function escaped(text: string): string {
+  if (!/[\\\n"]/.test(text)) return text;
   return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
 }
 
@@ -39,20 +42,24 @@ function sampleLine({ name, suffix, labels, value }: MetricSample): string {
   return `${name}${suffix ?? ''}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${valueText(value)}`;
 }
 
-/** The page of all samples; those of one name stand together, in the order in which names first come. */
-export function prometheusText(samples: readonly MetricSample[]): string {
+/** Samples of one name stand together, in the order in which the names first come. */
+export function* prometheusLines(samples: readonly MetricSample[]): Steps<Iterable<string>> {
   const byName = new Map<string, MetricSample[]>();
-  for (const sample of samples) {
-    const same = byName.get(sample.name);
-    if (same === undefined) byName.set(sample.name, [sample]);
-    else same.push(sample);
-  }
-  const lines: string[] = [];
+  yield* eachRow(samples, (sample) => byName.get(sample.name)?.push(sample) ?? byName.set(sample.name, [sample]));
+  return linesOf(byName);
+}
+
+function* linesOf(byName: ReadonlyMap<string, readonly MetricSample[]>): Generator<string> {
   for (const [name, same] of byName) {
     const [first] = same;
     if (first === undefined) continue;
     const help = first.help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
-    lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${first.type}`, ...same.map(sampleLine));
+    yield `# HELP ${name} ${help}\n# TYPE ${name} ${first.type}\n`;
+    for (const sample of same) yield `${sampleLine(sample)}\n`;
   }
-  return `${lines.join('\n')}\n`;
+}
+
+/** The whole page at once, for few samples. */
+export function prometheusText(samples: readonly MetricSample[]): string {
+  return [...finish(prometheusLines(samples))].join('');
 }

@@ -15,7 +15,6 @@ export type { BodyProgress, HttpAnswer, HttpAnswerer, HttpRequest, HttpSocket, H
 export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-port.ts';
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, ListenError } from './network.ts';
-export { mapInTurns } from './map-in-turns.ts';
 export { longNow } from './long-periods.ts';
 export { Periodic } from './periodic.ts';
 export { RetryDelay, retryDelayMs } from './retry-delay.ts';

@@ -1,11 +1,16 @@
 /** The health, metrics and status routes, and those that accept data loss. */
+import { inSlices, mapRows } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
 import type { HttpAnswer } from '../../platform/ports/index.ts';
-import type { AdminActions, AdminView } from './admin-view.ts';
-import { PROMETHEUS_TYPE, prometheusText } from '../../platform/metrics/index.ts';
+import type { AdminActions, AdminView, ClusterStatusView, HostedReplica, TopicView } from './admin-view.ts';
+import { PROMETHEUS_TYPE, prometheusLines } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
+import { longJson, streamedBody, wholeBody } from './long-bodies.ts';
 import { lossRoutes } from './loss-routes.ts';
 import { failure, get, json, onCluster, onTopic } from './route.ts';
 import type { Route, RouteCall } from './route.ts';
+
+const UNSTREAMED_SERIES_MAX = 2000;
 
 /** @param samples what /metrics shows */
 export function adminRoutes(
@@ -13,24 +18,25 @@ export function adminRoutes(
   actions: AdminActions,
   samples = (): Promise<readonly MetricSample[]> => currentMetrics(view),
 ): readonly Route[] {
-  const metrics = async (): Promise<HttpAnswer> => ({
-    status: 200,
-    contentType: PROMETHEUS_TYPE,
-    body: prometheusText(await samples()),
-  });
+  const { budget } = view;
+  const report = async (steps: Steps<unknown>): Promise<HttpAnswer> => longJson(budget, await inSlices(budget, steps));
+  const metrics = async (): Promise<HttpAnswer> => {
+    const all = await samples();
+    const lines = await inSlices(budget, prometheusLines(all));
+    const body = all.length > UNSTREAMED_SERIES_MAX ? streamedBody(budget, lines) : await wholeBody(budget, lines);
+    return { status: 200, contentType: PROMETHEUS_TYPE, body };
+  };
   return [
     get('/healthz', 'public', () => health(view.unhealthy(), 'ok')),
     get('/readyz', 'public', ({ query }) => readiness(view, query.getAll('exclude'), query.getAll('include'))),
     { ...get('/metrics', onCluster('describe'), metrics), anyHost: true },
-    get('/v1/status', onCluster('describe'), () => json(view.status())),
+    get('/v1/status', onCluster('describe'), () => report(view.statusSteps())),
     get('/v1/quorum', onCluster('describe'), () => json(view.quorum())),
-    get('/v1/brokers', onCluster('describe'), () => json(view.status().brokers)),
+    get('/v1/brokers', onCluster('describe'), async () => json((await currentStatus(view)).brokers)),
     get('/v1/config', onCluster('describe-configs'), () => json(view.config())),
-    { ...get('/v1/topics', 'filtered', (call) => topics(view, call)), listsMetadata: true },
-    get('/v1/hosted', 'filtered', (call) =>
-      json(view.hosted(null).filter(({ topic }) => call.allows('describe', 'topic', topic))),
-    ),
-    get('/v1/hosted/:topic', onTopic('describe'), (call) => json(view.hosted(call.param('topic')))),
+    { ...get('/v1/topics', 'filtered', (call) => report(visibleTopics(view, call))), listsMetadata: true },
+    get('/v1/hosted', 'filtered', (call) => report(visibleReplicas(view, call))),
+    get('/v1/hosted/:topic', onTopic('describe'), (call) => report(view.hosted(call.param('topic')))),
     get('/v1/partitions/:topic/:index', onTopic('describe'), (call) => {
       const found = view.partition(call.param('topic'), Number(call.param('index')));
       return found === null ? failure(404, 'no such partition') : json(found);
@@ -55,12 +61,22 @@ function health(problem: string | null, ok: string): HttpAnswer {
 
 export async function currentMetrics(view: AdminView): Promise<readonly MetricSample[]> {
   await view.refreshMetrics?.();
-  return view.metrics();
+  return inSlices(view.budget, view.metricSteps());
 }
 
-function topics(view: AdminView, call: RouteCall): HttpAnswer {
-  const visible = view.topics().filter(({ topic }) => call.allows('describe', 'topic', topic));
-  return json(
-    visible.map((each) => (call.allows('describe-configs', 'topic', each.topic) ? each : { ...each, configs: {} })),
+export function currentStatus(view: AdminView): Promise<ClusterStatusView> {
+  return inSlices(view.budget, view.statusSteps());
+}
+
+function* visibleTopics(view: AdminView, call: RouteCall): Steps<readonly TopicView[]> {
+  return yield* mapRows(yield* view.topics(), (each) => {
+    if (!call.allows('describe', 'topic', each.topic)) return undefined;
+    return call.allows('describe-configs', 'topic', each.topic) ? each : { ...each, configs: {} };
+  });
+}
+
+function* visibleReplicas(view: AdminView, call: RouteCall): Steps<readonly HostedReplica[]> {
+  return yield* mapRows(yield* view.hosted(null), (each) =>
+    call.allows('describe', 'topic', each.topic) ? each : undefined,
   );
 }

@@ -10,7 +10,7 @@
  * asked, from what it has in memory, and never waits for anybody. Lists that could be long are cut to {@link LIST_MAX}
  * and say how many there are.
  */
-import type { QuarantineEntry } from '../../../storage/index.ts';
+import type { QuarantineEntry, Steps, WorkBudget } from '../../../storage/index.ts';
 import type { WaitingMove } from '../../cluster/controller/index.ts';
 import type { Health, Verdict } from '../../cluster/health/index.ts';
 import type { LossOptions, LossOutcome, NamedRange } from '../../partition/index.ts';
@@ -313,6 +313,8 @@ export interface AdminActions {
 
 /** What the node implements and the admin server shows. Synchronous, from memory. */
 export interface AdminView {
+  /** For the steps below, and for all other reports that grow with the cluster. */
+  readonly budget: WorkBudget;
   /** The node is neither starting nor shutting down. */
   ready(): boolean;
   /** Why a load balancer should prefer other nodes; null if it need not. */
@@ -321,15 +323,16 @@ export interface AdminView {
   catchingUp(): string | null;
   /** Null: alive; else why the node can no longer work. */
   unhealthy(): string | null;
-  status(): ClusterStatusView;
+  /** Of the metadata at the first step. */
+  statusSteps(): Steps<ClusterStatusView>;
   quorum(): QuorumView;
-  topics(): readonly TopicView[];
+  topics(): Steps<readonly TopicView[]>;
   /** Null: metadata knows no such partition. */
   partition(topic: string, index: number): PartitionView | null;
   /** Replicas held here, of one topic or (null) of all. */
-  hosted(topic: string | null): readonly HostedReplica[];
+  hosted(topic: string | null): Steps<readonly HostedReplica[]>;
   config(): readonly SettingView[];
-  metrics(): readonly MetricSample[];
+  metricSteps(): Steps<readonly MetricSample[]>;
   /** Updates the metrics that need requests to other nodes. Called before each scrape. */
   refreshMetrics?(): Promise<void>;
 }

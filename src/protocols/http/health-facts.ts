@@ -1,5 +1,8 @@
 /** Gathers what `assessHealth` needs from a node and its metadata. */
 import type { GroupId } from '../../../raft/index.ts';
+import { mapRows } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
+import { hasFault } from '../../cluster/health/index.ts';
 import type { PartitionFacts, ReplicaFault } from '../../cluster/health/index.ts';
 import { countingReplicas, replicationFactorOf, requiredReplicas } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../cluster/metadata/index.ts';
@@ -26,6 +29,31 @@ export function partitionFacts(
     required: requiredReplicas(image, topic, partition),
     replicationFactor: replicationFactorOf(partition),
   };
+}
+
+export function* partitionsOf(image: MetadataImage): Generator<readonly [Topic, Partition]> {
+  for (const topic of image.topicsByName.values()) for (const record of topic.partitions) yield [topic, record];
+}
+
+export interface Census {
+  readonly partitions: number;
+  readonly faulty: readonly (PartitionFacts & PartitionName)[];
+  /** By node. */
+  readonly leaders: ReadonlyMap<number, number>;
+  readonly replicas: ReadonlyMap<number, number>;
+}
+
+export function* takeCensus(image: MetadataImage): Steps<Census> {
+  const [leaders, replicas] = [new Map<number, number>(), new Map<number, number>()];
+  let partitions = 0;
+  const faulty = yield* mapRows(partitionsOf(image), ([topic, record]) => {
+    partitions += 1;
+    if (record.leader !== null) leaders.set(record.leader, (leaders.get(record.leader) ?? 0) + 1);
+    for (const node of record.replicas) replicas.set(node, (replicas.get(node) ?? 0) + 1);
+    const facts = partitionFacts(image, topic, record);
+    return hasFault(facts) ? facts : undefined;
+  });
+  return { partitions, faulty, leaders, replicas };
 }
 
 /** Why the node's metadata may be out of date. Without a controller, the failure of a node is not recorded. */

@@ -1,5 +1,7 @@
 /** The part of the cluster status that covers voters, failure tolerance and node replacement. */
 import type { NodeId } from '../../../raft/index.ts';
+import { eachRow } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
 import {
   controllerTolerance,
   countingReplicas,
@@ -11,36 +13,37 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { removalWarnings } from '../../config/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MembershipView, PartitionName } from './admin-view.ts';
+import { partitionsOf } from './health-facts.ts';
 
 function pendingVoters(image: MetadataImage): readonly NodeId[] {
   return image.assignedVoters.filter((node) => !hasVote(image, image.voters, node));
 }
 
-export function membershipView(image: MetadataImage, hasController: boolean): MembershipView {
+export function* membershipView(image: MetadataImage, hasController: boolean): Steps<MembershipView> {
   let toleratedFailures = hasController ? controllerTolerance(image) : 0;
   let limitedBy: PartitionName | null = null;
   const behind = new Map<NodeId, number>();
-  for (const topic of image.topicsById.values()) {
-    for (const partition of topic.partitions) {
-      const counting = countingReplicas(image, partition);
-      for (const node of partition.replicas)
-        if (!counting.includes(node)) behind.set(node, (behind.get(node) ?? 0) + 1);
-      const tolerance = partitionTolerance(image, topic, partition);
-      if (tolerance >= toleratedFailures) continue;
-      toleratedFailures = tolerance;
-      limitedBy = { topic: topic.name, partition: partition.index };
-    }
-  }
-  const nodes = [...image.brokers.values()].map(({ node, directory }) => {
+  yield* eachRow(partitionsOf(image), ([topic, partition]) => {
+    const counting = countingReplicas(image, partition);
+    for (const node of partition.replicas) if (!counting.includes(node)) behind.set(node, (behind.get(node) ?? 0) + 1);
+    const tolerance = partitionTolerance(image, topic, partition);
+    if (tolerance >= toleratedFailures) return;
+    toleratedFailures = tolerance;
+    limitedBy = { topic: topic.name, partition: partition.index };
+  });
+  const nodes: MembershipView['nodes'][number][] = [];
+  for (const { node, directory } of image.brokers.values()) {
+    // Each node may take a search of all partitions.
+    yield;
     const warnings = removalWarnings(image, node);
-    return {
+    nodes.push({
       node,
       directory,
       replicasBehind: behind.get(node) ?? 0,
       irreplaceable: whyIrreplaceable(image, node),
       ...(warnings.length > 0 && { removalWarnings: warnings }),
-    };
-  });
+    });
+  }
   return { toleratedFailures, limitedBy, pendingVoters: pendingVoters(image), nodes };
 }
 

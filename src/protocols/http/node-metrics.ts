@@ -2,10 +2,10 @@
  * What /metrics shows: counters, gauges and histograms of this node.
  */
 import { HEALTH_STATES } from '../../cluster/health/index.ts';
-import { LATENCY_BOUNDS_MS, WAITING_WORK } from '../../../storage/index.ts';
-import type { LatencyHistogram, SpaceAccount } from '../../../storage/index.ts';
+import { eachRow, LATENCY_BOUNDS_MS, mapRows, sortRows, WAITING_WORK } from '../../../storage/index.ts';
+import type { LatencyHistogram, SpaceAccount, Steps } from '../../../storage/index.ts';
 import type { LagReport } from '../../coordinators/index.ts';
-import type { Subscription, SubscriptionStats } from '../../queue/engine/index.ts';
+import type { SubscriptionStats } from '../../queue/engine/index.ts';
 import { counter, gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { ClusterStatusView } from './admin-view.ts';
@@ -41,15 +41,19 @@ function spaceMetrics(space: SpaceAccount): readonly MetricSample[] {
   ];
 }
 
-export function nodeMetrics(
+export function* nodeMetrics(
   node: ObservedNode,
   status: ClusterStatusView,
   isWritable: boolean,
-): readonly MetricSample[] {
+): Steps<readonly MetricSample[]> {
   const { ports, store } = node.options;
   const storage = store.status();
-  const led = node.hosting.all().filter((partition) => partition.leading !== null || node.hosting.willLead(partition));
-  const bytes = node.hosting.all().reduce((sum, partition) => sum + partition.replica.log.sizeBytes, 0);
+  const hosted = node.hosting.all();
+  let [led, bytes] = [0, 0];
+  yield* eachRow(hosted, (partition) => {
+    led += Number(partition.leading !== null || node.hosting.willLead(partition));
+    bytes += partition.replica.log.sizeBytes;
+  });
   return [
     gauge('up', '1 while the node is running.', 1),
     gauge('resident_bytes', 'Resident memory of the process.', ports.host.residentBytes()),
@@ -60,8 +64,8 @@ export function nodeMetrics(
     gauge('metadata_end', 'End offset of the applied metadata.', status.metadataEnd),
     gauge('topics', 'Topics in the cluster.', status.topics),
     gauge('partitions', 'Partitions in the cluster.', status.partitions),
-    gauge('partitions_led', 'Partitions that this node leads.', led.length),
-    gauge('replicas', 'Replicas that this node holds.', node.hosting.all().length),
+    gauge('partitions_led', 'Partitions that this node leads.', led),
+    gauge('replicas', 'Replicas that this node holds.', hosted.length),
     gauge('log_bytes', 'Total size of the logs on this node.', bytes),
     ...HEALTH_STATES.map((state) =>
       gauge('health', "1 for the cluster's health as this node sees it.", Number(status.health?.state === state), {
@@ -175,14 +179,15 @@ function backupMetrics(lastCompleted: number | null): readonly MetricSample[] {
 }
 
 /** Throughput, latency and consumer lag. */
-export function workloadMetrics(node: ObservedNode, lag: LagReport): readonly MetricSample[] {
+export function* workloadMetrics(node: ObservedNode, lag: LagReport): Steps<readonly MetricSample[]> {
   const { syncLatency } = node.options.ports.disk;
   return [
-    ...[...node.hosting.traffic.topics].flatMap(([topic, traffic]) => [
+    // A copy, or a topic that is created again meanwhile would have its series twice.
+    ...(yield* mapRows([...node.hosting.traffic.topics], ([topic, traffic]) => [
       counter('produced_records_total', 'Records appended as leader, by topic.', traffic.producedRecords, { topic }),
       counter('produced_bytes_total', 'Batch bytes appended as leader, by topic.', traffic.producedBytes, { topic }),
       counter('fetched_bytes_total', 'Batch bytes returned to consumers, by topic.', traffic.fetchedBytes, { topic }),
-    ]),
+    ])).flat(),
     ...[...node.server.latency].flatMap(([api, latency]) =>
       histogram('request_duration_seconds', 'Time from reading a Kafka request to its response, by api.', latency, {
         api,
@@ -259,9 +264,12 @@ function subscriptionMetrics(stats: SubscriptionStats, labels: MetricSample['lab
   ];
 }
 
-function flowMetrics({ policy, flow }: Subscription, labels: MetricSample['labels']): MetricSample[] {
+function flowMetrics(
+  flow: Readonly<Record<'isPaused' | 'isThrottled', boolean>>,
+  labels: MetricSample['labels'],
+): MetricSample[] {
   return [
-    gauge('queue_paused', '1 while queue.paused is set.', Number(policy.isPaused === true), labels),
+    gauge('queue_paused', '1 while queue.paused is set.', Number(flow.isPaused), labels),
     gauge(
       'queue_throttled',
       '1 while a rate or concurrency limit holds messages back.',
@@ -272,29 +280,32 @@ function flowMetrics({ policy, flow }: Subscription, labels: MetricSample['label
 }
 
 /** The totals are replicated and move with a partition's leader, so each partition has its own series. */
-export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
-  const led = node.queueEngine.subscriptions().flatMap((subscription) => {
+export function* queueMetrics(node: ObservedNode): Steps<readonly MetricSample[]> {
+  const led = yield* mapRows(node.queueEngine.subscriptions(), (subscription) => {
     const { topicId, index } = subscription.partition.id;
     const topic = node.image().topicsById.get(topicId)?.name;
-    if (topic === undefined) return [];
+    if (topic === undefined || subscription.closed) return undefined;
     const ids = index === 0 ? node.queueEngine.leader(subscription.partition)?.dedupe?.idCount : undefined;
     return {
       labels: { topic, partition: String(index), group: subscription.group },
-      subscription,
+      flow: { isPaused: subscription.policy.isPaused === true, isThrottled: subscription.flow.isThrottled },
       stats: subscription.stats(),
       ids,
     };
   });
   if (led.length === 0) return [];
   const now = node.options.ports.clock.wallNow();
-  const largest = led.toSorted((left, right) => right.stats.bytes - left.stats.bytes).slice(0, SUBSCRIPTIONS_MAX);
+  const largest = (yield* sortRows(led, (left, right) => right.stats.bytes - left.stats.bytes)).slice(
+    0,
+    SUBSCRIPTIONS_MAX,
+  );
   const idCounts = new Map(largest.flatMap(({ labels, ids }) => (ids === undefined ? [] : [[labels.topic, ids]])));
   return [
-    ...largest.flatMap(({ stats, labels }) => subscriptionMetrics(stats, labels, now)),
+    ...(yield* mapRows(largest, ({ stats, labels }) => subscriptionMetrics(stats, labels, now))).flat(),
     ...[...idCounts].map(([topic, ids]) =>
       gauge('queue_dedupe_ids', 'Deduplication ids that a topic remembers.', ids, { topic }),
     ),
-    ...largest.flatMap(({ subscription, labels }) => flowMetrics(subscription, labels)),
+    ...largest.flatMap(({ flow, labels }) => flowMetrics(flow, labels)),
     gauge('queue_partitions_omitted', 'Queue partitions over the series limit.', led.length - largest.length),
   ];
 }

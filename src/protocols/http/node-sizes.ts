@@ -1,4 +1,6 @@
 /** The sizes of a node's structures that grow with use, for /metrics and the `year` chaos profile. See docs/internals/growth.md. */
+import { eachRow, finish } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
@@ -16,10 +18,17 @@ function sum<Item>(items: readonly Item[], sizeOf: (item: Item) => number): numb
   return items.reduce((total, item) => total + sizeOf(item), 0);
 }
 
-function entries(node: NodeServices): Sizes {
+function* entries(node: NodeServices): Steps<Sizes> {
   const { topicsById, groupConfigs, routing } = node.image();
   const { groups, transactions } = node.coordinators;
-  const partitions = node.hosting.all();
+  const hosted = { producers: 0, aborted_transactions: 0, forward_marks: 0, dedupe_ids: 0 };
+  yield* eachRow(node.hosting.all(), (partition) => {
+    const { state } = partition.producers;
+    hosted.producers += state.size;
+    hosted.aborted_transactions += state.aborted.entries.length;
+    hosted.forward_marks += state.forwards.size;
+    hosted.dedupe_ids += node.queueEngine.leader(partition)?.dedupe?.idCount ?? 0;
+  });
   return {
     topics: topicsById.size,
     group_configs: groupConfigs.size,
@@ -27,18 +36,15 @@ function entries(node: NodeServices): Sizes {
     bindings: routing.bindings.size,
     declared_queues: routing.queues.size,
     temporary_queues: node.routing.usage.temporaryQueues,
-    producers: sum(partitions, ({ producers }) => producers.state.size),
-    aborted_transactions: sum(partitions, ({ producers }) => producers.state.aborted.entries.length),
-    forward_marks: sum(partitions, ({ producers }) => producers.state.forwards.size),
+    ...hosted,
     groups: sum(groups.partitions(), (each) => [...each.groups()].length + each.consumers.size + each.shares.size),
     transactional_ids: sum(transactions.partitions(), ({ image }) => image.size + image.sessions.size),
     subscriptions: node.queueEngine.subscriptions().length,
-    dedupe_ids: sum(partitions, (each) => node.queueEngine.leader(each)?.dedupe?.idCount ?? 0),
     connections: node.clients.connections.list().length,
   };
 }
 
-function bytes(node: NodeServices): Sizes {
+function* bytes(node: NodeServices): Steps<Sizes> {
   const { groups, transactions } = node.coordinators;
   const logs = { topic_logs: 0, compacted_logs: 0, queue_logs: 0, internal_logs: 0 };
   const kindOf = ({ id, settings, replica }: Partition): keyof typeof logs => {
@@ -46,7 +52,7 @@ function bytes(node: NodeServices): Sizes {
     if (settings.queue !== undefined) return 'queue_logs';
     return replica.log.settings.compact ? 'compacted_logs' : 'topic_logs';
   };
-  for (const partition of node.hosting.all()) logs[kindOf(partition)] += partition.replica.log.sizeBytes;
+  yield* eachRow(node.hosting.all(), (partition) => (logs[kindOf(partition)] += partition.replica.log.sizeBytes));
   return {
     ...logs,
     metadata_log: node.metadata?.replica.log.sizeBytes ?? 0,
@@ -60,11 +66,11 @@ function bytes(node: NodeServices): Sizes {
 }
 
 export function nodeSizes(node: NodeServices): NodeSizes {
-  return { entries: entries(node), bytes: bytes(node) };
+  return { entries: finish(entries(node)), bytes: finish(bytes(node)) };
 }
 
-export function sizeMetrics(node: NodeServices): readonly MetricSample[] {
-  const sizes = nodeSizes(node);
+export function* sizeMetrics(node: NodeServices): Steps<readonly MetricSample[]> {
+  const sizes = { entries: yield* entries(node), bytes: yield* bytes(node) };
   return [
     ...Object.entries(sizes.entries).map(([structure, size]) =>
       gauge('state_entries', 'Entries in the tables that grow with use, by structure.', size, { structure }),

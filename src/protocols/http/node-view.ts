@@ -4,7 +4,8 @@
 import { settingWarnings } from '../../config/index.ts';
 import { nodeId } from '../../../raft/index.ts';
 import type { PeerStatus, Status } from '../../../raft/index.ts';
-import { describeFailure } from '../../../storage/index.ts';
+import { describeFailure, finish, mapRows, Scheduler } from '../../../storage/index.ts';
+import type { Steps, WorkBudget } from '../../../storage/index.ts';
 import { assessHealth, nodesText } from '../../cluster/health/index.ts';
 import type { NodeFindings } from '../../cluster/health/index.ts';
 import {
@@ -16,7 +17,7 @@ import {
   requiredReplicas,
   topicReplicationFactor,
 } from '../../cluster/metadata/index.ts';
-import type { Broker, MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';
+import type { Broker, MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { CatchUp } from '../../cluster/serving/index.ts';
 import { describeSkew, SKEW_ERROR_MS } from '../../platform/clock-skew/index.ts';
 import { partitionGroup, whyOutOfSync } from '../../partition/index.ts';
@@ -42,7 +43,8 @@ import type {
   TopicView,
 } from './admin-view.ts';
 import { autopilotMetrics, shortfallsOf } from './autopilot-view.ts';
-import { partitionFacts, stalenessOf } from './health-facts.ts';
+import { stalenessOf, takeCensus } from './health-facts.ts';
+import type { Census } from './health-facts.ts';
 import { integrityMetrics, integrityView } from './integrity-view.ts';
 import { membershipView, voterProblems } from './membership-view.ts';
 import {
@@ -64,23 +66,20 @@ function namesOf(partitions: readonly PartitionName[]): BoundedList<PartitionNam
   return boundedList(partitions.map(({ topic, partition }) => ({ topic, partition })));
 }
 
-/** All partitions with their topics. */
-function* partitionsOf(image: MetadataImage): Generator<readonly [Topic, PartitionRecord]> {
-  for (const topic of image.topicsByName.values()) for (const record of topic.partitions) yield [topic, record];
-}
-
 /** A log that is cut off by the highest offset of the group: how far `end` is behind, null when unknown. */
 function lagOf(status: Status, peer: PeerStatus | undefined): number | null {
   return peer === undefined || !peer.verified ? null : Math.max(0, status.logEnd - peer.matchOffset);
 }
 
 export class NodeView implements AdminView {
+  readonly budget: WorkBudget;
   readonly #node: ObservedNode;
   readonly #isMachineReady: () => boolean;
   readonly #catchUp: CatchUp;
   #lag: LagReport = { entries: [], omitted: 0 };
 
   constructor(node: ObservedNode, isMachineReady: () => boolean) {
+    this.budget = Scheduler.of(node.options.ports.clock).background;
     this.#node = node;
     this.#isMachineReady = isMachineReady;
     this.#catchUp = new CatchUp(
@@ -118,35 +117,42 @@ export class NodeView implements AdminView {
     this.#lag = await this.#node.coordinators.lag.measure(this.#node.hosting);
   }
 
+  /** At once, for checkers. */
   metrics(): readonly MetricSample[] {
+    return finish(this.metricSteps());
+  }
+
+  *metricSteps(): Steps<readonly MetricSample[]> {
     return [
-      ...nodeMetrics(this.#node, this.status(), writeFailure(this.#node) === null),
+      ...(yield* nodeMetrics(this.#node, yield* this.statusSteps(), writeFailure(this.#node) === null)),
       ...linkMetrics(this.#node),
       ...loadMetrics(this.#node),
       ...autopilotMetrics(this.#node),
       ...integrityMetrics(this.#node),
-      ...workloadMetrics(this.#node, this.#lag),
-      ...queueMetrics(this.#node),
+      ...(yield* workloadMetrics(this.#node, this.#lag)),
+      ...(yield* queueMetrics(this.#node)),
       ...scheduleMetrics(this.#node),
       ...temporaryQueueMetrics(this.#node),
       ...protocolMetrics(this.#node),
-      ...sizeMetrics(this.#node),
+      ...(yield* sizeMetrics(this.#node)),
       ...this.#node.mirrors.metrics(),
     ];
   }
 
+  /** At once, for checkers. */
   status(): ClusterStatusView {
-    return this.#status(
-      this.#node.image(),
-      this.#node.metadata?.replica.status() ?? null,
-      this.#node.metadataLeader !== null,
-      stalenessOf(this.#node),
-    );
+    return finish(this.statusSteps());
+  }
+
+  statusSteps(): Steps<ClusterStatusView> {
+    const { metadataLeader, metadata } = this.#node;
+    const staleness = stalenessOf(this.#node);
+    return this.#status(this.#node.image(), metadata?.replica.status() ?? null, metadataLeader !== null, staleness);
   }
 
   /** The status of an earlier image, without the facts that the metadata log does not record. */
-  pastStatus(image: MetadataImage): ClusterStatusView {
-    const status = this.#status(image, null, true, null);
+  *pastStatus(image: MetadataImage): Steps<ClusterStatusView> {
+    const status = yield* this.#status(image, null, true, null);
     const brokers = status.brokers.map((broker): BrokerStatus => ({
       ...broker,
       roles: ['broker', hasVote(image, image.voters, nodeId(broker.node)) ? 'voter' : 'observer'],
@@ -155,18 +161,22 @@ export class NodeView implements AdminView {
     return { ...status, controller: null, metadataTerm: image.term, brokers };
   }
 
-  #status(
+  *#status(
     image: MetadataImage,
     metadata: Status | null,
     hasController: boolean,
     staleness: string | null,
-  ): ClusterStatusView {
-    const partitions = Array.from(partitionsOf(image), ([topic, record]) => partitionFacts(image, topic, record));
-    const brokers = [...image.brokers.values()].map((broker) => this.#broker(image, broker, metadata));
+  ): Steps<ClusterStatusView> {
+    const controller = this.#node.metadataLeader;
+    const census = yield* takeCensus(image);
+    const membership = yield* membershipView(image, hasController);
+    const brokers = [...image.brokers.values()].map((broker) =>
+      this.#broker(image, broker, metadata, controller, census),
+    );
     const { verdict, reasons, health, faulty } = assessHealth({
       staleness,
       hasController,
-      partitions,
+      partitions: census.faulty,
       fenced: brokers.filter(({ fenced }) => fenced).map(({ node }) => node),
       checkingLogs: checkingNodes(image),
       shortfalls: [
@@ -187,18 +197,18 @@ export class NodeView implements AdminView {
       node: this.#node.options.config.node,
       clusterId: image.clusterId,
       featureLevel: image.featureLevel,
-      controller: this.#node.metadataLeader,
+      controller,
       metadataTerm: metadata?.term ?? 0,
       metadataEnd: image.end,
       brokers,
       topics: image.topicsByName.size,
-      partitions: partitions.length,
+      partitions: census.partitions,
       underReplicated: namesOf(faulty.underReplicated),
       underMinIsr: namesOf(faulty.underMinIsr),
       leaderless: namesOf(faulty.leaderless),
       uncleanElections: image.uncleanElections,
       uncomparedElections: image.uncomparedElections,
-      membership: membershipView(image, hasController),
+      membership,
       ...(waiting.length > 0 && { waitingMoves: boundedList(waiting) }),
       ...(metadata !== null && { voterContact: voterContact(this.#node) }),
       ...(warnings.length > 0 && { warnings }),
@@ -271,14 +281,15 @@ export class NodeView implements AdminView {
     };
   }
 
-  topics(): readonly TopicView[] {
-    return [...this.#node.image().topicsByName.values()].map((topic) => ({
+  topics(): Steps<readonly TopicView[]> {
+    const image = this.#node.image();
+    return mapRows(image.topicsByName.values(), (topic) => ({
       topic: topic.name,
       topicId: topic.id,
       internal: topic.internal,
       partitions: topic.partitions.length,
       replicationFactor: topicReplicationFactor(topic),
-      defaultReplicas: hasDefaultReplicas(this.#node.image(), topic),
+      defaultReplicas: hasDefaultReplicas(image, topic),
       replication: topic.partitions[0]?.replication ?? 'isr',
       configs: Object.fromEntries(topic.configs),
     }));
@@ -314,24 +325,30 @@ export class NodeView implements AdminView {
     };
   }
 
-  hosted(topic: string | null): readonly HostedReplica[] {
+  hosted(topic: string | null): Steps<readonly HostedReplica[]> {
     const { hosting } = this.#node;
-    const listed = hosting.all().filter(({ id }) => topic === null || id.topic === topic);
-    return listed.map((partition) => {
-      const { replica } = partition;
-      return {
-        topic: partition.id.topic,
-        partition: partition.id.index,
-        role: partition.failed === null ? replica.core.role.kind : 'offline',
-        term: replica.term,
-        ...hosting.deferredRole(partition),
-        stage: hosting.stageOf(replica.group),
-        highWatermark: partition.highWatermark,
-        logStart: partition.logStart,
-        logEnd: partition.logEnd,
-        bytes: replica.log.sizeBytes,
-      };
+    return mapRows(hosting.all(), (partition): HostedReplica | undefined => {
+      const { id } = partition;
+      // It may have been removed or reopened since the first step.
+      const current = id.topic === (topic ?? id.topic) ? hosting.partition(id.topicId, id.index) : null;
+      return current === null ? undefined : this.#hostedReplica(current);
     });
+  }
+
+  #hostedReplica(partition: Partition): HostedReplica {
+    const [{ hosting }, { replica }] = [this.#node, partition];
+    return {
+      topic: partition.id.topic,
+      partition: partition.id.index,
+      role: partition.failed === null ? replica.core.role.kind : 'offline',
+      term: replica.term,
+      ...hosting.deferredRole(partition),
+      stage: hosting.stageOf(replica.group),
+      highWatermark: partition.highWatermark,
+      logStart: partition.logStart,
+      logEnd: partition.logEnd,
+      bytes: replica.log.sizeBytes,
+    };
   }
 
   #progress({ core }: Replica, status: Status, record: PartitionRecord): readonly ReplicaStatus[] {
@@ -372,16 +389,16 @@ export class NodeView implements AdminView {
     return [self, ...peers];
   }
 
-  #broker(image: MetadataImage, broker: Broker, metadata: Status | null): BrokerStatus {
+  #broker(
+    image: MetadataImage,
+    broker: Broker,
+    metadata: Status | null,
+    controller: number | null,
+    census: Census,
+  ): BrokerStatus {
     const voter = hasVote(image, metadata?.voters ?? [], broker.node);
     const roles: BrokerStatus['roles'][number][] = ['broker', voter ? 'voter' : 'observer'];
-    if (this.#node.metadataLeader === broker.node) roles.push('controller');
-    let leaders = 0;
-    let replicas = 0;
-    for (const [, record] of partitionsOf(image)) {
-      if (record.leader === broker.node) leaders += 1;
-      if (record.replicas.includes(broker.node)) replicas += 1;
-    }
+    if (controller === broker.node) roles.push('controller');
     const own = broker.node === this.#node.options.config.node;
     const peer = metadata?.peers.find((each) => each.peer === broker.node);
     const leads = metadata?.role === 'leader';
@@ -402,8 +419,8 @@ export class NodeView implements AdminView {
       incarnation: broker.incarnation,
       metadataLag: metadata === null || !leads ? null : own ? 0 : lagOf(metadata, peer),
       clockSkewMs: metadata === null ? null : own ? clock.skewMs : clock.skewOf(broker.node),
-      leaders,
-      replicas,
+      leaders: census.leaders.get(broker.node) ?? 0,
+      replicas: census.replicas.get(broker.node) ?? 0,
     };
   }
 }

@@ -1,5 +1,6 @@
 /** Routing for one caller: connections, listings, virtual hosts and policies. */
-import type { Clock } from '../../../storage/index.ts';
+import { eachRow, inSlices, mapRows, Scheduler } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
 import { isReachable, notFound } from '../../cluster/controller/index.ts';
 import { queueMode, queueOfStoredName } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
@@ -13,7 +14,6 @@ import {
   policyOfQueue,
 } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, Parameter, ParameterId, Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
-import { mapInTurns } from '../../platform/ports/index.ts';
 import { denied, OK, queueNameOfTopic } from '../service/index.ts';
 import type * as api from './api.ts';
 import { applyAudited, newInstance } from './session/exchange-operations.ts';
@@ -65,13 +65,13 @@ interface Listed {
 const LISTINGS = new WeakMap<MetadataImage, Promise<readonly Listed[]>>();
 
 /** All queues, by virtual host and name. */
-async function listing(image: MetadataImage, clock: Clock): Promise<readonly Listed[]> {
+function* listing(image: MetadataImage): Steps<readonly Listed[]> {
   const byKey = new Map<string, Listed>();
-  await mapInTurns(clock, queueTopics(image), (topic) => {
+  yield* eachRow(queueTopics(image), (topic) => {
     const queue = queueOfTopic(image, topic);
     if (queue !== undefined) byKey.set(`${queue.vhost}\0${queue.name}`, { topic, queue });
   });
-  return mapInTurns(clock, [...byKey.keys()].sort(), (key) => byKey.get(key) as Listed);
+  return yield* mapRows([...byKey.keys()].sort(), (key) => byKey.get(key) as Listed);
 }
 
 function describe({ component, owner, name }: ParameterId): string {
@@ -130,14 +130,13 @@ export class CallerRouting implements api.Routing {
   }
 
   async listQueues(vhost?: string): Promise<readonly api.RoutedQueueInfo[]> {
-    const [image, { clock }] = [this.#parts.context.image(), this.#parts.context.ports];
-    const all = LISTINGS.get(image) ?? listing(image, clock);
+    const [image, { background }] = [this.#parts.context.image(), Scheduler.of(this.#parts.context.ports.clock)];
+    const all = LISTINGS.get(image) ?? inSlices(background, listing(image));
     LISTINGS.set(image, all);
-    const shown: api.RoutedQueueInfo[] = [];
-    await mapInTurns(clock, await all, ({ topic, queue }) => {
-      if (queue.vhost === (vhost ?? queue.vhost) && this.#shows(topic)) shown.push(queue);
-    });
-    return shown;
+    const shown = mapRows(await all, ({ topic, queue }) =>
+      queue.vhost === (vhost ?? queue.vhost) && this.#shows(topic) ? queue : undefined,
+    );
+    return inSlices(background, shown);
   }
 
   queue(vhost: string, name: string): api.RoutedQueueInfo | undefined {

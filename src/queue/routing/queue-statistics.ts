@@ -1,10 +1,11 @@
 /** Reads the counts and totals of many queues, with one request per node and batch instead of one per partition. */
 import type { NodeId } from '../../../raft/index.ts';
+import { eachRow, inSlices, mapRows, Scheduler } from '../../../storage/index.ts';
 import { homeInstance, isReachable } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { isStreamTopic } from '../../cluster/metadata/routing/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { mapInTurns, sleep } from '../../platform/ports/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
@@ -43,7 +44,7 @@ export function serveStatistics({ context, keepers, streams, temporaries }: Node
   context.streams.serve(STATISTICS, async (targets) => {
     // A node that was paused or is cut off may not know yet that others lead its partitions.
     if (context.ports.clock.now() >= context.heardAt() + context.sessionMs) return ok(targets.map(() => null));
-    const all = await Promise.all(await mapInTurns(context.ports.clock, targets, read));
+    const all = await Promise.all(await inSlices(Scheduler.of(context.ports.clock).background, mapRows(targets, read)));
     return ok(all.map((each) => each && FIELDS.map((field) => each[field])));
   });
 }
@@ -65,7 +66,7 @@ async function readOnce(
 ): Promise<ReadonlySet<number>> {
   const { clock, crypto } = context.ports;
   const [image, byNode, failed] = [context.image(), new Map<NodeId, Wanted[]>(), new Set<number>()];
-  await mapInTurns(clock, indexes, (index) => {
+  const placing = eachRow(indexes, (index) => {
     const { topic, vhost, name } = queues[index] as RoutedQueueInfo;
     results[index] = null;
     for (const [node, target] of placesOf(image, topic ?? topicOfQueue(crypto, vhost, name))) {
@@ -73,6 +74,7 @@ async function readOnce(
       else (byNode.get(node) ?? byNode.set(node, []).get(node))?.push({ index, target });
     }
   });
+  await inSlices(Scheduler.of(clock).background, placing);
   const add = (index: number, figures: readonly number[]): void => {
     const sum = { messages: 0, unacknowledged: 0, consumers: 0, published: 0, delivered: 0, acknowledged: 0 };
     for (const [at, field] of FIELDS.entries()) sum[field] = (results[index]?.[field] ?? 0) + (figures[at] ?? 0);

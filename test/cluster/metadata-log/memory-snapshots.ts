@@ -23,8 +23,13 @@ export class MemorySnapshots implements SnapshotStore {
     this.#newest = { meta, state: Buffer.from(state) };
   }
 
-  async write(last: SnapshotMeta['last'], voters: SnapshotMeta['voters'], state: Uint8Array): Promise<SnapshotMeta> {
-    await Promise.resolve();
+  async write(
+    last: SnapshotMeta['last'],
+    voters: SnapshotMeta['voters'],
+    given: Uint8Array | AsyncIterable<Uint8Array>,
+  ): Promise<SnapshotMeta> {
+    let state = await (given instanceof Uint8Array ? given : new Uint8Array());
+    if (!(given instanceof Uint8Array)) for await (const chunk of given) state = Buffer.concat([state, chunk]);
     this.writes += 1;
     if (this.failure !== null) throw this.failure;
     const meta = { last, voters, bytes: byteCount(state.length), crc: crc32c(state) };

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { openPort } from './open-port.ts';
 import type { AdminActions, AdminView } from '../../../src/protocols/http/index.ts';
-import { cannedPartition, cannedQuorum, cannedStatus, cannedView } from './canned-view.ts';
+import { cannedPartition, cannedQuorum, cannedReports, cannedStatus, cannedView } from './canned-view.ts';
 
 async function get(target: string, changes: Partial<AdminView> = {}, method = 'GET') {
   const { status, contentType, body, headers } = await openPort(cannedView(changes))({ method, target });
@@ -12,7 +12,7 @@ async function get(target: string, changes: Partial<AdminView> = {}, method = 'G
 
 describe('the admin server', () => {
   it('answers each path of version 1 with its view as JSON', async () => {
-    const view = cannedView();
+    const view = cannedReports();
     expect(await get('/v1/status')).toMatchObject({ status: 200, json: cannedStatus });
     expect(await get('/v1/quorum')).toMatchObject({ status: 200, json: cannedQuorum });
     expect(await get('/v1/brokers')).toMatchObject({ status: 200, json: cannedStatus.brokers });

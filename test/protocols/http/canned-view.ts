@@ -1,5 +1,8 @@
 /** A view of a small cluster for tests: three nodes, one of them fenced, two topics. */
 import type { AdminView, ClusterStatusView, PartitionView, QuorumView } from '../../../src/protocols/http/index.ts';
+import { Scheduler } from '../../../storage/index.ts';
+import type { Steps } from '../../../storage/index.ts';
+import { TestClock } from '../../coordinators/groups/test-clock.ts';
 
 export const cannedStatus: ClusterStatusView = {
   node: 1,
@@ -109,7 +112,8 @@ export const cannedPartition: PartitionView = {
 };
 
 /** The canned view; `changes` replaces what a test is about. */
-export function cannedView(changes: Partial<AdminView> = {}): AdminView {
+/** What the steps of a view return. */
+export function cannedReports() {
   return {
     ready: () => true,
     impairment: () => null,
@@ -156,6 +160,22 @@ export function cannedView(changes: Partial<AdminView> = {}): AdminView {
       { name: 'flotilla_ready', help: 'Serving?', type: 'gauge', labels: {}, value: 1 },
       { name: 'flotilla_partition_bytes', help: 'ignored', type: 'gauge', labels: { topic: 'c' }, value: 0.5 },
     ],
-    ...changes,
+  };
+}
+
+function* inOneStep<Result>(result: Result): Steps<Result> {
+  yield;
+  return result;
+}
+
+export function cannedView(changes: Partial<ReturnType<typeof cannedReports>> = {}): AdminView {
+  const { status, topics, hosted, metrics, ...others } = { ...cannedReports(), ...changes };
+  return {
+    ...others,
+    budget: Scheduler.of(new TestClock()).background,
+    statusSteps: () => inOneStep(status()),
+    topics: () => inOneStep(topics()),
+    hosted: (topic) => inOneStep(hosted(topic)),
+    metricSteps: () => inOneStep(metrics()),
   };
 }

@@ -4,6 +4,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { InvalidInput } from '../../../operations/index.ts';
 import type { HttpAnswer, HttpWrite } from '../../../platform/ports/index.ts';
 import { challenge } from '../http-login.ts';
+import { longJson } from '../long-bodies.ts';
 import { failure, json } from '../route.ts';
 import type { Route, RouteCall } from '../route.ts';
 import { ApiError, apiErrorOf, withSuggestion } from './api-error.ts';
@@ -93,7 +94,7 @@ async function serve(
         body,
       };
     }
-    const answer = json(result);
+    const answer = await longJson(services.view.budget, result);
     end();
     return answer;
   } catch (error) {

@@ -1,5 +1,7 @@
 /** Lists and closes this node's client connections for the node that serves an HTTP request. That node has authorized the request. */
 import type { Static } from '@sinclair/typebox';
+import { inSlices, mapRows, Scheduler } from '../../../../storage/index.ts';
+import type { WorkBudget } from '../../../../storage/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { userName } from '../../../security/index.ts';
 import type { Principal } from '../../../security/index.ts';
@@ -48,18 +50,20 @@ function trafficOf({ bytesIn, bytesOut, published, delivered }: Traffic): Traffi
 /** It samples the counters only when asked, so an unwatched node does no work. */
 export class NodeConnections {
   readonly #node: NodeServices;
+  readonly #budget: WorkBudget;
   readonly #sampler = new RateSampler<number, Traffic>();
   #firstWindow: Promise<void> | null = null;
 
   constructor(node: NodeServices) {
     this.#node = node;
+    this.#budget = Scheduler.of(node.options.ports.clock).background;
   }
 
   async list(query: ConnectionQuery): Promise<ConnectionPage> {
     await this.#updateRates();
     const { protocol, user, topic, offset, limit } = query;
     const search = query.search.toLowerCase();
-    const matching = this.#node.clients.connections.list().filter((each) => {
+    const matches = (each: ConnectionInfo): boolean => {
       const name = userOf(each.principal);
       return (
         each.protocol === (protocol ?? each.protocol) &&
@@ -69,7 +73,12 @@ export class NodeConnections {
         ) &&
         (topic == null || each.consumers().some((consumer) => consumer.topic === topic))
       );
-    });
+    };
+    const all = this.#node.clients.connections.list();
+    const matching = await inSlices(
+      this.#budget,
+      mapRows(all, (each) => (matches(each) ? each : undefined)),
+    );
     return {
       total: matching.length,
       connections: matching.slice(offset, offset + limit).map((each) => this.#row(each, topic)),
@@ -118,19 +127,21 @@ export class NodeConnections {
   /** Without a recent sample, it waits for a second one. */
   async #updateRates(): Promise<void> {
     const { clock } = this.#node.options.ports;
-    if (this.#firstWindow === null && clock.now() - this.#sampler.sampledAt > WINDOW_MAX_MS) {
-      this.#sample();
-      this.#firstWindow = sleep(clock, WINDOW_MIN_MS).then(() => {
-        this.#sample();
-        this.#firstWindow = null;
-      });
-    }
+    if (this.#firstWindow === null && clock.now() - this.#sampler.sampledAt > WINDOW_MAX_MS)
+      this.#firstWindow = this.#sampleTwice();
     await this.#firstWindow;
-    if (clock.now() - this.#sampler.sampledAt >= WINDOW_MIN_MS) this.#sample();
+    if (clock.now() - this.#sampler.sampledAt >= WINDOW_MIN_MS) await this.#sample();
   }
 
-  #sample(): void {
+  async #sampleTwice(): Promise<void> {
+    await this.#sample();
+    await sleep(this.#node.options.ports.clock, WINDOW_MIN_MS);
+    await this.#sample();
+    this.#firstWindow = null;
+  }
+
+  async #sample(): Promise<void> {
     const totals = new Map(this.#node.clients.connections.list().map((each) => [each.id, trafficOf(each)]));
-    this.#sampler.sample(this.#node.options.ports.clock.now(), totals);
+    await inSlices(this.#budget, this.#sampler.sample(this.#node.options.ports.clock.now(), totals));
   }
 }

@@ -1,5 +1,7 @@
 /** What only a node itself knows, as it tells the node that serves an HTTP request. That node has authorized the request. */
 import type { Static } from '@sinclair/typebox';
+import { eachRow, inSlices } from '../../../../storage/index.ts';
+import type { Steps } from '../../../../storage/index.ts';
 import type { ReplicaFault } from '../../../cluster/health/index.ts';
 import type { Rebalance } from '../../../coordinators/groups/index.ts';
 import type { Finding } from '../../../operations/index.ts';
@@ -38,9 +40,9 @@ interface ReplicaReport {
 }
 
 export interface NodeReports {
-  readonly summary: (_: null) => Static<typeof NodeSummary>;
+  readonly summary: (_: null) => Promise<Static<typeof NodeSummary>>;
   /** Of one topic, or (null) of all. */
-  readonly topics: (topic: string | null) => readonly TopicUsage[];
+  readonly topics: (topic: string | null) => Promise<readonly TopicUsage[]>;
   readonly replicas: (wanted: {
     readonly topic: string;
     readonly partitions: readonly number[];
@@ -67,8 +69,8 @@ export function nodeReports(
   const rates = new TopicRates(node);
   const connections = new NodeConnections(node);
   return {
-    summary: () => summary(node, view, [...rates.current().values()].reduce(addRates, NO_RATE)),
-    topics: (topic) => usage(node, topic, rates.current()),
+    summary: () => inSlices(view.budget, summary(node, view, rates)),
+    topics: (topic) => inSlices(view.budget, usage(node, topic, rates)),
     replicas: ({ topic, partitions }) => partitions.flatMap((partition) => replicaReport(view, topic, partition)),
     rebalances: (group) => node.coordinators.groups.rebalances.of(group),
     groupInstance: groupInstances(node),
@@ -96,14 +98,15 @@ function groupInstances(node: ObservedNode): (group: string) => string | null {
   };
 }
 
-function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeof NodeSummary> {
+function* summary(node: ObservedNode, view: AdminView, topicRates: TopicRates): Steps<Static<typeof NodeSummary>> {
+  const rates = [...(yield* topicRates.current()).values()].reduce(addRates, NO_RATE);
   const { role, term, failure, refusedSends = null, waitingForSpace = null } = view.quorum();
   const lags = new Map<number, number>();
   let bytes = 0;
-  for (const partition of node.hosting.all()) {
+  yield* eachRow(node.hosting.all(), (partition) => {
     bytes += partition.replica.log.sizeBytes;
     for (const [peer, lag] of followerLags(partition)) lags.set(peer, (lags.get(peer) ?? 0) + lag);
-  }
+  });
   const links = linkViews(node);
   const peers = [...node.image().brokers.keys()]
     .filter((peer) => peer !== node.options.config.node)
@@ -139,7 +142,8 @@ function summary(node: ObservedNode, view: AdminView, rates: Rate): Static<typeo
   };
 }
 
-function usage(node: ObservedNode, only: string | null, rates: ReadonlyMap<string, Rate>): readonly TopicUsage[] {
+function* usage(node: ObservedNode, only: string | null, topicRates: TopicRates): Steps<readonly TopicUsage[]> {
+  const rates = yield* topicRates.current();
   const topics = new Map<string, TopicUsage>();
   const rowOf = (topic: string): TopicUsage => {
     const row = topics.get(topic) ?? {
@@ -154,16 +158,16 @@ function usage(node: ObservedNode, only: string | null, rates: ReadonlyMap<strin
   };
   for (const { topic, partition, fault } of replicaFaults(node))
     if (topic === (only ?? topic)) (rowOf(topic).faults ??= []).push({ partition, fault });
-  for (const partition of node.hosting.all()) {
+  yield* eachRow(node.hosting.all(), (partition) => {
     const { topic } = partition.id;
-    if (topic !== (only ?? topic) || partition.logEnd === 0) continue;
+    if (topic !== (only ?? topic) || partition.logEnd === 0) return;
     const row = rowOf(topic);
-    if (!leads(partition) && !node.hosting.willLead(partition)) continue;
+    if (!leads(partition) && !node.hosting.willLead(partition)) return;
     const { sizeBytes } = partition.replica.log;
     row.records += Math.max(0, partition.highWatermark - partition.logStart);
     row.bytes += sizeBytes;
     row.largestBytes = Math.max(row.largestBytes, sizeBytes);
-  }
+  });
   return [...topics.values()];
 }
 

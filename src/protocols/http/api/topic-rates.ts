@@ -1,5 +1,6 @@
 /** Turns a node's traffic counters into rates. It samples only when asked, so an unwatched node does no work. */
 import type { Static } from '@sinclair/typebox';
+import type { Steps } from '../../../../storage/index.ts';
 import type { NodeServices } from '../../index.ts';
 import { RateSampler } from './rate-sampler.ts';
 import type { Rates } from './schemas/index.ts';
@@ -26,13 +27,12 @@ export class TopicRates {
   }
 
   /** Per second, by topic. */
-  current(): ReadonlyMap<string, Rate> {
+  *current(): Steps<ReadonlyMap<string, Rate>> {
     const now = this.#node.options.ports.clock.now();
     if (now - this.#sampler.sampledAt < WINDOW_MIN_MS) return this.#sampler.rates;
     const counters = new Map<string, Rate>();
     for (const [topic, { producedRecords, producedBytes, fetchedBytes }] of this.#node.hosting.traffic.topics)
       counters.set(topic, { recordsIn: producedRecords, bytesIn: producedBytes, bytesOut: fetchedBytes });
-    this.#sampler.sample(now, counters);
-    return this.#sampler.rates;
+    return yield* this.#sampler.sample(now, counters);
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The routes behind `explain`, `cluster status --at`, `doctor`, `top` and `partition verify`. Unlike the status routes, they may wait.
  */
-import { Scheduler } from '../../../../storage/index.ts';
+import { inSlices, Scheduler } from '../../../../storage/index.ts';
 import type { WorkBudget } from '../../../../storage/index.ts';
 import { imageAt, partitionEvents } from '../../../cluster/metadata-log/index.ts';
 import type { PartitionEvent } from '../../../cluster/metadata-log/index.ts';
@@ -132,7 +132,7 @@ export class Inspection {
   async #status(at: number | null): Promise<HttpAnswer> {
     if (at === null) return failure(400, 'at must be a time in milliseconds since 1970');
     const image = await imageAt(this.#node.history, at, this.#budget);
-    if (!('resumesAt' in image)) return json({ at, ...this.#view.pastStatus(image) });
+    if (!('resumesAt' in image)) return json({ at, ...(await inSlices(this.#budget, this.#view.pastStatus(image))) });
     const next = image.resumesAt === null ? '' : `; the next retained time is @${image.resumesAt}`;
     return failure(404, `no history for @${at}${next}`);
   }

@@ -22,7 +22,7 @@ interface Sample {
   rates: Rates | null;
 }
 
-type Call = Pick<ApiCall, 'node'>;
+type Call = Pick<ApiCall, 'node' | 'view'>;
 
 const WINDOW_MIN_MS = 500;
 const WINDOW_MAX_MS = 120_000;

@@ -1,6 +1,8 @@
 /** Responses of the management API, with RabbitMQ's query parameters for them: `columns`, `sort`, paging and name filters. */
-import { mapInTurns } from '../../../platform/ports/index.ts';
-import type { HttpAnswer, HttpWrite } from '../../../platform/ports/index.ts';
+import { inSlices, mapRows, sortRows } from '../../../../storage/index.ts';
+import type { Steps } from '../../../../storage/index.ts';
+import type { HttpAnswer } from '../../../platform/ports/index.ts';
+import { streamedBody, wholeBody } from '../long-bodies.ts';
 import { isObject } from './fields.ts';
 import { badRequest, ManagementError, notFound } from './errors.ts';
 import type { ManagementCall } from './route.ts';
@@ -8,8 +10,6 @@ import type { ManagementCall } from './route.ts';
 const CONTENT_TYPE = 'application/json';
 const PAGE_SIZE = 100;
 const PAGE_SIZE_MAX = 500;
-/** Of one write of a long list. */
-const CHUNK_ROWS = 100;
 
 export function reply(value: unknown, status = 200, headers: HttpAnswer['headers'] = {}): HttpAnswer {
   return { status, contentType: CONTENT_TYPE, headers, body: JSON.stringify(value) };
@@ -60,11 +60,11 @@ export function item(call: ManagementCall, value: object | null | undefined): Ht
 
 /** Maps many rows without holding up the node's other work. */
 export function mapInSlices<Row, Result>(
-  { node }: Pick<ManagementCall, 'node'>,
+  { view }: Pick<ManagementCall, 'view'>,
   rows: readonly Row[],
   map: (row: Row, index: number) => Result,
 ): Promise<Result[]> {
-  return mapInTurns(node.options.ports.clock, rows, map);
+  return inSlices(view.budget, mapRows(rows, map));
 }
 
 /** Numbers sort before text, and a missing value counts as 0. */
@@ -74,56 +74,45 @@ function sortKey(row: object, path: readonly string[]): number | string {
 }
 
 /** Rows with equal keys keep their order. */
-function sorted<Row extends object>({ query }: ManagementCall, rows: readonly Row[]): readonly Row[] {
-  const path = query.get('sort')?.split('.');
-  const ascending =
-    path === undefined
-      ? rows
-      : rows
-          .map((row) => ({ row, key: sortKey(row, path) }))
-          .sort(({ key: left }, { key: right }) => {
-            if (typeof left !== typeof right) return typeof left === 'number' ? -1 : 1;
-            return Number(left > right) - Number(left < right);
-          })
-          .map(({ row }) => row);
-  return query.get('sort_reverse') === 'true' ? ascending.toReversed() : ascending;
+async function sorted<Row extends object>(call: ManagementCall, rows: readonly Row[]): Promise<readonly Row[]> {
+  const path = call.query.get('sort')?.split('.');
+  const ascending = path === undefined ? rows : await inSlices(call.view.budget, sortedBy(path, rows));
+  return call.query.get('sort_reverse') === 'true' ? ascending.toReversed() : ascending;
 }
 
-/**
- * Leaves out null rows. A long list is sent while its rows are made: as one buffer, it would cause a full garbage collection every few
- * requests, and that delays publishers.
- */
+function* sortedBy<Row extends object>(path: readonly string[], rows: readonly Row[]): Steps<readonly Row[]> {
+  const keyed = yield* mapRows(rows, (row) => ({ row, key: sortKey(row, path) }));
+  const ascending = yield* sortRows(keyed, ({ key: left }, { key: right }) => {
+    if (typeof left !== typeof right) return typeof left === 'number' ? -1 : 1;
+    return Number(left > right) - Number(left < right);
+  });
+  return ascending.map(({ row }) => row);
+}
+
+/** Leaves out null rows. A long list is sent while its rows are made. */
 export async function unsortedList<Source>(
   call: ManagementCall,
   sources: readonly Source[],
   rowOf: (source: Source, index: number) => object | null,
 ): Promise<HttpAnswer> {
-  const columns = columnsOf(call);
-  const encode = async (start: number, count: number): Promise<string> => {
-    const texts = await mapInSlices(call, sources.slice(start, start + count), (source, index) => {
-      const row = rowOf(source, start + index);
-      return row === null ? null : JSON.stringify(project(row, columns));
-    });
-    return texts.filter((text) => text !== null).join(',');
-  };
-  const send = async (write: HttpWrite): Promise<void> => {
+  const [columns, { budget }] = [columnsOf(call), call.view];
+  function* pieces(): Generator<string> {
     let separator = '';
-    await write('[');
-    for (let start = 0; start < sources.length; start += CHUNK_ROWS) {
-      const text = await encode(start, CHUNK_ROWS);
-      if (text !== '' && !(await write(separator + text))) return;
-      if (text !== '') separator = ',';
-      await new Promise<void>((resolve) => call.node.options.ports.clock.defer(resolve));
+    yield '[';
+    for (const [index, source] of sources.entries()) {
+      const row = rowOf(source, index);
+      yield row === null ? '' : separator + JSON.stringify(project(row, columns));
+      if (row !== null) separator = ',';
     }
-    await write(']');
-  };
-  const body = sources.length > PAGE_SIZE_MAX ? send : `[${await encode(0, sources.length)}]`;
+    yield ']';
+  }
+  const body = sources.length > PAGE_SIZE_MAX ? streamedBody(budget, pieces()) : await wholeBody(budget, pieces());
   return { status: 200, contentType: CONTENT_TYPE, body };
 }
 
 /** A plain array, for the routes that RabbitMQ does not page. Pass the rows in their default order. */
-export function list(call: ManagementCall, rows: readonly object[]): Promise<HttpAnswer> {
-  return unsortedList(call, sorted(call, rows), (row) => row);
+export async function list(call: ManagementCall, rows: readonly object[]): Promise<HttpAnswer> {
+  return unsortedList(call, await sorted(call, rows), (row) => row);
 }
 
 function pagingOf({ query }: ManagementCall): { readonly page: number; readonly size: number } | null {
@@ -169,10 +158,11 @@ export async function pagedList<Row extends object>(
     const reason = `Page out of range, page: ${page} page size: ${size}, len: ${matching.length}`;
     throw new ManagementError(400, 'page_out_of_range', reason);
   }
-  const pageOf = (all: readonly Row[]): readonly Row[] => sorted(call, all).slice(start, start + size);
+  const pageOf = async (all: readonly Row[]): Promise<readonly Row[]> =>
+    (await sorted(call, all)).slice(start, start + size);
   const sortField = call.query.get('sort')?.split('.', 1)[0];
   const canSortFirst = sortField === undefined || matching.every((row) => sortField in row);
-  const items = canSortFirst ? await complete(pageOf(matching)) : pageOf(await complete(matching));
+  const items = canSortFirst ? await complete(await pageOf(matching)) : await pageOf(await complete(matching));
   return reply({
     filtered_count: matching.length,
     item_count: items.length,

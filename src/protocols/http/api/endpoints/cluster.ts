@@ -1,10 +1,12 @@
 /** Endpoints for the cluster as a whole: nodes, changes, the timeline, reassignments and doctor findings. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
+import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
 import { GroupAdmin } from '../../../../client/index.ts';
 import { assessHealth } from '../../../../cluster/health/index.ts';
 import type { TimelineEvent } from '../../../../cluster/metadata-log/index.ts';
 import { countingReplicas, countReassignments } from '../../../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import {
   byQueueName,
   bySeverity,
@@ -17,9 +19,11 @@ import {
   finding,
   matchesQueue,
   PARTITION_REASONS,
+  queueNames,
   readPlacement,
 } from '../../../../operations/index.ts';
 import { formatAddress } from '../../../../platform/ports/index.ts';
+import { currentStatus } from '../../admin-routes.ts';
 import { liveLeader, stalenessOf } from '../../health-facts.ts';
 import { onCluster } from '../../route.ts';
 import { gather } from '../gather.ts';
@@ -53,7 +57,7 @@ const cluster = endpoint({
   returns: Cluster,
   async handle({ view, node }) {
     const { reports } = await gather(node, REPORTS.summary, null);
-    const status = view.status();
+    const status = await currentStatus(view);
     const { clusterId, controller, metadataTerm, metadataEnd, topics, partitions } = status;
     const { verdict, reasons, health } = assessHealth({
       earlier: status,
@@ -192,6 +196,20 @@ const events = endpoint({
   },
 });
 
+function* replicasOn(call: ApiCall, image: MetadataImage, node: number, search: string) {
+  const matching = yield* mapRows(image.topicsByName.values(), ({ name, partitions }) => {
+    const names = { topic: name, ...queueNames(name, image.routing) };
+    return matchesQueue(name, names, { search }) && call.allows('describe', 'topic', name)
+      ? { names, partitions }
+      : undefined;
+  });
+  const sorted = yield* sortRows(matching, (left, right) => byQueueName(left.names, right.names));
+  const lists = yield* mapRows(sorted, ({ names, partitions }) =>
+    partitions.filter((each) => each.replicas.some((id) => id === node)).map((each) => ({ names, each })),
+  );
+  return lists.flat();
+}
+
 const replicas = endpoint({
   method: 'GET',
   path: '/cluster/replicas',
@@ -200,16 +218,10 @@ const replicas = endpoint({
   needs: 'describe on the cluster; it lists the topics with describe',
   query: input({ node: Count, search: Search, ...Page }),
   returns: Replicas,
-  handle(call) {
+  async handle(call) {
     const [image, { node, search }] = [call.node.image(), call.query];
     if (![...image.brokers.keys()].some((id) => id === node)) throw new ApiError(404, `unknown node ${node}`);
-    const all = [...image.topicsByName.values()]
-      .map(({ name, partitions }) => ({ ...namesOf(call, name), partitions }))
-      .filter((each) => matchesQueue(each.topic, each, { search }) && call.allows('describe', 'topic', each.topic))
-      .sort(byQueueName)
-      .flatMap(({ partitions, ...names }) =>
-        partitions.filter((each) => each.replicas.some((id) => id === node)).map((each) => ({ names, each })),
-      );
+    const all = await inSlices(call.view.budget, replicasOn(call, image, node, search));
     const rows = pageOf(all, call.query).map(({ names, each }) => ({
       ...names,
       partition: each.index,
@@ -264,7 +276,7 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
     ...finding('addresses', 'error', 'node checks skipped: no response', 'start the node, or check its network'),
     node: id,
   }));
-  const status = view.status();
+  const status = await currentStatus(view);
   const all = [checkHealth(status), checkFeatureLevel(status), ...checkClocks(offsets), ...silent, ...consumers];
   const sorted = bySeverity([...all, ...queues, ...imports, ...[...reports.values()].flat()]);
   return {

@@ -1,6 +1,7 @@
 /** Endpoints that export and import definitions: topics, queues, routing, configs and ACLs. An import only adds and updates. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
+import { inSlices, mapRows } from '../../../../../storage/index.ts';
 import { AdminClient } from '../../../../client/index.ts';
 import type { ResourceName } from '../../../../client/index.ts';
 import {
@@ -70,18 +71,16 @@ const exportAll = endpoint({
       return Object.fromEntries(sorted(configs));
     };
     const topics = sorted(topicsByName).filter(([, { internal }]) => !internal);
-    return {
-      version: 1 as const,
-      clusterConfigs: configsOf('cluster', CLUSTER_RESOURCE, clusterConfigs),
-      topics: topics
-        .map(([name, topic]) => ({
-          name,
-          partitions: topic.partitions.length,
-          replicationFactor: topicReplicationFactor(topic),
-          configs: configsOf('topic', name, topic.configs),
-          ...(topic.overridden && { overridden: Object.fromEntries(sorted(topic.overridden)) }),
-        }))
-        .filter(({ name }) => !routing.queues.has(name)),
+    const ofCluster = configsOf('cluster', CLUSTER_RESOURCE, clusterConfigs);
+    const items = mapRows(topics, ([name, topic]) => ({
+      name,
+      partitions: topic.partitions.length,
+      replicationFactor: topicReplicationFactor(topic),
+      configs: configsOf('topic', name, topic.configs),
+      ...(topic.overridden && { overridden: Object.fromEntries(sorted(topic.overridden)) }),
+    }));
+    // These read the current metadata, which must be that of `topics`.
+    const others = {
       groups: sorted(groupConfigs).map(([name, configs]) => ({ name, configs: configsOf('group', name, configs) })),
       ...exportSubscriptions(
         call,
@@ -89,6 +88,12 @@ const exportAll = endpoint({
       ),
       acls: aclsOf(call),
       ...exportRouting(call),
+    };
+    return {
+      version: 1 as const,
+      clusterConfigs: ofCluster,
+      topics: (await inSlices(call.view.budget, items)).filter(({ name }) => !routing.queues.has(name)),
+      ...others,
       ...(call.query.schedules &&
         (await exportSchedules(
           call,

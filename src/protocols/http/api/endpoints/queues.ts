@@ -1,6 +1,7 @@
 /** Endpoints that list, describe, create, delete and purge queues and subscriptions. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
+import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
 import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { byQueueName, configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
@@ -132,16 +133,17 @@ const FILTER = {
 };
 
 /** Those that the caller may describe, by name. */
-function matchingQueues(call: ApiCall<QueueFilter>): readonly Topic[] {
+async function matchingQueues(call: ApiCall<QueueFilter>): Promise<readonly Topic[]> {
   const [{ topicsByName, routing }, { vhost }] = [call.node.image(), call.query];
   if (vhost !== undefined && !routing.vhosts.has(vhost) && call.allows('describe', 'cluster', CLUSTER_RESOURCE))
     throw new ApiError(404, `vhost ${vhost} not found`);
-  return [...topicsByName.values()]
-    .filter((topic) => queueMode(topic) !== null && call.allows('describe', 'topic', topic.name))
-    .map((topic) => ({ topic, ...queueNames(topic.name, routing) }))
-    .filter((each) => matchesQueue(each.topic.name, each, call.query))
-    .sort(byQueueName)
-    .map(({ topic }) => topic);
+  const matching = mapRows(topicsByName.values(), (topic) => {
+    if (queueMode(topic) === null || !call.allows('describe', 'topic', topic.name)) return undefined;
+    const names = queueNames(topic.name, routing);
+    return matchesQueue(topic.name, names, call.query) ? { topic, ...names } : undefined;
+  });
+  const { budget } = call.view;
+  return (await inSlices(budget, sortRows(await inSlices(budget, matching), byQueueName))).map(({ topic }) => topic);
 }
 
 async function describeAll(call: ApiCall, topics: readonly Topic[]): Promise<Static<typeof Queue>[]> {
@@ -152,13 +154,11 @@ async function describeAll(call: ApiCall, topics: readonly Topic[]): Promise<Sta
     );
   const view = viewOf(call);
   const countIn = deadLetterCounter(view);
+  // Most of the work is in promise jobs, so each queue waits for the scheduler instead of asking it.
+  const inTurn = (topic: Topic) => call.view.budget.nextSlice().then(() => describeQueue(call, view, topic, countIn));
   const queues: Static<typeof Queue>[] = [];
   for (let at = 0; at < topics.length; at += SORT_BATCH)
-    queues.push(
-      ...(await Promise.all(
-        topics.slice(at, at + SORT_BATCH).map((topic) => describeQueue(call, view, topic, countIn)),
-      )),
-    );
+    queues.push(...(await Promise.all(topics.slice(at, at + SORT_BATCH).map(inTurn))));
   return queues;
 }
 
@@ -179,11 +179,11 @@ const list = endpoint({
   returns: Queues,
   async handle(call) {
     await queuesOf(call);
-    const [all, { sort }] = [matchingQueues(call), call.query];
+    const [all, { sort }] = [await matchingQueues(call), call.query];
     if (sort === 'name') return { total: all.length, queues: await describeAll(call, pageOf(all, call.query)) };
     const queues = await describeAll(call, all);
-    queues.sort((left, right) => weightOf(right, sort) - weightOf(left, sort));
-    return { total: all.length, queues: pageOf(queues, call.query) };
+    const sorting = sortRows(queues, (left, right) => weightOf(right, sort) - weightOf(left, sort));
+    return { total: all.length, queues: pageOf(await inSlices(call.view.budget, sorting), call.query) };
   },
 });
 
@@ -197,7 +197,7 @@ const totals = endpoint({
   returns: QueueTotals,
   async handle(call) {
     await queuesOf(call);
-    const queues = await describeAll(call, matchingQueues(call));
+    const queues = await describeAll(call, await matchingQueues(call));
     const total = (state: 'ready' | 'acquired' | 'delayed' | 'buried' | 'deadLetters') => {
       const countOf = (queue: Static<typeof Queue>, each: Static<typeof Subscription>): number => {
         if (state === 'deadLetters') return holdsLetters(queue, each) ? each.accounting.pending : 0;

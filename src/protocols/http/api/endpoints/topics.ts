@@ -1,6 +1,8 @@
 /** Endpoints that list, describe, create, configure and delete topics. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
+import { eachRow, inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
+import type { Steps } from '../../../../../storage/index.ts';
 import { AdminClient } from '../../../../client/index.ts';
 import { assessHealth, HEALTH_STATES } from '../../../../cluster/health/index.ts';
 import type { PartitionFacts } from '../../../../cluster/health/index.ts';
@@ -84,9 +86,8 @@ function factsOf(image: MetadataImage, topic: Topic, usage: readonly NodeUsage[]
   return facts;
 }
 
-function summarize({ node }: ApiCall, topic: Topic, usage: readonly NodeUsage[]): Summary {
-  const image = node.image();
-  const { health, faulty } = assessHealth({ staleness: stalenessOf(node), partitions: factsOf(image, topic, usage) });
+function summarize(image: MetadataImage, staleness: string | null, topic: Topic, usage: readonly NodeUsage[]): Summary {
+  const { health, faulty } = assessHealth({ staleness, partitions: factsOf(image, topic, usage) });
   const { name, internal, partitions } = topic;
   const bytes = usage.reduce((sum, each) => sum + each.bytes, 0);
   const largest = Math.max(0, ...usage.map(({ largestBytes }) => largestBytes));
@@ -110,6 +111,37 @@ function summarize({ node }: ApiCall, topic: Topic, usage: readonly NodeUsage[])
   };
 }
 
+interface ListQuery {
+  readonly search: string;
+  readonly internal: boolean;
+  readonly queues: boolean;
+  readonly sort: keyof typeof ORDERS;
+}
+
+function* listTopics(
+  call: ApiCall<ListQuery>,
+  rows: readonly NodeUsage[],
+): Steps<{ topics: Summary[]; hiddenQueues: number }> {
+  const { node, query, allows } = call;
+  const [image, staleness] = [node.image(), stalenessOf(node)];
+  const usage = new Map<string, NodeUsage[]>();
+  yield* eachRow(rows, (row) => usage.get(row.topic)?.push(row) ?? usage.set(row.topic, [row]));
+  let hiddenQueues = 0;
+  const topics = yield* mapRows(image.topicsByName.values(), (topic) => {
+    const { name, internal } = topic;
+    if ((internal && !query.internal) || !matchesQueue(name, queueNames(name, image.routing), query)) return undefined;
+    if (!allows('describe', 'topic', name)) return undefined;
+    if (query.queues || queueMode(topic) !== 'queue') return summarize(image, staleness, topic, usage.get(name) ?? []);
+    hiddenQueues += 1;
+    return undefined;
+  });
+  const weight = (topic: Summary): number => ORDERS[query.sort](topic, query.search);
+  return {
+    topics: yield* sortRows(topics, (left, right) => weight(right) - weight(left) || byQueueName(left, right)),
+    hiddenQueues,
+  };
+}
+
 const list = endpoint({
   method: 'GET',
   path: '/topics',
@@ -125,28 +157,9 @@ const list = endpoint({
   }),
   returns: schemas.Topics,
   async handle(call) {
-    const { node, query, allows } = call;
     const { rows, missingNodes } = await gatherUsage(call, null);
-    const usage = new Map<string, NodeUsage[]>();
-    for (const row of rows) usage.set(row.topic, [...(usage.get(row.topic) ?? []), row]);
-    const image = node.image();
-    const weight = (topic: Summary): number => ORDERS[query.sort](topic, query.search);
-    const matching = [...image.topicsByName.values()]
-      .filter(
-        ({ name, internal }) =>
-          (query.internal || !internal) && matchesQueue(name, queueNames(name, image.routing), query),
-      )
-      .filter(({ name }) => allows('describe', 'topic', name));
-    const topics = matching
-      .filter((topic) => query.queues || queueMode(topic) !== 'queue')
-      .map((topic) => summarize(call, topic, usage.get(topic.name) ?? []))
-      .sort((left, right) => weight(right) - weight(left) || byQueueName(left, right));
-    return {
-      total: topics.length,
-      hiddenQueues: matching.length - topics.length,
-      topics: pageOf(topics, query),
-      missingNodes,
-    };
+    const { topics, hiddenQueues } = await inSlices(call.view.budget, listTopics(call, rows));
+    return { total: topics.length, hiddenQueues, topics: pageOf(topics, call.query), missingNodes };
   },
 });
 
@@ -158,7 +171,7 @@ const describe = endpoint({
   returns: Type.Object({ ...schemas.TopicSummary.properties, missingNodes: MissingNodes }),
   async handle(call) {
     const { rows, missingNodes } = await gatherUsage(call, topicOf(call).name);
-    return { ...summarize(call, topicOf(call), rows), missingNodes };
+    return { ...summarize(call.node.image(), stalenessOf(call.node), topicOf(call), rows), missingNodes };
   },
 });
 
