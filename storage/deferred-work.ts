@@ -2,12 +2,13 @@
 import { millis } from '../raft/index.ts';
 import { eventTime } from './event-time.ts';
 import type { Clock, Timer } from './clock.ts';
+import type { WorkBudget } from './work-budget.ts';
 
 /** All waiting items are processed together, when the oldest is due. */
 export class DeferredWork<Item> {
   readonly #clock: Clock;
   readonly #process: (item: Item) => void;
-  readonly #perTurn: number;
+  readonly #budget: WorkBudget | undefined;
   #delayMs: number;
   /** When each was added, oldest first. */
   readonly #waiting = new Map<Item, number>();
@@ -17,12 +18,12 @@ export class DeferredWork<Item> {
   #isDraining = false;
   #closed = false;
 
-  /** @param perTurn with hundreds of items, processing all at once would block the event loop */
-  constructor(clock: Clock, delayMs: number, process: (item: Item) => void, perTurn = Infinity) {
+  /** @param budget for items that grow with the node's partitions. Without one, all are processed at once. */
+  constructor(clock: Clock, delayMs: number, process: (item: Item) => void, budget?: WorkBudget) {
     this.#clock = clock;
     this.#delayMs = delayMs;
     this.#process = process;
-    this.#perTurn = perTurn;
+    this.#budget = budget;
   }
 
   /** It is processed within the delay. Adding it again meanwhile does nothing. */
@@ -71,11 +72,9 @@ export class DeferredWork<Item> {
   };
 
   #drain(): void {
-    let left = this.#perTurn;
     this.#isDraining = true;
     for (const item of this.#due) {
-      if (left === 0) return this.#clock.defer(() => this.#drain());
-      left -= 1;
+      if (this.#budget?.exhausted() === true) return this.#budget.later(() => this.#drain());
       this.#due.delete(item);
       this.#process(item);
     }

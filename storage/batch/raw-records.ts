@@ -11,6 +11,9 @@ import { BATCH_HEADER_SIZE } from './batch-header.ts';
 import type { BatchHeader } from './batch-header.ts';
 import { VarintCursor } from './varint.ts';
 
+/** A megabyte can hold 100,000 records, and a visitor may hash each. */
+const STEP_RECORDS = 4096;
+
 /** One record in the bytes that are walked over; the object is the same at every visit. */
 export interface RawRecord {
   /** The record is bytes `from` … `to`, its length varint included. */
@@ -31,7 +34,7 @@ export function* walkRawRecords(bytes: Uint8Array, count: number, visit: (record
   const record = { from: 0, to: 0, offsetDelta: 0, timestampDelta: 0, keyFrom: -1, keyTo: -1, isTombstone: false };
   let stepEnd = bytes.length > STEP_BYTES ? -1 : STEP_BYTES;
   for (let index = 0; index < count; index += 1) {
-    if (cursor.position > stepEnd) {
+    if (cursor.position > stepEnd || index % STEP_RECORDS === STEP_RECORDS - 1) {
       stepEnd = cursor.position + STEP_BYTES;
       yield;
     }

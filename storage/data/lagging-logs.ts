@@ -8,12 +8,11 @@ import type { Clock, Timer } from '../clock.ts';
 import { DeferredWork } from '../deferred-work.ts';
 import type { HostedLog } from '../log/log-environment.ts';
 import type { StoreLimits } from '../open-store.ts';
+import { Scheduler } from '../scheduler.ts';
 
 const LAG_MS_MAX = 2000;
 /** The tails cannot evict these batches. */
 const BYTES_MAX = 4 << 20;
-/** About 20 µs each. */
-const LOGS_PER_TURN = 16;
 
 /** One per store. */
 export class LaggingLogs {
@@ -34,7 +33,7 @@ export class LaggingLogs {
       this.#bytes = 0;
       log.pipeline.flush();
     };
-    this.#logs = new DeferredWork(clock, LAG_MS_MAX, flush, LOGS_PER_TURN);
+    this.#logs = new DeferredWork(clock, LAG_MS_MAX, flush, Scheduler.of(clock).background);
   }
 
   add(log: HostedLog, memoryBytes: number): void {

@@ -305,6 +305,7 @@ describe('assignments of idle replicas', () => {
     const rig = new HostingRig([], 2);
     rig.isBusy = true;
     rig.apply(...created(1, 'orders', Array(11).fill(1)));
+    for (const open of rig.postponed.splice(0)) open();
     await rig.clock.advance(10);
     for (const start of rig.postponed) start();
     rig.hosting.use(topicIdOf(1), 9);
@@ -328,9 +329,12 @@ describe('hosting', () => {
     const rig = new HostingRig();
     rig.isBusy = true;
     rig.apply(...created(1, 'orders', [2, 1]));
+    expect(rig.work).toEqual([]);
+    for (const open of rig.postponed.splice(0)) open();
     await rig.clock.advance(10);
     expect([rig.hosting.opening, rig.hosting.all().length]).toEqual([2, 0]);
     rig.apply(replicas(1, 2, 3));
+    rig.isBusy = false;
     expect(rig.work).not.toContain(`delete ${GROUP}`);
     for (const start of rig.postponed) start();
     await rig.clock.advance(10);

@@ -1,6 +1,8 @@
 /** What a node does for one message, declaration or deadline does not grow with its consumers and queues. */
 import { expect, it } from 'vitest';
-import { ConsumerSlices } from '../../src/queue/service/consumer-slices.ts';
+import { inOrder } from '../../src/queue/service/leader-consume.ts';
+import { Scheduler } from '../../storage/index.ts';
+import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { Rig } from './forwarding-rig.ts';
 import { tell } from './story.ts';
 
@@ -103,6 +105,7 @@ it('releases the messages of many leaving consumers over several turns', () =>
     await cluster.until(() => got.length === 400, 5000, 'all hold a message');
     const [subscription] = rig.node().queueEngine.subscriptions();
     const left = new Set();
+    Scheduler.of(rig.node().options.ports.clock).checksPerSlice = 100;
     for (const consumer of consumers) consumer.close();
     await cluster.until(() => left.add(subscription.countHolders()).has(0), 100, 'all have left');
     expect(left.size).toBeGreaterThan(2);
@@ -116,6 +119,7 @@ it('applies a new config to many partitions over several turns', () =>
     await cluster.until(() => queueEngine.subscriptions().length === 200, 5000, 'all are served');
     const subscriptions = queueEngine.subscriptions();
     const changed = new Set();
+    Scheduler.of(rig.node().options.ports.clock).checksPerSlice = 50;
     const count = () => subscriptions.filter(({ policy }) => policy.isPaused).length;
     void rig.stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'queue.paused', value: 'true' }]);
     await cluster.until(() => changed.add(count()).has(200), 5000, 'all are paused');
@@ -123,14 +127,13 @@ it('applies a new config to many partitions over several turns', () =>
   }));
 
 it('keeps attaches and closes in order across slices, and reports a late error to its own stream', async () => {
-  const [deferred, done] = [[], []];
-  const slices = new ConsumerSlices({ defer: (callback) => deferred.push(callback) });
-  const run = (messages, work) => slices.run(messages, work, ({ message }) => done.push(message));
-  run(5000, () => done.push('large'));
-  run(0, () => JSON.parse('{}').missing.field);
-  run(0, () => done.push('small'));
-  expect(done).toEqual(['large']);
-  await Promise.resolve();
-  deferred.shift()();
-  expect(done).toEqual(['large', expect.stringContaining('field'), 'small']);
+  const [clock, done] = [new TestClock(), []];
+  const budget = Object.assign(Scheduler.of(clock), { checksPerSlice: 1 }).client();
+  const run = (work) => inOrder(budget, work, ({ message }) => done.push(message));
+  run(() => done.push('first'));
+  run(() => JSON.parse('{}').missing.field);
+  run(() => done.push('last'));
+  expect(done).toEqual(['first']);
+  await clock.advance(10);
+  expect(done).toEqual(['first', expect.stringContaining('field'), 'last']);
 });

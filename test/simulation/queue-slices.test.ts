@@ -1,6 +1,7 @@
 /** Scattered messages are indexed and delivered in slices, beside the node's other work. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Scheduler } from '../../storage/index.ts';
+import { WorkBudget } from '../../storage/work-budget.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
 
@@ -10,15 +11,19 @@ const MIXED = Array.from({ length: COUNT }, (_, id) => ({ text: `${id}`, key: `k
 function withQueue(configs, plot) {
   return tell({ nodes: 3 }, async (stage) => {
     const rig = await QueueRig.create(stage, { 'queue.order': 'key', ...configs });
-    await plot(rig, stage.cluster, Scheduler.of(rig.leader.clock).replication);
+    await plot(rig, stage.cluster);
   });
 }
 
 /** Every slice is used up at once, and the next comes `delayMs` later. */
-function slowDown(budget, { clock }, delayMs = 20) {
-  Scheduler.of(clock).checksPerSlice = 1;
-  const later = budget.later.bind(budget);
-  budget.later = (callback) => clock.setTimer(delayMs, () => later(callback));
+function slowDown({ clock }, delayMs = 20) {
+  const groups = Object.values(Object.assign(Scheduler.of(clock), { checksPerSlice: 1 }).stats.groups);
+  const later = Reflect.get(WorkBudget.prototype, 'later');
+  const spy = vi.spyOn(WorkBudget.prototype, 'later').mockImplementation(function (this: WorkBudget, callback) {
+    if (groups.includes(this.group)) clock.setTimer(delayMs, () => later.call(this, callback));
+    else later.call(this, callback);
+  });
+  onTestFinished(() => spy.mockRestore());
 }
 
 async function expectEqualReplicas(rig) {
@@ -28,11 +33,11 @@ async function expectEqualReplicas(rig) {
 }
 
 it('acknowledges and pushes a large batch only when its last slice is indexed', () =>
-  withQueue({}, async (rig, cluster, budget) => {
+  withQueue({}, async (rig, cluster) => {
     const priorities = [];
     const onDeliveries = (deliveries) => priorities.push(...deliveries.map(({ priority }) => priority));
     rig.queue.attach({ holder: 'waiting', credit: 200, onDeliveries });
-    slowDown(budget, rig.leader);
+    slowDown(rig.leader);
     const { state } = rig.queue.stored;
     const counted = rig.send(MIXED).then(() => state.count('ready') + state.count('acquired'));
     await cluster.until(() => rig.leader.partition.highWatermark >= COUNT, 5000, 'it is committed');
@@ -58,10 +63,10 @@ it.each([
     },
   ],
 ])('has equal replicas after %s within a batch', (_name, interrupt) =>
-  withQueue({}, async (rig, cluster, budget) => {
+  withQueue({}, async (rig, cluster) => {
     // A take from a drained queue would finish the batch.
     await rig.publish(MIXED.slice(0, 1));
-    slowDown(budget, rig.leader);
+    slowDown(rig.leader);
     void rig.send(MIXED.slice(1));
     await cluster.until(() => rig.leader.isWithinBatch, 5000, 'it has paused');
     await interrupt(rig);
@@ -90,10 +95,10 @@ it('acquires only a window of scattered messages at a time, and serves pushes an
   }));
 
 it('frees its log although senders never let the slices reach the log end', () =>
-  withQueue({ 'segment.bytes': `${1 << 20}` }, async (rig, cluster, budget) => {
+  withQueue({ 'segment.bytes': `${1 << 20}` }, async (rig, cluster) => {
     for (let count = 0; count < 4; count += 1) await rig.publish(['x'.repeat(600_000)]);
     const taken = await rig.take(4);
-    slowDown(budget, rig.leader);
+    slowDown(rig.leader);
     const { partition } = rig.leader;
     const send = async () => {
       while (partition.logStart === 0) await rig.send(MIXED);
@@ -104,8 +109,8 @@ it('frees its log although senders never let the slices reach the log end', () =
   }));
 
 it('gives a take from a drained queue the most urgent messages of a large batch', () =>
-  withQueue({}, async (rig, cluster, budget) => {
-    slowDown(budget, rig.leader);
+  withQueue({}, async (rig, cluster) => {
+    slowDown(rig.leader);
     void rig.send(MIXED);
     await cluster.until(() => rig.leader.isWithinBatch, 5000, 'it has paused');
     expect(new Set((await rig.take(200)).map(({ priority }) => priority))).toEqual(new Set([0]));
@@ -118,7 +123,7 @@ it('applies retention only to indexed messages', () =>
     const rig = await QueueRig.create(stage, configs);
     const { leader, cluster } = rig;
     const subscription = await cluster.wait(leader.subscribe('g', 0));
-    slowDown(Scheduler.of(leader.clock).replication, leader, 200);
+    slowDown(leader, 200);
     const batch = MIXED.slice(0, 1000).map(({ priority }) => ({ text: 'x'.repeat(700), priority }));
     for (let count = 0; count < 3; count += 1) void rig.send(batch);
     await cluster.until(() => leader.partition.logStart >= 2000, 30_000, 'the log start has moved');
@@ -127,8 +132,8 @@ it('applies retention only to indexed messages', () =>
   }));
 
 it('keeps the messages that are not indexed yet through an erasure', () =>
-  withQueue({}, async (rig, cluster, budget) => {
-    slowDown(budget, rig.leader, 200);
+  withQueue({}, async (rig, cluster) => {
+    slowDown(rig.leader, 200);
     const { leader, queue } = rig;
     const { state } = queue.stored;
     // No indexed message holds the log start.
@@ -140,6 +145,34 @@ it('keeps the messages that are not indexed yet through an erasure', () =>
     await cluster.until(() => leader.isWithinBatch, 5000, 'it has paused');
     expect(await cluster.wait(leader.history.erase(''))).toBe('erased');
     expect(state.at(COUNT - 1).location).toBeGreaterThanOrEqual(leader.partition.logStart);
+  }));
+
+it('indexes in slices under a length limit, and still refuses the first batch that exceeds it', () =>
+  withQueue({ 'queue.max.length': `${2 * COUNT}` }, async (rig, cluster) => {
+    slowDown(rig.leader);
+    const results = [MIXED, MIXED, MIXED.slice(0, 1)].map((batch) =>
+      rig.send(batch).then(({ kind }) => kind === 'queue-full'),
+    );
+    await cluster.until(() => rig.leader.isWithinBatch, 5000, 'it has paused');
+    expect(await cluster.wait(Promise.all(results))).toEqual([false, false, true]);
+    expect(rig.queue.stored.state.count('ready')).toBe(2 * COUNT);
+  }));
+
+it('serves a new subscription although senders leave no slice for it', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = await QueueRig.create(stage, { 'queue.mode': 'subscriptions' });
+    const { leader, cluster } = rig;
+    for (let count = 0; count < 5; count += 1) await rig.publish(MIXED);
+    slowDown(leader, 60_000);
+    let isServed = false;
+    void leader.subscribe('g', 0).then(() => (isServed = true));
+    await cluster.run(100);
+    expect(isServed).toBe(false);
+    for (let count = 0; count < 10 && !isServed; count += 1) {
+      void rig.send(MIXED);
+      await cluster.run(100);
+    }
+    expect(isServed).toBe(true);
   }));
 
 async function withManyDue(rig) {
@@ -154,6 +187,7 @@ async function withManyDue(rig) {
 it('makes one slice of messages due in a turn of the event loop, however many turns the partition has', () =>
   withQueue({}, async (rig, cluster) => {
     const state = await withManyDue(rig);
+    Scheduler.of(rig.leader.clock).checksPerSlice = 100;
     for (let turns = 0; turns < 4; turns += 1) rig.leader.turn(false);
     expect(state.count('ready')).toBeLessThan(1.1 * COUNT);
     await cluster.until(() => state.count('ready') === 4 * COUNT, 1000, 'all are due');

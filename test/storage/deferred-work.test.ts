@@ -1,13 +1,19 @@
 /** Items that share a timer. */
 import { expect, it } from 'vitest';
-import { DeferredWork } from '../../storage/index.ts';
+import { DeferredWork, Scheduler } from '../../storage/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 
-function make(perTurn?: number) {
+function make(perSlice = Infinity) {
   const clock = new TestClock();
+  const scheduler = Object.assign(Scheduler.of(clock), { checksPerSlice: perSlice });
   const start = clock.now();
   const done: string[] = [];
-  const work = new DeferredWork<string>(clock, 40, (item) => done.push(`${item}@${clock.now() - start}`), perTurn);
+  const work = new DeferredWork<string>(
+    clock,
+    40,
+    (item) => done.push(`${item}@${clock.now() - start}`),
+    scheduler.background,
+  );
   return { clock, work, done };
 }
 
@@ -37,7 +43,7 @@ it('spreads many items over turns, and skips those deleted meanwhile', async () 
   const { clock, work, done } = make(2);
   for (const item of 'abcde') work.add(item);
   work.flush();
-  expect(done).toEqual(['a@0', 'b@0']);
+  expect(done).toEqual(['a@0']);
   work.delete('d');
   await clock.advance(1);
   expect(done.map(([item]) => item)).toEqual([...'abce']);

@@ -301,7 +301,8 @@ export class Hosting {
       const hasSameSettings = before?.configs === topic.configs && before.importing === topic.importing;
       const settled = !everything && hasSameSettings ? before.partitions : [];
       for (const record of topic.partitions)
-        if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known, idle);
+        if (settled[record.index] !== record)
+          this.#follow(topic, record, image, record.index >= known, idle, everything);
     }
     if (previous?.brokers !== image.brokers) this.#deferred.giveHeadStart();
     if (idle.length > this.#deferred.atOnceMax) for (const entry of idle) this.#refresh(entry, 'deferred');
@@ -324,7 +325,14 @@ export class Hosting {
   }
 
   /** `created`: it came into being while this life of the node watched. If its assignment can wait, it is added to `idle`. */
-  #follow(topic: Topic, record: PartitionRecord, image: MetadataImage, created: boolean, idle: Entry[]): void {
+  #follow(
+    topic: Topic,
+    record: PartitionRecord,
+    image: MetadataImage,
+    created: boolean,
+    idle: Entry[],
+    everything: boolean,
+  ): void {
     const group = partitionGroup(topic.id, record.index);
     const entry = this.#entries.get(group);
     const mine = record.replicas.includes(this.#options.self);
@@ -332,14 +340,17 @@ export class Hosting {
     if (entry === undefined) return this.#open(group, topic, record, created);
     if (entry.record.replication !== record.replication) return this.#restartAsVoter(entry, topic, record);
     if (resetTerm(entry.record) !== resetTerm(record)) return this.#restartAfterReset(entry, topic, record);
+    const mayDiffer = everything || entry.record !== record;
     entry.topic = topic;
     entry.record = record;
     const { partition } = entry;
     if (partition === null || !isRunning(entry.state)) return;
     const { minInsyncReplicas } = partition.settings;
     this.#configure(entry, partition, image);
-    if (partition.settings.minInsyncReplicas === minInsyncReplicas && this.#mayDefer(entry, partition, image))
-      idle.push(entry);
+    const hasSameMinimum = partition.settings.minInsyncReplicas === minInsyncReplicas;
+    // No other config of a topic is part of an assignment.
+    if (hasSameMinimum && !mayDiffer) return;
+    if (hasSameMinimum && this.#mayDefer(entry, partition, image)) idle.push(entry);
     else this.#assign(entry, image);
   }
 
@@ -348,7 +359,7 @@ export class Hosting {
     this.#entries.set(group, entry);
     this.#opening += 1;
     if (record.replication === 'quorum') this.#quorum.add(entry);
-    this.#after(group, () => this.#openLog(entry, created));
+    this.#after(group, () => this.#inTurn(() => this.#openLog(entry, created)));
   }
 
   /** At the end of a restore. A core cannot change its policy, so the log is opened again. */
@@ -502,7 +513,15 @@ export class Hosting {
   #delete(group: GroupId): void {
     this.#options.forgetLog(group);
     const left = this.#logDiskError(group, 'cannot delete log files');
-    this.#after(group, () => this.#options.store.deleteLog(group).then(undefined, left));
+    // After a close, the next start deletes it.
+    const remove = async (): Promise<void> => (this.#closed ? undefined : this.#options.store.deleteLog(group));
+    this.#after(group, () => this.#inTurn(remove).then(undefined, left));
+  }
+
+  /** One change of the metadata can open or delete thousands of logs. */
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const { budget } = this.#options;
+    return budget.exhausted() ? new Promise((resolve) => budget.later(() => resolve(work()))) : work();
   }
 
   #logDiskError(group: GroupId, message: string): (error: unknown) => void {

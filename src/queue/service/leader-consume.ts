@@ -3,6 +3,8 @@
  * If the stream breaks, its messages stay held for the grace period, in which the lane attaches again and reclaims them.
  */
 import { millis } from '../../../raft/index.ts';
+import { Scheduler } from '../../../storage/index.ts';
+import type { WorkBudget } from '../../../storage/index.ts';
 import { compileSqlFilter, FILTER_LIMITS } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
@@ -10,7 +12,6 @@ import type { ServerListener, ServerStream } from '../../replication/rpc/index.t
 import { among, IDLE_STATUS } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
 import { payloadBytes } from '../engine/message/index.ts';
-import { ConsumerSlices } from './consumer-slices.ts';
 import { LEADERSHIP_LOST, withSubscription } from './leader-calls.ts';
 import type { SubscriptionRef } from './leader-calls.ts';
 import { RESPONSE_BYTES_MAX } from './leader-read.ts';
@@ -117,9 +118,26 @@ function announcementOf(head: engine.Head | null): Announcement {
     : { priority: head.priority, appendedAt: head.appendedAt, isSuspect: head.isSuspect, doublings: head.doublings };
 }
 
+/**
+ * Thousands of attaches and closes come at once after a failover, or when a fleet of workers is lost. They share one budget, and keep
+ * their order. As long as there are few, each runs at once.
+ *
+ * @param onThrow gets what `work` throws, if that runs in a later turn
+ */
+export function inOrder(budget: WorkBudget, work: () => void, onThrow: (error: unknown) => void): void {
+  if (!budget.isWaiting && !budget.exhausted()) return work();
+  budget.later(() => {
+    try {
+      work();
+    } catch (error) {
+      onThrow(error);
+    }
+  });
+}
+
 class RemoteConsumer implements ServerListener<ConsumeCommand> {
   readonly #clock: Clock;
-  readonly #slices: ConsumerSlices;
+  readonly #budget: WorkBudget;
   readonly #subscription: engine.Subscription;
   readonly #stream: ServerStream<ConsumeEvent>;
   readonly #consumer: engine.Consumer;
@@ -131,13 +149,13 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
 
   constructor(
     clock: Clock,
-    slices: ConsumerSlices,
+    budget: WorkBudget,
     subscription: engine.Subscription,
     request: ConsumeRequest,
     stream: ServerStream<ConsumeEvent>,
   ) {
     this.#clock = clock;
-    this.#slices = slices;
+    this.#budget = budget;
     this.#subscription = subscription;
     this.#stream = stream;
     this.#consumer = subscription.attach({
@@ -189,7 +207,7 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
   #leave(detach: () => void): void {
     this.#consumer.drainCredit();
     this.#stop();
-    this.#slices.run(this.#consumer.heldCount, detach, this.#stream.onThrow);
+    inOrder(this.#budget, detach, this.#stream.onThrow);
   }
 
   #stop(): void {
@@ -318,7 +336,7 @@ export function serveConsume(
   clock: Clock,
   queues: () => engine.QueueEngine,
 ): StreamHandler<ConsumeRequest, ConsumeCommand, ConsumeEvent> {
-  const slices = new ConsumerSlices(clock);
+  const budget = Scheduler.of(clock).client();
   return (partition, request, stream) => {
     let consumer: RemoteConsumer | null = null;
     /** What arrives while the subscription is loading; null after an abort. */
@@ -328,11 +346,11 @@ export function serveConsume(
       if (early === null) return;
       if (found.closed) return stream.end(LEADERSHIP_LOST);
       const waitedMs = request.waitedMs === undefined ? undefined : request.waitedMs + clock.now() - openedAt;
-      consumer = new RemoteConsumer(clock, slices, found, { ...request, waitedMs }, stream);
+      consumer = new RemoteConsumer(clock, budget, found, { ...request, waitedMs }, stream);
       for (const command of early.splice(0)) consumer.onMessage(command);
     };
     const onFound = (found: engine.Subscription | QueueError): void =>
-      'kind' in found ? stream.end(found) : slices.run(request.reclaim.length, () => attach(found), stream.onThrow);
+      'kind' in found ? stream.end(found) : inOrder(budget, () => attach(found), stream.onThrow);
     withSubscription(queues(), partition, request, onFound, stream.onThrow);
     return {
       onMessage: (command) => (consumer === null ? void early?.push(command) : consumer.onMessage(command)),

@@ -9,15 +9,14 @@ import { earlier, FRONT, positionAfter, positionOf, precedes } from './ready-lin
 import type { Position } from './ready-line.ts';
 import type { Run } from './run.ts';
 import { SelectorIndex } from './selector-index.ts';
-import type { Later } from './sweeper.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 import type { MessageState } from './types.ts';
 
 export interface MachineEnvironment extends MachineClock {
   /** For pauses; see `longNow`. Default: `now`. */
   readonly longNow?: () => number;
-  /** Without it, each turn gets a full slice of due and expired messages. */
-  readonly later?: Later;
+  /** Asked during a sweep of due or expired messages. After true, the host calls the machine again. */
+  readonly mustPause?: () => boolean;
   /** The host calls `onSent` for each grant. Otherwise a grant counts as sent at once. */
   readonly reportsSends?: boolean;
   /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */

@@ -107,7 +107,7 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#selection = new Selection(transitions, environment, this.#consumers);
     this.#stuck = new StuckConsumers(this.#consumers, environment, (consumer) => this.#hasMessage(consumer));
     this.#urgentFirst = new UrgentFirst(transitions, this.#selection, environment);
-    this.#sweeper = new Sweeper(state.pager, environment.later);
+    this.#sweeper = new Sweeper(state.pager, environment.mustPause);
     this.#surplus = new Surplus({
       transitions,
       sweeper: this.#sweeper,

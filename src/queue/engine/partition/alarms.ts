@@ -5,8 +5,8 @@
  * wall clock. After a step in either direction an alarm may be early, and its partition then sets it again.
  */
 import { millis } from '../../../../raft/index.ts';
-import { eventTime } from '../../../../storage/index.ts';
-import type { Clock, Timer } from '../../../../storage/index.ts';
+import { eventTime, Scheduler } from '../../../../storage/index.ts';
+import type { Clock, Timer, WorkBudget } from '../../../../storage/index.ts';
 import { TimeHeap, UNLISTED } from '../machine/index.ts';
 import type { Timed } from '../machine/index.ts';
 
@@ -14,7 +14,6 @@ import type { Timed } from '../machine/index.ts';
 const STEP_CHECK_MS = 500;
 /** A smaller difference may come from reading the two clocks. Such differences count once they add up. */
 const STEP_MIN_MS = 5;
-const WAKES_PER_TURN = 32;
 
 export class Alarm implements Timed {
   at = Infinity;
@@ -28,6 +27,8 @@ export class Alarm implements Timed {
 
 export class Alarms {
   readonly #clock: Clock;
+  /** Consumers wait for what is due, so it counts as one more client. */
+  readonly #budget: WorkBudget;
   readonly #heap = new TimeHeap<Alarm>();
   /** The sum of the forward steps. */
   #skippedMs = 0;
@@ -40,6 +41,7 @@ export class Alarms {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#budget = Scheduler.of(clock).client();
   }
 
   /** An alarm that is set for an earlier time keeps that time. */
@@ -81,10 +83,10 @@ export class Alarms {
   readonly #ring = (): void => {
     this.#ringAt = -Infinity;
     const now = this.#now();
-    for (let left = WAKES_PER_TURN; !this.#closed; left -= 1) {
+    while (!this.#closed) {
       const alarm = this.#heap.first;
       if (alarm === undefined || alarm.at > now) break;
-      if (left === 0) return this.#clock.defer(this.#ring);
+      if (this.#budget.exhausted()) return this.#budget.later(this.#ring);
       this.#heap.delete(alarm);
       alarm.wake();
     }

@@ -1,5 +1,5 @@
 /** What the queue partitions of a node do when nobody waits. Each kind has one timer for all partitions. */
-import { DeferredWork } from '../../../../storage/index.ts';
+import { DeferredWork, Scheduler } from '../../../../storage/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import type { TurnQueue } from '../../../replication/replica/index.ts';
 import { Alarms } from './alarms.ts';
@@ -11,9 +11,7 @@ const BUSY_UTILIZATION = 0.5;
 const APPLY_WAIT_MS = 1000;
 /** Of all followers on a node. A failover has to apply them first. */
 const UNAPPLIED_BYTES_MAX = 256 << 10;
-const APPLIES_PER_TURN = 4;
 const CHECK_WAIT_MS = 250;
-const PARTITIONS_PER_TURN = 16;
 
 type Task = () => void;
 
@@ -31,13 +29,14 @@ export class BackgroundWork {
 
   constructor(clock: Clock, turns: Pick<TurnQueue, 'onRound' | 'startRound'>) {
     this.#clock = clock;
+    const { background } = Scheduler.of(clock);
     const run = (task: Task): void => task();
     this.acks = new DeferredWork(clock, ACK_WAIT_MS, (task) => {
       turns.startRound();
       task();
     });
-    this.applies = new DeferredWork(clock, APPLY_WAIT_MS, run, APPLIES_PER_TURN);
-    this.checks = new DeferredWork(clock, CHECK_WAIT_MS, run, PARTITIONS_PER_TURN);
+    this.applies = new DeferredWork(clock, APPLY_WAIT_MS, run, background);
+    this.checks = new DeferredWork(clock, CHECK_WAIT_MS, run, background);
     this.alarms = new Alarms(clock);
     turns.onRound(() => {
       if ((clock.utilization?.() ?? 0) < BUSY_UTILIZATION) this.acks.flush();

@@ -4,7 +4,7 @@
  */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { eventTime, SMALL_WRITE_BYTES, Scheduler } from '../../../../storage/index.ts';
-import type { Clock } from '../../../../storage/index.ts';
+import type { Clock, WorkBudget } from '../../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
@@ -62,6 +62,8 @@ export interface SubscriptionHost {
   readonly memory: DeliveryMemory;
   /** Asks for a turn. */
   schedule(): void;
+  /** Runs a turn now. */
+  runTurn(): void;
   wakeAfter(delayMs: number): void;
   /** Indexes now what waits for its slice. It may close the subscription. */
   catchUp(): void;
@@ -124,6 +126,8 @@ export class LedSubscription implements Subscription {
   #changed = false;
   /** No message was ready after the last pushes. */
   #wasDrained = false;
+  /** Its due and expired messages count as one more client. */
+  #sweeps: WorkBudget | null = null;
   #closed = false;
 
   constructor(host: SubscriptionHost, stored: StoredSubscription, policy: SubscriptionPolicy) {
@@ -611,6 +615,14 @@ export class LedSubscription implements Subscription {
     return true;
   }
 
+  #mustPauseSweep(): boolean {
+    const budget = (this.#sweeps ??= Scheduler.of(this.#host.clock).client());
+    if (budget.isWaiting) return true;
+    if (!budget.exhausted()) return false;
+    budget.later(() => this.#host.runTurn());
+    return true;
+  }
+
   #newMachine(state: SubscriptionState, policy: SubscriptionPolicy): SubscriptionMachine {
     const { clock, term, partition } = this.#host;
     const time = eventTime(clock);
@@ -621,7 +633,7 @@ export class LedSubscription implements Subscription {
       term,
       logEnd: () => partition.logEnd,
       reportsSends: true,
-      later: (callback) => Scheduler.of(clock).replication.later(callback),
+      mustPause: () => this.#mustPauseSweep(),
       incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),
       damage: this.#host.reader,

@@ -1,6 +1,6 @@
 /** The queue engine of a node: its queue partitions and the index store that they share. Idle until the first queue appears. */
 import { millis } from '../../../../raft/index.ts';
-import type { DiskError, KeyValueError, Timer } from '../../../../storage/index.ts';
+import type { DiskError, KeyValueError, Timer, WorkBudget } from '../../../../storage/index.ts';
 import { DeferredWork, orDiskError, QUEUE_INDEX_DIRECTORY, Scheduler } from '../../../../storage/index.ts';
 import { topicChanges } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
@@ -41,8 +41,6 @@ const CACHED_PAGES_MIN = 8;
 /** A very small cache gets small pages, so that it still holds a path through each table. */
 const SMALL_CACHE_BYTES = 1 << 20;
 const SMALL_PAGE_CELLS = 48;
-/** One policy or cluster config can change thousands of partitions. */
-const CONFIGURED_PER_TURN = 64;
 const BLOCK_BYTES = 4096;
 const SMALL_BLOCK_BYTES = 64;
 /** Enough for the maps of about 20 GB of batches. */
@@ -110,7 +108,12 @@ export class NodeQueueEngine implements QueueEngine {
     };
     this.memory = new DeliveryMemory(clock, options.responses);
     this.#background = new BackgroundWork(clock, options.turns);
-    this.#unconfigured = new DeferredWork(clock, 0, (hosted) => this.#configure(hosted), CONFIGURED_PER_TURN);
+    this.#unconfigured = new DeferredWork(
+      clock,
+      0,
+      (hosted) => this.#configure(hosted),
+      Scheduler.of(clock).background,
+    );
     this.registry = new NodeSubscriptionRegistry({
       ...options,
       clock,
@@ -238,11 +241,12 @@ export class NodeQueueEngine implements QueueEngine {
         ? [...(this.#byTopic.get(after.id) ?? [])]
         : [],
     );
-    // A change of one queue does not wait behind a change of all.
-    for (const hosted of changed.splice(0, CONFIGURED_PER_TURN)) this.#configure(hosted);
-    if (resized || changesAll) this.#configuredCount = this.#partitions.size;
-    for (const hosted of resized || changesAll ? this.#partitions.values() : changed) this.#unconfigured.add(hosted);
-    this.#unconfigured.flush();
+    if (changed.length > 0) this.#configureAll(changed.values(), Scheduler.of(this.#options.ports.clock).client());
+    if (resized || changesAll) {
+      this.#configuredCount = this.#partitions.size;
+      for (const hosted of this.#partitions.values()) this.#unconfigured.add(hosted);
+      this.#unconfigured.flush();
+    }
     for (const { before: old, after } of changes) {
       const replaced = old?.partitions.filter((record) => record !== after?.partitions[record.index]) ?? [];
       for (const { topicId, index } of replaced) this.#dropIfRemoved(image, `${topicId}:${index}`);
@@ -269,6 +273,14 @@ export class NodeQueueEngine implements QueueEngine {
 
   get #path(): string {
     return `${this.#options.config.dataDirectory}/${QUEUE_INDEX_DIRECTORY}`;
+  }
+
+  /** With a budget of its own, a small change applies at once, and no change waits behind one of all queues. */
+  #configureAll(changed: Iterator<QueuePartition>, budget: WorkBudget): void {
+    for (let next = changed.next(); next.done !== true && !this.#closed; next = changed.next()) {
+      this.#configure(next.value);
+      if (budget.exhausted()) return budget.later(() => this.#configureAll(changed, budget));
+    }
   }
 
   #configure(hosted: QueuePartition): void {

@@ -57,6 +57,7 @@ export interface LeaderOptions {
   readonly lastingDamage: () => LastingDamage;
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly schedule: () => void;
+  readonly runTurn: () => void;
   readonly wakeAfter: (delayMs: number) => void;
   readonly catchUp: () => void;
   /** Asks for a call of `expedite` and `write`, just before the node's next round. */
@@ -88,6 +89,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   readonly memory: DeliveryMemory;
   readonly history: LedHistory = new LedHistory(this);
   readonly schedule: () => void;
+  readonly runTurn: () => void;
   readonly wakeAfter: (delayMs: number) => void;
   readonly onDamage: (error: IndexDamaged) => void;
   readonly #options: LeaderOptions;
@@ -119,6 +121,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.clock = options.clock;
     this.term = options.term;
     this.schedule = options.schedule;
+    this.runTurn = options.runTurn;
     this.wakeAfter = options.wakeAfter;
     this.onDamage = options.onDamage;
     this.reader = new MessageReader(

@@ -8,7 +8,7 @@
 import { byteCount, offset as toOffset, termBefore } from '../../../../raft/index.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
 import { eventTime, failureOf, headerOf, RangeDamaged, storedBatchesOf, Scheduler } from '../../../../storage/index.ts';
-import type { BatchRun, Clock, StoredBatch } from '../../../../storage/index.ts';
+import type { BatchRun, Clock, StoredBatch, WorkBudget } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
@@ -45,15 +45,16 @@ import { Reclaimer } from './reclaimer.ts';
 import { LAST_RUN_NOTE, SCHEDULE_NOTE } from './schedule-notes.ts';
 import { endsUnsealed } from './seal.ts';
 
-const READ_BYTES = byteCount(512 << 10);
+const READ_BYTES_MAX = 512 << 10;
+const READ_BYTES_MIN = 16 << 10;
 /** Reads per turn. */
 const READS_MAX = 8;
-/** Small messages that differ are costly to index. Beyond so many changes of pages, a turn keeps to the node's work budget. */
-const UNBUDGETED_CHANGES = 500;
-/** The same while something depends on reaching the log end: about 10,000 such messages. */
-const URGENT_CHANGES = 50_000;
-/** Between two looks at that budget. */
+/** Small messages that differ are costly to index: each changes about five pages. The budget is asked after so many changes. */
 const CHANGES_PER_CHECK = 100;
+/** What each publish adds to a catch-up, so that this gains on steady publishes. */
+const CHANGES_PER_PUBLISH = 15;
+/** The most that a catch-up does without waiting for the scheduler: about 10,000 such messages. */
+const CATCH_UP_CHANGES_MAX = 50_000;
 /** A follower applies so many offsets at once, and fewer in the background. */
 const UNAPPLIED_OFFSETS_MAX = 256;
 /** A follower whose index stays behind for longer deletes the records anyway, and builds the index again. */
@@ -113,6 +114,10 @@ interface Loaded {
   reading: boolean;
   /** It waits for its next slice. */
   isPaused: boolean;
+  /** Up to this count of changed pages, it does not pause. */
+  hurriesUntil: number;
+  /** What a slice leaves of a read is read again, so the size follows what the last slice applied. */
+  readBytes: number;
   /** Ends the batch within which the state has paused. */
   afterBatch: (() => void) | null;
   /** When the state first differed from the last checkpoint. */
@@ -123,10 +128,17 @@ interface Loaded {
   checkpoint: (Checkpoint & { readonly end: number; writing: boolean }) | null;
 }
 
+function isHurrying({ state, hurriesUntil }: Loaded): boolean {
+  return state.pager.changes < hurriesUntil;
+}
+
 export class QueuePartition implements QueueHooks {
   readonly #options: QueuePartitionOptions;
   readonly #partition: Partition;
   readonly #gate: PublishGate;
+  readonly #scheduler: Scheduler;
+  /** Pays for a leader's indexing: the sender of the oldest batch that waits for it. */
+  #sender: WorkBudget;
   /** The producers of the queue transactions that this node has admitted under a length limit. */
   readonly #committers = new Set<number>();
   /** The ends of the log's gaps, by base. A checkpoint that has not replayed one is outdated. */
@@ -156,6 +168,8 @@ export class QueuePartition implements QueueHooks {
   constructor(options: QueuePartitionOptions) {
     this.#options = options;
     this.#partition = options.partition;
+    this.#scheduler = Scheduler.of(options.clock);
+    this.#sender = this.#scheduler.anyClient;
     this.#gate = new PublishGate(
       options.clock,
       () => this.#partition.leading === null || this.#leader?.holdsPublishes === false || this.#needsNoIndex(),
@@ -220,7 +234,10 @@ export class QueuePartition implements QueueHooks {
     this.#gate.pass(publish, () => isQueueCommit !== true && this.#awaitsRoom(batch));
   }
 
-  /** Whether a batch exceeds a length limit while a waiting consumer has yet to get ready messages. It is not validated yet. */
+  /**
+   * Whether a length limit cannot be checked until earlier batches are indexed, or the batch exceeds it while a waiting consumer has yet
+   * to get ready messages. It is not validated yet.
+   */
   #awaitsRoom(batch: Uint8Array): boolean {
     if (this.#leader?.hasLengthLimit !== true || batch.length < BATCH_HEADER_SIZE) return false;
     const { recordCount } = readBatchHeader(batch);
@@ -228,6 +245,7 @@ export class QueuePartition implements QueueHooks {
       this.#leader?.subscriptions().some((each) => each.isFull(recordCount, batch.length) && each.isBacklogged) ===
       true;
     this.#guard(() => this.#follow());
+    if (this.#loaded?.isPaused === true) return true;
     if (!isBehind()) return false;
     this.#guardedTurn();
     return isBehind();
@@ -270,14 +288,20 @@ export class QueuePartition implements QueueHooks {
   onAppended(batches: readonly StoredBatch[]): void {
     const leads = this.#partition.leading !== null;
     for (const batch of batches) {
-      const { control, transactional, size } = headerOf(batch);
+      const { control, transactional, size, recordCount } = headerOf(batch);
       if (!leads) this.#options.background.onUnapplied(size);
+      else if (!control) this.#onPublished(recordCount);
       this.#isTurnDue ||= !control || transactional || !this.#isWriting;
     }
     if (!leads || this.#immediate) return;
     this.#immediate = true;
     // Before the replica sends at the end of this turn, so that acquisitions travel with their messages.
     void Promise.resolve().then(this.#afterAppend);
+  }
+
+  #onPublished(messages: number): void {
+    if (this.#loaded?.isPaused !== true) this.#sender = this.#scheduler.current;
+    if (this.#leader?.isServingAll !== true) this.#hurry(messages * CHANGES_PER_PUBLISH);
   }
 
   readonly #afterAppend = (): void => {
@@ -338,7 +362,7 @@ export class QueuePartition implements QueueHooks {
 
   repeatSchedules(): void {
     this.#guard(() => {
-      this.#follow(true);
+      this.#catchUp();
       this.#logSchedules();
     });
   }
@@ -421,7 +445,7 @@ export class QueuePartition implements QueueHooks {
     { isQueueCommit = false, mayOverfill = false }: BatchOrigin & { readonly internal: false },
   ): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
-    this.#guard(() => this.#follow());
+    this.#guard(() => this.#catchUp());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
     const reserved = this.#reserved(committer, countsValues);
@@ -595,6 +619,8 @@ export class QueuePartition implements QueueHooks {
       ledTerm: null,
       reading: false,
       isPaused: false,
+      hurriesUntil: 0,
+      readBytes: READ_BYTES_MAX,
       afterBatch: null,
       changedAt: null,
       appliedAt: 0,
@@ -702,7 +728,8 @@ export class QueuePartition implements QueueHooks {
       policyOf,
       onSubscription,
       schedule: () => this.#schedule(),
-      catchUp: () => (this.#loaded?.isPaused === true ? this.#guard(() => this.#follow(true)) : undefined),
+      runTurn: this.#guardedTurn,
+      catchUp: () => (this.#loaded?.isPaused === true ? this.#guard(() => this.#catchUp()) : undefined),
       gather: () => this.#options.turns.gather(this.#write),
       wakeAfter: (delayMs) => this.#wakeAfter(delayMs),
       joinRound: () => background.acks.add(this.#joinRound),
@@ -724,15 +751,16 @@ export class QueuePartition implements QueueHooks {
   }
 
   /** Applies the log as far as that is possible without waiting. */
-  #follow(isUrgent = this.#isUrgent()): void {
+  #follow(): void {
     const loaded = this.#loaded;
     if (loaded === null) return;
     const { state } = loaded;
     const { leading, replica } = this.#partition;
     if (leading !== null) loaded.ledTerm = leading.term;
+    const isUrgent = isHurrying(loaded);
     if (loaded.isPaused && !isUrgent) return;
     loaded.isPaused = false;
-    const mustPause = this.#startSlice(loaded, isUrgent);
+    const mustPause = this.#startSlice(loaded);
     if (state.isWithinBatch) {
       this.#resumeBatch(loaded, isUrgent ? undefined : mustPause);
       // A checkpoint can be taken only between two batches.
@@ -745,11 +773,11 @@ export class QueuePartition implements QueueHooks {
       const lagging = state.applied < end && reads % 2 === 0 ? null : behind;
       const from = lagging?.cursor ?? state.applied;
       if (from < replica.log.logStart) return this.#reload(null);
-      if (lagging === null && from >= end) return;
+      if (lagging === null && from >= end) return void (loaded.hurriesUntil = 0);
       if (reads === READS_MAX) return this.#schedule();
       const limit = {
         end: toOffset(lagging === null ? end : state.applied),
-        bytesMax: READ_BYTES,
+        bytesMax: byteCount(loaded.readBytes),
         atLeastOne: true,
         failsAtHole: lagging !== null,
       };
@@ -768,7 +796,7 @@ export class QueuePartition implements QueueHooks {
         const wanted = lagging === null || loaded.state.subscriptions.get(lagging.id) === lagging;
         const valid = loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.logStart;
         this.#guard(() => {
-          if (wanted && valid) this.#apply(loaded, run, lagging, this.#startSlice(loaded, this.#isUrgent()));
+          if (wanted && valid) this.#apply(loaded, run, lagging, this.#startSlice(loaded));
           this.#turn();
         });
       },
@@ -783,21 +811,33 @@ export class QueuePartition implements QueueHooks {
     );
   }
 
-  /** Steady publishes would otherwise pass a length limit, or keep a leader or a new subscription from starting. */
-  #isUrgent(): boolean {
-    const leader = this.#leader;
-    if (leader === null) return this.#tail !== null;
-    return leader.hasLengthLimit || !leader.isServingAll;
+  /** The next so many changes do not wait for the scheduler, or fewer if they reach the log end. */
+  #hurry(changes: number): void {
+    const loaded = this.#loaded;
+    if (loaded === null) return;
+    const done = loaded.state.pager.changes;
+    loaded.hurriesUntil = Math.min(Math.max(loaded.hurriesUntil, done) + changes, done + CATCH_UP_CHANGES_MAX);
+  }
+
+  /** For a step that needs the state at the log end, and cannot wait. */
+  #catchUp(): void {
+    this.#hurry(CATCH_UP_CHANGES_MAX);
+    this.#follow();
+  }
+
+  /** A follower, a starting leader and a new subscription index what many senders wrote. */
+  #budget(): WorkBudget {
+    return this.#leader?.isServingAll === true ? this.#sender : this.#scheduler.replication;
   }
 
   /** The result says whether the slice is over, and then asks for the next. */
-  #startSlice(loaded: Loaded, isUrgent: boolean): () => boolean {
+  #startSlice(loaded: Loaded): () => boolean {
     const { pager } = loaded.state;
-    let checkAt = pager.changes + (isUrgent ? URGENT_CHANGES : UNBUDGETED_CHANGES);
+    let checkAt = Math.max(pager.changes + CHANGES_PER_CHECK, loaded.hurriesUntil);
     return () => {
       if (loaded.isPaused || pager.changes < checkAt) return loaded.isPaused;
       checkAt = pager.changes + CHANGES_PER_CHECK;
-      if (Scheduler.of(this.#options.clock).replication.exhausted()) this.#pause(loaded);
+      if (this.#budget().exhausted()) this.#pause(loaded);
       return loaded.isPaused;
     };
   }
@@ -806,7 +846,7 @@ export class QueuePartition implements QueueHooks {
     loaded.isPaused = true;
     if (this.#awaitsSlice) return;
     this.#awaitsSlice = true;
-    Scheduler.of(this.#options.clock).replication.later(() => {
+    this.#budget().later(() => {
       this.#awaitsSlice = false;
       if (this.#loaded !== null) this.#loaded.isPaused = false;
       this.#guardedTurn();
@@ -823,9 +863,13 @@ export class QueuePartition implements QueueHooks {
     };
     loaded.appliedAt = eventTime(this.#options.clock).now();
     loaded.changedAt ??= loaded.appliedAt;
+    let appliedBytes = 0;
     for (const stored of storedBatchesOf(run)) {
       const batch = stored.bytes;
-      state.apply(batch, lagging, this.#isUrgent() ? undefined : mustPause, headerOf(stored));
+      state.apply(batch, lagging, isHurrying(loaded) ? undefined : mustPause, headerOf(stored));
+      appliedBytes += batch.length;
+      if (state.isWithinBatch || mustPause())
+        loaded.readBytes = Math.min(Math.max(2 * appliedBytes, READ_BYTES_MIN), READ_BYTES_MAX);
       if (state.isWithinBatch) {
         loaded.afterBatch = () => {
           report(batch);
@@ -834,8 +878,9 @@ export class QueuePartition implements QueueHooks {
         return;
       }
       report(batch);
-      if (mustPause()) break;
+      if (loaded.isPaused) break;
     }
+    if (!loaded.isPaused) loaded.readBytes = Math.min(2 * loaded.readBytes, READ_BYTES_MAX);
     run.release();
   }
 

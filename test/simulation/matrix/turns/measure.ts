@@ -10,6 +10,11 @@ import type { Delays } from './site.ts';
 const GROWTH_MAX = 2;
 /** An operation that fits into a slice at size N may fill some at 10 N. */
 const FREE_VISITS = { turn: 30 * VISITS_PER_MS, wait: 50 * VISITS_PER_MS };
+/** Operations with a step that is not sliced, and the visits that it may add for each item. */
+const UNSLICED: Readonly<Record<string, number>> = {
+  // The response is encoded at once.
+  'kafka-metadata': 30,
+};
 const METRICS = ['turn', 'wait'] as const;
 
 async function measure(
@@ -40,7 +45,9 @@ for (const dimension of chosen(SCENES)) {
   for (const operation of wanted) {
     const [small, large] = [smalls.get(operation), larges.get(operation)] as Delays[];
     const isWithin = METRICS.every(
-      (metric) => large[metric] <= Math.max(GROWTH_MAX * small[metric], FREE_VISITS[metric]),
+      (metric) =>
+        large[metric] <=
+        Math.max(GROWTH_MAX * small[metric], FREE_VISITS[metric] + (UNSLICED[operation] ?? 0) * 10 * scene.n),
     );
     const columns = METRICS.map((metric) => `${metric} ${small[metric]} -> ${large[metric]}`.padEnd(28));
     console.log(`${isWithin ? 'ok  ' : 'OVER'} ${`${dimension} ${operation}`.padEnd(30)}${columns.join('').trimEnd()}`);
