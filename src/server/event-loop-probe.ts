@@ -1,4 +1,4 @@
-/** Measures how late the event loop runs timers. */
+/** Measures how late the event loop runs timers, for the `event-loop` check of `flotilla doctor`. */
 import { millis } from '../../raft/index.ts';
 import type { Clock, Timer } from '../platform/ports/index.ts';
 

@@ -1,3 +1,4 @@
+/** The loop of periodic work: its timing, and its slices in the background group. */
 import { expect, it } from 'vitest';
 import { World } from '../../../chaos/sim/index.ts';
 import { Periodic } from '../../../src/platform/ports/index.ts';

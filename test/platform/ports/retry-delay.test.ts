@@ -1,3 +1,4 @@
+/** The delays of exponential backoff: their growth, their maximum and their reset. */
 import { expect, it } from 'vitest';
 import { RetryDelay, retryDelayMs } from '../../../src/platform/ports/index.ts';
 
