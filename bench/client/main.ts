@@ -100,7 +100,7 @@ async function consume(driver: Driver, topic: string, count: number): Promise<Ra
   const stop = await driver.consume(topic, (messages) => {
     for (const { value } of messages) bytes += value?.length ?? 0;
     if (measured === null) [measured, untimed] = [startMeasuring(), messages.length];
-    if (bytes === count * VALUE.length) finish(measured(count - untimed));
+    if (bytes >= count * VALUE.length) finish(measured(count - untimed));
   });
   const rate = await finished;
   await stop();
@@ -131,6 +131,8 @@ async function compareBatches(
       const topic = `batches-${round}-${drivers.indexOf(driver)}`;
       await makeTopic(bench.client(), topic, PARTITIONS);
       const [sent, read] = [await produce(driver, topic, count), await consume(driver, topic, count)];
+      const speeds = [sent, read].map(({ perSecond }) => Math.round(perSecond)).join(' and ');
+      console.error(`round ${round}: ${driver.name} produced and consumed ${speeds} records/s`);
       if (round === 0) continue;
       produced.get(driver.name)?.push(sent);
       consumed.get(driver.name)?.push(read);

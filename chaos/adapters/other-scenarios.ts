@@ -1,5 +1,7 @@
 /** The scenarios of STOMP, OpenWire, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
 import { beanstalkTubes } from './beanstalk/scenarios.ts';
+import { consumeOnce } from './consumers/exactly-once.ts';
+import { consumeKeys } from './consumers/keys.ts';
 import { httpQueue } from './http/scenarios.ts';
 import { lookups } from './lookups/scenario.ts';
 import { revocation } from './mixed/revocation.ts';
@@ -29,4 +31,6 @@ export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
   edges,
   revocation,
   lookups,
+  'consume-keys': consumeKeys,
+  'consume-once': consumeOnce,
 };

@@ -102,6 +102,8 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   J8: 'a postponed job waits for its delay, and uses no attempt',
   J9: 'a healthy worker keeps its job through a failover',
   J10: 'a purge returns the number of messages that it removed, and removes none that was sent after it began',
+  J11: 'a consumer starts a message only after the earlier ones of its key have succeeded, and its group skips none',
+  J12: 'a message whose position is committed in a transaction yields its outputs exactly once',
   S1: 'replicas that apply the same commands have the same states and results',
   S2: 'a snapshot restores the state that was saved',
   S3: 'commands and queries are linearizable',

@@ -1,0 +1,102 @@
+/** What the scenarios of `consume` share: keyed records on two topics, and members of a group that pause, stop and crash. */
+import type { ConsumerRunner, Topics } from '../../../src/client/api/topic-types.ts';
+import { ClientError } from '../../../src/client/index.ts';
+import type { KafkaClient } from '../../../src/client/index.ts';
+import { connectNatively, insist, orClientError } from '../native/clients.ts';
+import type { Native } from '../native/clients.ts';
+import { checkRefusal, createTopic } from '../programs/index.ts';
+import type { ScenarioContext } from '../scenario.ts';
+import type { User } from '../user.ts';
+
+const [KEYS, BURST, BURST_EVERY_MS] = [5, 6, 500];
+const LAG_EVERY_MS = 500;
+
+/** Its value is unique. */
+export interface Input {
+  readonly value: string;
+  /** Its topic and key. */
+  readonly lane: string;
+}
+
+export class Group {
+  /** In the order of their sends, which for each key is that of the log. */
+  readonly confirmed: Input[] = [];
+  readonly #context: ScenarioContext;
+  readonly #isSpared: () => boolean;
+  readonly #topics: readonly [string, string];
+
+  /** @param isSpared while it holds no member ends, so that one can take over from a stalled member in time */
+  constructor(context: ScenarioContext, isSpared: () => boolean = () => false) {
+    this.#isSpared = isSpared;
+    this.#context = context;
+    this.#topics = [`${context.name}.in-1`, `${context.name}.in-2`];
+  }
+
+  /** A power loss on all nodes may have taken back records, commits and parts of transactions. */
+  get mayHaveLostData(): boolean {
+    return this.#context.health.mayBeUnsynced(0, Infinity);
+  }
+
+  async createTopics(): Promise<void> {
+    const context = this.#context;
+    await Promise.all(this.#topics.map((topic) => createTopic(context, topic, {}, 1 + context.random.below(2))));
+  }
+
+  /** Sends until the drain. Resolves to true once the group has committed everything. */
+  async feed(user: User): Promise<boolean> {
+    const context = this.#context;
+    const { client } = connectNatively(context, user);
+    const send = async (number: number): Promise<readonly Input[]> => {
+      const [topic, key, value] = [user.pick(...this.#topics), `k${user.random.below(KEYS)}`, `record ${number}`];
+      const sent = await orClientError(client.produce(topic, value, { key, compression: user.pick('none', 'lz4') }));
+      return sent instanceof ClientError ? [] : [{ value, lane: `${topic} ${key}` }];
+    };
+    for (let first = 0; context.isBusy(); first += BURST) {
+      this.confirmed.push(...(await Promise.all(Array.from({ length: BURST }, (_, at) => send(first + at)))).flat());
+      await user.pause(BURST_EVERY_MS);
+    }
+    let [isCommitted, isWaiting] = [false, true];
+    const committed = context.expect(
+      `group ${context.name} commits everything`,
+      () => isCommitted || this.mayHaveLostData,
+    );
+    void committed.then(() => (isWaiting = false));
+    for (const isOver = (): boolean => !isWaiting; !isOver(); await user.sleep(LAG_EVERY_MS)) {
+      const found = await orClientError(client.groupLag(context.name));
+      if (found === null || found instanceof ClientError) continue;
+      isCommitted ||=
+        found.lag === 0 && new Set(found.partitions.map(({ topic }) => topic)).size === this.#topics.length;
+    }
+    return isCommitted;
+  }
+
+  async serve(
+    user: User,
+    consume: (native: Native, topics: Topics) => Promise<ConsumerRunner>,
+    ports: KafkaClient['ports'] = user.ports,
+  ): Promise<void> {
+    const context = this.#context;
+    for (;;) {
+      const since = context.ledger.now();
+      const native = connectNatively(context, user, ports);
+      const topics = user.oneIn(2) ? this.#topics : new RegExp(`^${context.name}\\.in-`);
+      const consumer = await insist(context, user, () => consume(native, topics));
+      const failure = await Promise.race([orClientError(consumer.done), this.#disturb(user, consumer)]);
+      if (failure !== undefined) checkRefusal(context, since, `${user.name} ended (${failure.message})`);
+      if (user.oneIn(3)) native.kafka.close();
+      await native.client.close({ timeout: 5000 });
+      await user.pause(200);
+    }
+  }
+
+  /** Resolves when the member is to end, which is never once the drain has begun. */
+  async #disturb(user: User, consumer: ConsumerRunner): Promise<void> {
+    for (await user.pause(2000); this.#context.isBusy(); await user.pause(2000)) {
+      if (user.oneIn(3) && !this.#isSpared()) return;
+      consumer.pause(user.pick({}, { partition: 0 }, { topic: this.#topics[0] }));
+      await user.pause(200);
+      consumer.resume();
+    }
+    await new Promise(() => undefined);
+  }
+}
