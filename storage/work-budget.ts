@@ -125,7 +125,10 @@ export class WorkBudget {
     return this.#excessMs < QUIET.ms;
   }
 
-  /** For a budget with a backlog. Many clients that become busy together would otherwise each use their head start before any other runs. */
+  /**
+   * For a budget with a backlog. Many clients that become busy together would otherwise each use their head start
+   * before any other runs.
+   */
   loseHeadStart(): void {
     this.#position = Math.max(this.#position, this.group.baseline + HEAD_START_MS);
   }

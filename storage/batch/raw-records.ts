@@ -12,7 +12,7 @@ import type { BatchHeader } from './batch-header.ts';
 import { VarintCursor } from './varint.ts';
 
 /** A megabyte can hold 100,000 records, and a visitor may hash each. */
-const STEP_RECORDS = 4096;
+const STEP_RECORDS = 512;
 
 /** One record in the bytes that are walked over; the object is the same at every visit. */
 export interface RawRecord {

@@ -14,6 +14,9 @@ const FREE_VISITS = { turn: 30 * VISITS_PER_MS, wait: 50 * VISITS_PER_MS };
 const UNSLICED: Readonly<Record<string, number>> = {
   // The response is encoded at once.
   'kafka-metadata': 30,
+  // The controller decides and encodes a change at once, and a node applies it at once.
+  create: 80,
+  delete: 80,
 };
 const METRICS = ['turn', 'wait'] as const;
 

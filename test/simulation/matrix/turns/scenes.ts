@@ -24,6 +24,7 @@ const BODY = 'x'.repeat(100);
 const CONTENT = { properties: {}, body: Buffer.from(BODY) };
 /** What each busy producer sends without waiting. */
 const BURST = 100;
+const DELAY_MS = 60_000;
 
 function times<Result>(count: number, run: (index: number) => Promise<Result>): Promise<Result[]> {
   return Promise.all(Array.from({ length: count }, (_, index) => run(index)));
@@ -114,27 +115,30 @@ export const SCENES: Readonly<Record<string, Scene>> = {
   },
   messages: {
     n: 2000,
-    async prepare(site) {
+    async prepare(site, size) {
       await create(site, 'bulk', QUEUE);
       await create(site, 'limited', { ...QUEUE, 'queue.max.length': '1000000' });
       await create(site, 'keys', { 'cleanup.policy': 'compact', 'segment.ms': '1000' });
+      await produce(site, 'keys', size, (index) => ({ key: Buffer.from(`key ${index % (size / 2)}`) }));
+      await create(site, 'delayed', QUEUE);
+      await produce(site, 'delayed', size, (index) => ({
+        headers: optionHeaders({ priority: index % 10, delay: DELAY_MS }),
+      }));
     },
     operations: {
+      async compact(site) {
+        const { log } = site.cluster.replica(1, 'keys', 0).replica;
+        const { sizeBytes } = log;
+        await produce(site, 'keys', 1, () => ({ key: Buffer.from('last') }));
+        await site.until(() => log.sizeBytes < sizeBytes);
+      },
       priorities: (site, size) => produce(site, 'bulk', size, withPriority),
       'length-limit': (site, size) => produce(site, 'limited', size, withPriority),
       purge: (site) => site.http('POST /api/v1/queues/bulk/purge'),
-      async due(site, size) {
-        const deliverAt = site.ports.clock.wallNow() + 1500;
-        await produce(site, 'bulk', size, (index) => ({ headers: optionHeaders({ priority: index % 10, deliverAt }) }));
-        await site.sleep(1500);
-      },
-      async compact(site, size) {
-        await produce(site, 'keys', size, (index) => ({ key: Buffer.from(`key ${index % (size / 2)}`) }));
-        const { log } = site.cluster.replica(1, 'keys', 0).replica;
-        const { sizeBytes } = log;
-        await site.sleep(1100);
-        await produce(site, 'keys', 1, () => ({ key: Buffer.from('last') }));
-        await site.until(() => log.sizeBytes < sizeBytes);
+      async due(site) {
+        const { state } = site.node.queueEngine.leader(site.cluster.replica(1, 'delayed', 0)).subscriptions()[0].stored;
+        site.cluster.machine(1).clock.advance(DELAY_MS);
+        await site.until(() => state.count('delayed') === 0);
       },
     },
   },
