@@ -13,6 +13,10 @@ export class FairLine<Item> {
     return this.#entries.at(-1)?.key ?? Infinity;
   }
 
+  get next(): Item | undefined {
+    return this.#entries.at(-1)?.item;
+  }
+
   add(key: number, item: Item): void {
     let [low, high] = [0, this.#entries.length];
     while (low < high) {

@@ -44,9 +44,23 @@ export class WorkGroup {
   }
 
   takeNext(): WorkBudget | undefined {
+    this.#updateFront();
     const lowest = Math.min(this.line.lowestKey, this.#longJobs.lowestKey);
     if (lowest !== Infinity) this.baseline = Math.max(this.baseline, lowest - HEAD_START_MS);
     return this.line.take();
+  }
+
+  /** A budget may have been charged, or have lost its head start, while it waited. */
+  #updateFront(): void {
+    const { line } = this;
+    for (
+      let next = line.next;
+      next !== undefined && next.position > Math.max(line.lowestKey, this.baseline);
+      next = line.next
+    ) {
+      line.take();
+      line.add(next.position, next);
+    }
   }
 
   /** Null: the job may start now. Either way, call {@link endLongJob} after it. */

@@ -273,11 +273,11 @@ export class ClientConnection implements ConnectionInfo {
    * @param waitingBytes of the requests that have not started
    */
   yields(waitingBytes: number): boolean {
-    if (this.#isYielding) return true;
-    this.#isYielding = this.budget.exhausted();
-    if (this.#isYielding && waitingBytes >= BACKLOG_BYTES) this.budget.loseHeadStart();
-    if (this.#isYielding) this.budget.resumeLater(this.#endYield);
-    return this.#isYielding;
+    if (!this.#isYielding && !this.budget.exhausted()) return false;
+    if (waitingBytes >= BACKLOG_BYTES) this.budget.loseHeadStart();
+    if (!this.#isYielding) this.budget.resumeLater(this.#endYield);
+    this.#isYielding = true;
+    return true;
   }
 
   /** One write. `written` is called when the operating system has the bytes, or with `isGone` when it never will. */
@@ -498,7 +498,7 @@ export class ClientConnection implements ConnectionInfo {
     if (!this.#isSettling) this.#yieldToClock();
     while (this.#cause === null) {
       this.#isWaiting = true;
-      if (this.#isSettling || (isScheduled && this.#isYielding)) return;
+      if (this.#isSettling || (isScheduled && this.#isYielding && this.yields(this.#bufferedBytes))) return;
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
         if (isScheduled && this.#bufferedBytes > 0 && this.yields(this.#bufferedBytes)) return;
