@@ -7,7 +7,7 @@ import type { WorkGroup } from './work-group.ts';
 export const SLICE_MS = 10;
 
 /** A client that runs more units of work than this in one slice, for longer than this, has a backlog. */
-const BURST = { units: 4, ms: 0.5 };
+const BURST = { units: 4, ms: 0.25 };
 /** A client is quiet while it stays below this share of a core, apart from so many milliseconds. */
 const QUIET = { share: 1 / 10, ms: 2 };
 

@@ -149,7 +149,8 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await create(site, 'plain');
     },
     operations: {
-      kafka: busy((site) => produce(site, 'busy', 10 * BURST)),
+      // A batch is not divided, so Kafka and HTTP fill all their batches in flight already at size N.
+      kafka: busy((site) => produce(site, 'busy', 30 * BURST)),
       amqp: busy((site) => publish(site, BURST, { routingKey: 'busy' })),
       'amqp-unconfirmed': busy((site) => publish(site, BURST, { routingKey: 'busy' }, false)),
       stomp: busy(async (site) => {
@@ -179,7 +180,7 @@ export const SCENES: Readonly<Record<string, Scene>> = {
         client.end();
       }),
       http: busy((site) =>
-        site.http('POST /api/v1/queues/busy/messages', { records: Array(BURST).fill({ value: BODY }) }),
+        site.http('POST /api/v1/queues/busy/messages', { records: Array(10 * BURST).fill({ value: BODY.repeat(3) }) }),
       ),
     },
   },

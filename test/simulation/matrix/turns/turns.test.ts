@@ -2,16 +2,8 @@
 import { expect, test } from 'vitest';
 import { runMatrix } from '../program.ts';
 
-/** A quiet request still waits for too long beside these. Remove a cell when it passes. */
-const KNOWN_OVER = ['producers kafka', 'producers openwire', 'producers beanstalk', 'producers http'];
-
 test('turns and waits are within their limits', { timeout: 900_000 }, async () => {
   let output = '';
-  await runMatrix(['turns'], (text) => (output += text));
-  const over = [...output.matchAll(/^OVER (\S+ \S+)/gm)].map(([, cell]) => cell);
-  expect(
-    over.filter((cell) => !KNOWN_OVER.includes(cell)),
-    output,
-  ).toEqual([]);
+  expect(await runMatrix(['turns'], (text) => (output += text)), output).toBe(0);
   expect(output).toMatch(/^\d+ of [1-9]\d* cells are within their limits$/m);
 });
