@@ -1,7 +1,7 @@
 /** `consume` with `concurrency`: parallel, and in order for each key. */
 import { expect, it, vi } from 'vitest';
 import { KeyedRunner } from '../../src/client/api/keyed-runner.ts';
-import { startConsumerRig, upTo } from './consumer-rig.ts';
+import { byText, startConsumerRig, upTo } from './consumer-rig.ts';
 
 /** A handler that waits, and notes the order of each key and the most calls at once. */
 function watching(sleep, waitOf) {
@@ -107,5 +107,5 @@ it('skips nothing when its topic is created again behind a running handler', asy
   await create('t');
   await send('t', ['a', 'b', 'c', 'd']);
   await cluster.pass(15_000);
-  expect([seen.slice(2).sort(), await committed()]).toEqual([['a', 'b', 'c', 'd', 'slow'], { 't-0': 4 }]);
+  expect([seen.slice(2).sort(byText), await committed()]).toEqual([['a', 'b', 'c', 'd', 'slow'], { 't-0': 4 }]);
 });

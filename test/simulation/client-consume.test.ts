@@ -1,6 +1,6 @@
 /** `consume` with several topics, patterns, batches, pauses and seeks. */
 import { describe, expect, it } from 'vitest';
-import { startConsumerRig, upTo } from './consumer-rig.ts';
+import { byText, startConsumerRig, upTo } from './consumer-rig.ts';
 
 const MODES = [{ group: 'g' }, { from: 'earliest' }];
 const alternately = (value) => ({ partition: value % 2 });
@@ -79,7 +79,7 @@ describe.each(MODES)('with %j', (options) => {
       if (message.json() === 2) consumer.pause({ topic: 't', partition: 0 });
     };
     const consumer = await run(client.consume('t', handler, options));
-    const next = async () => (await cluster.pass(20_000), seen.splice(0).sort());
+    const next = async () => (await cluster.pass(20_000), seen.splice(0).sort(byText));
     expect(await next()).toEqual([0, 1, 2, 3, 5, 7]);
     consumer.pause();
     await send('t', [8, 9], alternately);
@@ -105,6 +105,7 @@ describe.each(MODES)('with %j', (options) => {
     const after = async (seek) => (await run(seek), await cluster.pass(2000), seen.splice(0));
     expect(await after(Promise.resolve())).toEqual([0, 1, 4, 5]);
     expect(hasSought).toEqual([{ topic: 't', partition: 0, offset: 4 }]);
+    // oxlint-disable-next-line no-restricted-globals -- it reads no clock
     expect(await after(consumer.seek(new Date(start + 3)))).toEqual([3, 4, 5]);
     expect(await after(consumer.seek('earliest', { topic: 't' }))).toEqual(upTo(6));
     consumer.pause();
@@ -134,7 +135,7 @@ it('keeps a pause through a rebalance, hands the partitions over, and closes whi
   expect([first.length, second.length]).toEqual([4, 2]);
   await run(client.close(), 1000);
   await cluster.pass(3000);
-  expect(second.sort()).toEqual(['t:0:2', 't:0:3', 't:1:2', 't:1:3']);
+  expect(second.sort(byText)).toEqual(['t:0:2', 't:0:3', 't:1:2', 't:1:3']);
   expect([await committed(), errors]).toEqual([{ 't-0': 4, 't-1': 4 }, []]);
 });
 

@@ -4,6 +4,8 @@ import { GroupAdmin } from '../../src/client/index.ts';
 
 export const upTo = (count: number, from = 0) => Array.from({ length: count }, (_, index) => from + index);
 
+export const byText = (left: unknown, right: unknown) => (String(left) < String(right) ? -1 : 1);
+
 export async function startConsumerRig({ settings = {}, ...options } = {}) {
   const cluster = await startCluster({
     nodes: 1,
