@@ -101,14 +101,15 @@ export class Producer {
   readonly #client: KafkaClient;
   readonly #options: Required<ProducerOptions>;
   readonly #partitioner: Partitioner;
-  readonly #queues = new Map<string, PartitionQueue>();
+  readonly #queues = new Set<PartitionQueue>();
   readonly #search: TopicSearch;
   readonly #deadlines: Deadlines;
   readonly #isStrict: boolean;
   readonly #waiters: (() => void)[] = [];
   /** Nodes that were sent records since the last flush and answer nothing (acks=0). */
   readonly #told = new Set<number>();
-  #lastQueue: PartitionQueue | null = null;
+  /** The same queues by topic and partition, so that a record's lookup builds no name. */
+  readonly #byTopic = new Map<string, PartitionQueue[]>();
   #identity: ProducerIdentity | null = null;
   #identifying = false;
   #bufferedBytes = 0;
@@ -249,11 +250,14 @@ export class Producer {
   }
 
   #queueOf(topic: string, index: number): PartitionQueue {
-    if (this.#lastQueue?.topic === topic && this.#lastQueue.index === index) return this.#lastQueue;
-    const name = `${topic}/${index}`;
-    this.#lastQueue = this.#queues.get(name) ?? new PartitionQueue(topic, index);
-    this.#queues.set(name, this.#lastQueue);
-    return this.#lastQueue;
+    const queues = this.#byTopic.get(topic) ?? [];
+    const known = queues[index];
+    if (known !== undefined) return known;
+    const queue = new PartitionQueue(topic, index);
+    queues[index] = queue;
+    this.#byTopic.set(topic, queues);
+    this.#queues.add(queue);
+    return queue;
   }
 
   /** Sends at the end of this turn, or after the linger. */

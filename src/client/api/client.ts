@@ -126,8 +126,13 @@ class ClusterClient implements Client {
     return this.#own(new FanoutHandle(this.#queues, name)) as Fanout<Data, Result>;
   }
 
-  async produce(topic: string, value: unknown, options: ProduceOptions = {}): Promise<Sent> {
-    return sendRecord(this.#producer, topicRecord(topic, value, options, this.#queues.values));
+  produce(topic: string, value: unknown, options: ProduceOptions = {}): Promise<Sent> {
+    // Not `async`, which would add a promise for each message.
+    try {
+      return sendRecord(this.#producer, topicRecord(topic, value, options, this.#queues.values));
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   atomically<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value> {
