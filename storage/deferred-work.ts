@@ -73,8 +73,11 @@ export class DeferredWork<Item> {
 
   #drain(): void {
     this.#isDraining = true;
+    // A single item, which is the usual case, costs no look at the budget.
+    let isFirst = true;
     for (const item of this.#due) {
-      if (this.#budget?.exhausted() === true) return this.#budget.later(() => this.#drain());
+      if (!isFirst && this.#budget?.exhausted() === true) return this.#budget.later(() => this.#drain());
+      isFirst = false;
       this.#due.delete(item);
       this.#process(item);
     }

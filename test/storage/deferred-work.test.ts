@@ -43,7 +43,7 @@ it('spreads many items over turns, and skips those deleted meanwhile', async () 
   const { clock, work, done } = make(2);
   for (const item of 'abcde') work.add(item);
   work.flush();
-  expect(done).toEqual(['a@0']);
+  expect(done).toEqual(['a@0', 'b@0']);
   work.delete('d');
   await clock.advance(1);
   expect(done.map(([item]) => item)).toEqual([...'abce']);

@@ -103,6 +103,12 @@ export function* nodeMetrics(
       status.membership?.toleratedFailures ?? 0,
     ),
     gauge('open_files', 'Segment files open.', storage.openFiles),
+    ...brokerMetrics(status),
+  ];
+}
+
+function brokerMetrics(status: ClusterStatusView): readonly MetricSample[] {
+  return [
     gauge(
       'demoted_brokers',
       'Brokers that are demoted for a broken link or a slow disk.',

@@ -28,7 +28,8 @@ export class MemorySnapshots implements SnapshotStore {
     voters: SnapshotMeta['voters'],
     given: Uint8Array | AsyncIterable<Uint8Array>,
   ): Promise<SnapshotMeta> {
-    let state = await (given instanceof Uint8Array ? given : new Uint8Array());
+    await Promise.resolve();
+    let state = given instanceof Uint8Array ? given : new Uint8Array();
     if (!(given instanceof Uint8Array)) for await (const chunk of given) state = Buffer.concat([state, chunk]);
     this.writes += 1;
     if (this.failure !== null) throw this.failure;
