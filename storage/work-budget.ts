@@ -8,6 +8,8 @@ export const SLICE_MS = 10;
 
 /** A client that runs more units of work than this in one slice, for longer than this, has a backlog. */
 const BURST = { units: 4, ms: 0.25 };
+/** So has one that must wait with this much input, before it has used any time. */
+const BACKLOG_BYTES = 4096;
 /** A client is quiet while it stays below this share of a core, apart from so many milliseconds. */
 const QUIET = { share: 1 / 10, ms: 2 };
 
@@ -123,6 +125,11 @@ export class WorkBudget {
 
   get isQuiet(): boolean {
     return this.#excessMs < QUIET.ms;
+  }
+
+  /** Tells how much input a client has that must wait. */
+  waitsWith(bytes: number): void {
+    if (bytes >= BACKLOG_BYTES) this.loseHeadStart();
   }
 
   /**

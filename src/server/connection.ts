@@ -76,8 +76,6 @@ export interface ConnectionOptions {
 /** What extends the deadline of a request: see `requestMs`. */
 const BYTES_PER_MS = 32;
 const PROGRESS_BYTES = 32_000;
-/** A connection that has to wait with this much input counts as busy before it has used any time. */
-const BACKLOG_BYTES = 4096;
 /** A client that is gone may block others for this long while its last requests wait. Those are then dropped. */
 const GONE_MS = 1000;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
@@ -274,7 +272,7 @@ export class ClientConnection implements ConnectionInfo {
    */
   yields(waitingBytes: number): boolean {
     if (!this.#isYielding && !this.budget.exhausted()) return false;
-    if (waitingBytes >= BACKLOG_BYTES) this.budget.loseHeadStart();
+    this.budget.waitsWith(waitingBytes);
     if (!this.#isYielding) this.budget.resumeLater(this.#endYield);
     this.#isYielding = true;
     return true;

@@ -75,6 +75,8 @@ export class HttpConnection implements ConnectionInfo {
   readonly #clients: ClientServer;
   readonly #socket: HttpSocket;
   #isClosed = false;
+  /** Of the last request. */
+  #bodyBytes = 0;
 
   constructor(clients: ClientServer, socket: HttpSocket, remote: string) {
     this.#clients = clients;
@@ -112,6 +114,13 @@ export class HttpConnection implements ConnectionInfo {
     this.#socket.destroy();
   }
 
+  /** Ask before each costly step of a request. True: continue from `budget.nextSlice()`. */
+  yields(): boolean {
+    if (!this.budget.exhausted()) return false;
+    this.budget.waitsWith(this.#bodyBytes);
+    return true;
+  }
+
   async serve(request: HttpRequest, answer: TrackedAnswerer): Promise<HttpAnswer> {
     this.clientName = request.headers['user-agent']?.slice(0, CLIENT_NAME_MAX) ?? '';
     let release = (): void => undefined;
@@ -122,7 +131,8 @@ export class HttpConnection implements ConnectionInfo {
     };
     const settling = request.method === 'GET' ? null : (this.#clients.clock.settling?.() ?? null);
     if (settling !== null) await settling;
-    if (this.budget.exhausted()) await this.budget.nextSlice();
+    this.#bodyBytes = Number(request.headers['content-length'] ?? 0);
+    if (this.yields()) await this.budget.nextSlice();
     const answered = await answer({ ...request, connection: this, readBody });
     release();
     const { body } = answered;
@@ -148,7 +158,8 @@ export class HttpConnection implements ConnectionInfo {
       account.received();
       account.running += 1;
       account.hold(held);
-      if (this.budget.exhausted()) await this.budget.nextSlice();
+      this.#bodyBytes = body?.length ?? 0;
+      if (this.yields()) await this.budget.nextSlice();
       return body;
     });
     const release = (): void => {

@@ -84,8 +84,8 @@ async function serve(
     const given = await bodyOf(endpoint, services, call, onSmall);
     const apiCall = { ...services, ...call, query, body: given, kafka };
     await requireInstances(apiCall, endpoint);
-    const budget = call.request.connection?.budget;
-    if (budget?.exhausted() === true) await budget.nextSlice();
+    const { connection } = call.request;
+    if (connection?.yields() === true) await connection.budget.nextSlice();
     const result = await endpoint.handle(apiCall);
     if (typeof result === 'function') {
       const body = (write: HttpWrite): Promise<void> => stream(result as EventStream, services, write).finally(end);

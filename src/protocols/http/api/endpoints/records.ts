@@ -276,8 +276,8 @@ export async function produceAll(
     const known = kafka.metadata.topics.get(topic.name);
     if (known?.id !== topic.id || known.partitions.length !== topic.partitions.length)
       await kafka.refresh([topic.name]);
-    const budget = call.request.connection?.budget;
-    if (budget?.exhausted() === true) await budget.nextSlice();
+    const { connection } = call.request;
+    if (connection?.yields() === true) await connection.budget.nextSlice();
     return Promise.all(records.map((record) => orClientError(producer.send({ ...record, topic: topic.name }))));
   });
   call.request.connection?.work.track(sent);
