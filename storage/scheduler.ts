@@ -11,7 +11,7 @@ import { SLICE_MS, WorkBudget } from './work-budget.ts';
 import { WorkGroup } from './work-group.ts';
 
 /** What light clients get in a turn without waiting, even if the slice is over. */
-const LIGHT_SLICE_MS = 4;
+const LIGHT_SLICE_MS = 2;
 /** What busy budgets get in a turn while quiet clients are about. Short slices cost more CPU, because batches get smaller. */
 const SHORT_SLICE_MS = 1;
 /** A short slice also gets this share of the last turn's other work, so that light clients and peers cannot starve the line. */
