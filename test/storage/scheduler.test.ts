@@ -132,15 +132,14 @@ it('slices are short only for a while after a light request', async () => {
 });
 
 it('a stream of new clients starves nobody', async () => {
-  const { scheduler, work, turn, runFor, keepBusy, busyClients } = eventLoop();
+  const { scheduler, work, runFor, keepBusy, busyClients } = eventLoop();
   const [old] = busyClients(1, 1);
   const background = keepBusy(scheduler.background, 1);
   await runFor(500);
   const before = [old.usedMs, background.usedMs];
-  for (let round = 0; round < 500; round += 1) {
-    for (let count = 0; count < 2; count += 1) scheduler.client().later(() => work(5));
-    await turn();
-  }
+  const arrive = () => scheduler.client().later(() => (work(5), arrive()));
+  for (let count = 0; count < 20; count += 1) arrive();
+  await runFor(3000);
   expect([old.usedMs > before[0], background.usedMs > before[1] + 300]).toEqual([true, true]);
 });
 

@@ -179,9 +179,10 @@ export const SCENES: Readonly<Record<string, Scene>> = {
         for (const each of await times(BURST, () => client.send('plain', BODY))) check(each.code === 0, each);
         client.end();
       }),
-      http: busy((site) =>
-        site.http('POST /api/v1/queues/busy/messages', { records: Array(10 * BURST).fill({ value: BODY.repeat(3) }) }),
-      ),
+      http: busy(async (site) => {
+        const records = Array(5 * BURST).fill({ value: BODY.repeat(6) });
+        for (let round = 0; round < 3; round += 1) await site.http('POST /api/v1/queues/busy/messages', { records });
+      }),
     },
   },
   bindings: {
