@@ -6,6 +6,7 @@
  */
 import { millis } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
+import { eventTime } from './event-time.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import { SLICE_MS, WorkBudget } from './work-budget.ts';
 import { WorkGroup } from './work-group.ts';
@@ -94,7 +95,7 @@ export class Scheduler {
 
   /** For `WorkBudget`. True if the budget may run now. */
   enter(budget: WorkBudget): boolean {
-    const now = this.#clock.now();
+    const now = (this.#isInSlice ? this.#clock : eventTime(this.#clock)).now();
     const wasWoken = this.#woken === budget;
     this.#woken = null;
     this.#stopRunning(now);

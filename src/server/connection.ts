@@ -6,7 +6,7 @@
  * ```
  * The socket is not read while request memory is full, or while a request waits and the read-ahead is buffered.
  */
-import { Scheduler } from '../../storage/index.ts';
+import { eventTime, Scheduler } from '../../storage/index.ts';
 import type { Sendable, WorkBudget } from '../../storage/index.ts';
 import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
@@ -431,7 +431,7 @@ export class ClientConnection implements ConnectionInfo {
   #onData(chunk: Buffer): void {
     if (this.#cause !== null) return;
     this.bytesIn += chunk.length;
-    this.activeAt = this.#options.shared.clock.now();
+    this.activeAt = eventTime(this.#options.shared.clock).now();
     if (this.#session.onData === undefined) this.input.push(chunk);
     else this.#session.onData(chunk);
     this.advance();

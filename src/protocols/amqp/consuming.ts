@@ -3,6 +3,7 @@
  * Routing enforces each consumer's prefetch. The channel's shared prefetch, congestion and quotas act through the consumers' credit.
  */
 import { millis } from '../../../raft/index.ts';
+import { eventTime } from '../../../storage/index.ts';
 import { DIRECT_REPLY, readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import type { QueueConsumer, QueueTraits, RoutedTransaction, RoutingError } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
@@ -183,7 +184,7 @@ export class Consuming {
     const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
     const deliveryTag = noAck
       ? this.#unacked.nextTag()
-      : this.#unacked.add(delivery, { settle, enlist }, true, clock.now(), traits.isQuorum);
+      : this.#unacked.add(delivery, { settle, enlist }, true, eventTime(clock).now(), traits.isQuorum);
     const redelivered = delivery.attempts > 1;
     output.method(id, 'basic.get-ok', { deliveryTag, redelivered, exchange, routingKey, messageCount });
     output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);
@@ -266,7 +267,7 @@ export class Consuming {
   #deliver({ tag: consumerTag, queue, noAck, traits, handle }: ChannelConsumer, deliveries: readonly Delivery[]): void {
     const { output, id, clock, isOpen, memory } = this.#channel;
     if (!isOpen()) return;
-    const now = clock.now();
+    const now = eventTime(clock).now();
     let bytes = 0;
     let copied = 0;
     for (const { value } of deliveries) {
