@@ -19,12 +19,19 @@ const STOPPED: PartitionRefusal = {
   reason: 'the node is overloaded and has refused an earlier batch of this connection; retry',
 };
 
+/** Without idempotence, kafkajs sends sequence 0 and no producer id. */
+function isSequenced(batch: Buffer): boolean {
+  if (batch.length < BATCH_HEADER_SIZE) return false;
+  const { producerId, baseSequence } = readBatchHeader(batch);
+  return producerId >= 0 && baseSequence >= 0;
+}
+
 /** @param timeoutMs how long the request may take; Infinity if it wants no acknowledgement */
 export function refuseOverload({ backlog }: RequestContext, timeoutMs: number, batch: Buffer): PartitionRefusal | null {
   if (backlog === undefined) return null;
   if (backlog.sends.areStopped) return STOPPED;
   const waitedMs = backlog.budget.waitedMs - backlog.waitedMsBefore;
   if (waitedMs <= Math.max(WAIT_MS_MIN, timeoutMs * WAIT_SHARE)) return null;
-  backlog.sends.areStopped = batch.length < BATCH_HEADER_SIZE || readBatchHeader(batch).baseSequence < 0;
+  backlog.sends.areStopped = !isSequenced(batch);
   return { kind: 'overloaded', reason: `the node is overloaded: the batch waited ${Math.round(waitedMs)} ms; retry` };
 }

@@ -17,8 +17,8 @@ async function node() {
   const client = serverRig({ pendingRequestsMax: 64 }, [produceHandler(rig.broker)], { clock });
   const scheduler = Scheduler.of(clock);
   let id = 0;
-  const produce = ({ sequence, acks = -1, timeoutMs = 1000 } = {}) => {
-    const producer = sequence === undefined ? undefined : { id: 7, epoch: 0, baseSequence: sequence };
+  const produce = ({ sequence, producerId = 7, acks = -1, timeoutMs = 1000 } = {}) => {
+    const producer = sequence === undefined ? undefined : { id: producerId, epoch: 0, baseSequence: sequence };
     const batch = buildBatch({
       records: [{ key: null, value: Buffer.from('x'), timestamp: clock.wallNow() }],
       producer,
@@ -101,4 +101,12 @@ it('responds to what it has read, appends nothing more and closes the connection
   await settle();
   expect([codes(), logEnd(), client.connection.closed]).toEqual([[0, REFUSED, REFUSED, 'metadata'], 1, 'ended']);
   expect(client.lines.join()).toContain('overloaded');
+});
+
+it('takes a batch with a sequence but no producer id, as kafkajs sends it, for one without idempotence', async () => {
+  const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
+  const plain = { producerId: -1, sequence: 0 };
+  await sendAndWait(600, produce(plain), produce({ ...plain, timeoutMs: 30_000 }));
+  await settle();
+  expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED], 0, 'ended']);
 });
