@@ -17,6 +17,7 @@ import {
   updateQueue,
 } from '../../src/cli/commands/queue.ts';
 import { queueMetrics } from '../../src/protocols/http/node-metrics.ts';
+import { finish } from '../../storage/index.ts';
 import { cannedContext } from './canned-context.ts';
 
 let cluster;
@@ -96,7 +97,7 @@ it('sends, peeks, receives, kicks, purges and deletes', async () => {
   expect(values(await run(receiveFromQueue, 'q', { max: 5 }))).toEqual(['urgent', 'plain']);
   expect(await run(purgeQueue, 'q', {})).toMatchObject([{ purged: 1 }]);
   expect((await run(describeQueue, 'q'))[0].subscriptions[0].finished).toEqual({ acked: 2, purged: 1 });
-  const samples = queueMetrics(cluster.simulation.node(1).node).filter(({ value }) => value !== 0);
+  const samples = finish(queueMetrics(cluster.simulation.node(1).node)).filter(({ value }) => value !== 0);
   expect(samples.map(({ name, labels, value }) => [name.replace('flotilla_queue_', ''), labels.reason, value])).toEqual(
     [
       ['published_total', undefined, 3],

@@ -53,7 +53,7 @@ it('pauses the publisher that fills the buffer, and one without unconfirmed mess
     const [busy, quiet] = [connect(), connect()];
     await bindAll(busy, names(3));
     await cluster.run(200);
-    const sent = [];
+    const sent: Promise<{ kind: string }>[] = [];
     const fillUntil = (session) => {
       while (session.backpressure() === null) sent.push(busy.publish('all', '', Buffer.alloc(MIB / 8)));
       return sent.length;

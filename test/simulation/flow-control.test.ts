@@ -4,6 +4,7 @@ import { startCluster } from '../../chaos/testing.ts';
 import { QueueAdmin } from '../../src/client/index.ts';
 import { optionHeaders } from '../../src/message/index.ts';
 import { queueMetrics } from '../../src/protocols/http/node-metrics.ts';
+import { finish } from '../../storage/index.ts';
 import { routingStory } from './routing-rig.ts';
 import { ACCEPT, ShareMember } from './share-member.ts';
 
@@ -12,7 +13,7 @@ const peak = (times, periodMs) =>
   Math.max(...times.map((from) => times.filter((at) => at >= from && at < from + periodMs).length));
 
 const gauge = (cluster, name) =>
-  queueMetrics(cluster.simulation.node(1).node).filter(
+  finish(queueMetrics(cluster.simulation.node(1).node)).filter(
     (each) => each.name.endsWith(`queue_${name}`) && each.value === 1,
   ).length;
 
