@@ -27,6 +27,13 @@ export class FairLine<Item> {
     this.#entries.splice(low, 0, { key, item });
   }
 
+  /** False if it is not in the line. */
+  delete(item: Item): boolean {
+    const at = this.#entries.findIndex((entry) => entry.item === item);
+    if (at >= 0) this.#entries.splice(at, 1);
+    return at >= 0;
+  }
+
   take(): Item | undefined {
     return this.#entries.pop()?.item;
   }

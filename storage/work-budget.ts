@@ -181,7 +181,7 @@ export class WorkBudget {
   }
 
   async #runLong<Result>(steps: Steps<Result>): Promise<Result> {
-    const earlier = this.group.beginLongJob(this.position);
+    const earlier = this.group.beginLongJob(this);
     try {
       if (earlier !== null) this.#countWaiting(1);
       await earlier;

@@ -23,8 +23,9 @@ export class WorkGroup {
   baseline = 0;
   readonly line = new FairLine<WorkBudget>();
   /** Jobs of several steps run one at a time, because each may hold a whole decompressed batch. */
-  readonly #longJobs = new FairLine<() => void>();
-  #hasLongJob = false;
+  readonly #longJobs = new FairLine<{ readonly budget: WorkBudget; readonly start: () => void }>();
+  /** The budget of the one that is running. */
+  #longJob: WorkBudget | null = null;
 
   constructor(share: number) {
     this.share = share;
@@ -40,13 +41,16 @@ export class WorkGroup {
 
   /** `ms` have passed since the last slice began. Time that nobody else wanted does not count against a budget. */
   fade(ms: number): void {
-    if (this.line.length === 0 && !this.#hasLongJob) this.baseline += ms;
+    if (this.line.length === 0 && this.#longJob === null) this.baseline += ms;
   }
 
   takeNext(): WorkBudget | undefined {
     this.#updateFront();
     const lowest = Math.min(this.line.lowestKey, this.#longJobs.lowestKey);
     if (lowest !== Infinity) this.baseline = Math.max(this.baseline, lowest - HEAD_START_MS);
+    // The running long job takes the turn of one that waits for it. That one would otherwise wait for every budget in the line.
+    const running = this.#longJob;
+    if (running !== null && this.#longJobs.lowestKey < this.line.lowestKey && this.line.delete(running)) return running;
     return this.line.take();
   }
 
@@ -64,15 +68,15 @@ export class WorkGroup {
   }
 
   /** Null: the job may start now. Either way, call {@link endLongJob} after it. */
-  beginLongJob(position: number): Promise<void> | null {
-    if (this.#hasLongJob) return new Promise((start) => this.#longJobs.add(position, start));
-    this.#hasLongJob = true;
+  beginLongJob(budget: WorkBudget): Promise<void> | null {
+    if (this.#longJob !== null) return new Promise((start) => this.#longJobs.add(budget.position, { budget, start }));
+    this.#longJob = budget;
     return null;
   }
 
   endLongJob(): void {
-    const start = this.#longJobs.take();
-    this.#hasLongJob = start !== undefined;
-    start?.();
+    const next = this.#longJobs.take();
+    this.#longJob = next?.budget ?? null;
+    next?.start();
   }
 }

@@ -161,6 +161,25 @@ it('a long job of a quiet client passes those of busy clients', async () => {
   expect(finished.indexOf('quiet')).toBeLessThanOrEqual(1);
 });
 
+it.each([20, 200])('a quiet long job waits for the running one, but not for %i clients beside it', async (count) => {
+  const { scheduler, work, runFor, turn, busyClients } = eventLoop();
+  function* job(steps) {
+    yield;
+    for (let step = 0; step < steps; step += 1) yield void work(2);
+  }
+  const repeat = async (budget) => {
+    for (;;) await budget.run(job(20));
+  };
+  busyClients(count, 2);
+  void repeat(scheduler.client());
+  await runFor(count * 50);
+  const start = scheduler.now();
+  let waitedMs = null;
+  void Promise.resolve(scheduler.client().run(job(1))).then(() => (waitedMs = scheduler.now() - start));
+  while (waitedMs === null) await turn();
+  expect(waitedMs).toBeLessThan(70);
+});
+
 it('a loop hands over a whole slice of its work at a time, also while slices are short', async () => {
   const { scheduler, work, turn, request } = eventLoop();
   const [budget, batches] = [scheduler.client(), []];
