@@ -6,8 +6,18 @@
  * connection appends nothing more, and closes after its responses.
  */
 import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../../storage/batch/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
+import type { Steps } from '../../../../storage/index.ts';
 import type { PartitionRefusal } from '../../../partition/index.ts';
 import type { RequestContext } from '../server/index.ts';
+import type { BrokerView } from './broker-view.ts';
+
+interface Send {
+  readonly broker: BrokerView;
+  readonly context: RequestContext;
+  /** How long the request may take; Infinity if it wants no acknowledgement. */
+  readonly timeoutMs: number;
+}
 
 /** The rest of a request's time is needed to replicate it and to respond. */
 const WAIT_SHARE = 1 / 2;
@@ -26,12 +36,29 @@ function isSequenced(batch: Buffer): boolean {
   return producerId >= 0 && baseSequence >= 0;
 }
 
-/** @param timeoutMs how long the request may take; Infinity if it wants no acknowledgement */
-export function refuseOverload({ backlog }: RequestContext, timeoutMs: number, batch: Buffer): PartitionRefusal | null {
+function refusalOf({ context: { backlog }, timeoutMs }: Send, batch: Buffer): PartitionRefusal | null {
   if (backlog === undefined) return null;
   if (backlog.sends.areStopped) return STOPPED;
   const waitedMs = backlog.budget.waitedMs - backlog.waitedMsBefore;
   if (waitedMs <= Math.max(WAIT_MS_MIN, timeoutMs * WAIT_SHARE)) return null;
   backlog.sends.areStopped = !isSequenced(batch);
   return { kind: 'overloaded', reason: `the node is overloaded: the batch waited ${Math.round(waitedMs)} ms; retry` };
+}
+
+export function refuseOverload(send: Send, batch: Buffer): PartitionRefusal | null {
+  const refusal = refusalOf(send, batch);
+  if (refusal !== null) Scheduler.of(send.broker.clock).stats.refused += 1;
+  return refusal;
+}
+
+/** After its first step, a large batch waits for the large batches of other clients. So it is checked again. */
+export function* unlessOverloaded<Result>(
+  send: Send,
+  batch: Buffer,
+  steps: Steps<Result>,
+): Steps<Result | PartitionRefusal> {
+  const first = steps.next();
+  if (first.done === true) return first.value;
+  yield;
+  return refuseOverload(send, batch) ?? (yield* steps);
 }

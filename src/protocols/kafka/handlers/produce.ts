@@ -30,7 +30,7 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
-import { refuseOverload } from './produce-overload.ts';
+import { refuseOverload, unlessOverloaded } from './produce-overload.ts';
 import { ProduceVerification } from './produce-verification.ts';
 import { refusalCode, refusalMessage, refusedRecords } from './refusal-code.ts';
 import { NO_COORDINATOR, retriableWhileImpaired } from './transaction-verifier.ts';
@@ -295,16 +295,13 @@ function produceOne(producing: Producing, topic: Topic | null, asked: Asked, set
         : { internal: false, version, admission, isVerified };
     to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settle));
   };
-  const overload = refuseOverload(context, producing.timeoutMs, bytes);
-  if (overload !== null) {
-    Scheduler.of(broker.clock).stats.refused += 1;
-    return append(target, overload);
-  }
+  const overload = refuseOverload(producing, bytes);
+  if (overload !== null) return append(target, overload);
   const rules = target.partition.settings.admission;
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
   const steps = admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs);
-  const admission = producing.budget.run(steps);
+  const admission = producing.budget.run(unlessOverloaded(producing, bytes, steps));
   if (!(admission instanceof Promise)) return append(target, admission);
   // The partition may have been moved or deleted in the meantime.
   return admission.then((result) => append(targetOf(broker, topic, asked, context), result));

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { API_TABLE, errorCode, FrameReader, readResponseHeader, WireCodec } from '../../../../src/kafka-wire/index.ts';
 import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
-import { buildBatch } from '../../../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
 import { frameOf, metadataFrame, serverRig } from '../server/fake-connection.ts';
 import { HandlerRig } from './handler-rig.ts';
@@ -17,12 +17,14 @@ async function node() {
   const client = serverRig({ pendingRequestsMax: 64 }, [produceHandler(rig.broker)], { clock });
   const scheduler = Scheduler.of(clock);
   let id = 0;
-  const produce = ({ sequence, producerId = 7, acks = -1, timeoutMs = 1000 } = {}) => {
+  const produce = ({ sequence, producerId = 7, acks = -1, timeoutMs = 1000, isLarge = false } = {}) => {
     const producer = sequence === undefined ? undefined : { id: producerId, epoch: 0, baseSequence: sequence };
-    const batch = buildBatch({
-      records: [{ key: null, value: Buffer.from('x'), timestamp: clock.wallNow() }],
+    const plain = buildBatch({
+      records: [{ key: null, value: Buffer.alloc(isLarge ? 2 << 20 : 1), timestamp: clock.wallNow() }],
       producer,
     });
+    const header = { ...readBatchHeader(plain), compression: 'gzip' };
+    const batch = isLarge ? compressedBatch(header, plain.subarray(BATCH_HEADER_SIZE)) : plain;
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: [batch] }] }];
     return frameOf(schema, 7, (id += 1), { acks, timeoutMs, topicData });
   };
@@ -52,6 +54,7 @@ async function node() {
   const settle = () => clock.advance(100);
   return {
     client,
+    clock,
     scheduler,
     produce,
     sendAndWait,
@@ -109,4 +112,18 @@ it('takes a batch with a sequence but no producer id, as kafkajs sends it, for o
   await sendAndWait(600, produce(plain), produce({ ...plain, timeoutMs: 30_000 }));
   await settle();
   expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED], 0, 'ended']);
+});
+
+it.each([
+  [400, [[0, 0], 2, 0]],
+  [600, [[REFUSED, REFUSED], 0, 2]],
+])('counts the %i ms that a large batch waits for the decompression of others', async (waitMs, expected) => {
+  const { client, clock, scheduler, produce, codes, settle, logEnd } = await node();
+  const other = scheduler.client();
+  void other.group.beginLongJob(other);
+  client.send(produce({ isLarge: true }), produce({ timeoutMs: 30_000 }));
+  await clock.advance(waitMs);
+  other.group.endLongJob();
+  await settle();
+  expect([codes(), logEnd(), scheduler.stats.refused]).toEqual(expected);
 });
