@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { optionHeaders } from '../../src/message/index.ts';
 import { tableOf } from '../../src/protocols/amqp/codec/field-table.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import { REMOTE_GUEST, story as amqpStory } from './amqp-rig.ts';
 import { flip, startAgain } from './gap-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';
@@ -408,6 +409,8 @@ it('lets a sender retry while expired messages that wait for their slice fill th
     };
     await cluster.wait(produce(9000, (at) => ({ priority: at % 2, ttl: 1000 })));
     const { state } = node.queueEngine.leader(partition).subscription('').stored;
+    // Work takes no time here, so only a count ends a slice.
+    Scheduler.of(node.options.ports.clock).checksPerSlice = 8;
     await cluster.until(() => state.count('ready') < 9000, 5000, 'the first slice has expired');
     expect(await cluster.wait(produce(9000, () => ({})))).toMatchObject({ kind: 'storage' });
     await cluster.run(100);
