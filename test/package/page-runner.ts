@@ -133,6 +133,8 @@ export class Reader {
     try {
       await body();
     } catch (error) {
+      // Pages that share the cluster fail too once it is down, and may do so sooner or hang.
+      console.error(error);
       await this.start('npx flotilla down').ended;
       throw error;
     } finally {
