@@ -108,6 +108,9 @@ const UNKNOWN_TOPIC_ID = errorCode('UNKNOWN_TOPIC_ID');
 const NOBODY = -1;
 /** A partition that resumes waits for the fetch from its leader that is under way. */
 const PAUSED_WAIT_MS = 100;
+/** Of the compressed batches in one response, and of one partition in it. The rest is fetched again. */
+const INFLATED_BYTES_MAX = 32 << 20;
+const PARTITION_INFLATED_BYTES_MAX = 8 << 20;
 
 export class Consumer {
   readonly #client: KafkaClient;
@@ -367,12 +370,14 @@ export class Consumer {
     };
     const answer = await this.#client.on(node, API_TABLE.fetch.schema, body, maxWaitMs + requestTimeoutMs);
     if (answer.errorCode !== 0) throw refusal(answer.errorCode, 'fetch');
+    const filled = answer.responses.flatMap(({ partitions }) => partitions.filter(({ records }) => records?.length));
+    const inflatedBytesMax = Math.min(PARTITION_INFLATED_BYTES_MAX, INFLATED_BYTES_MAX / filled.length);
     let isFresh = true;
     for (const { topic, topicId, partitions } of answer.responses) {
       const ofTopic = readings.filter((reading) => reading.topic === topic || reading.topicId === topicId);
       for (const each of partitions) {
         const reading = ofTopic.find(({ partition }) => partition === each.partitionIndex);
-        if (reading !== undefined && !(await this.#take(reading, each))) isFresh = false;
+        if (reading !== undefined && !(await this.#take(reading, each, inflatedBytesMax))) isFresh = false;
       }
     }
     return isFresh;
@@ -388,7 +393,7 @@ export class Consumer {
   }
 
   /** Takes what came for one partition; false: metadata is stale. */
-  async #take(reading: Reading, answer: PartitionAnswer): Promise<boolean> {
+  async #take(reading: Reading, answer: PartitionAnswer, inflatedBytesMax: number): Promise<boolean> {
     const { topic, partition } = reading;
     const position = reading.position ?? 0;
     if (reading.isRemoved) return true;
@@ -411,7 +416,7 @@ export class Consumer {
     reading.highWatermark = answer.highWatermark;
     reading.lastStableOffset = answer.lastStableOffset;
     if (answer.records !== null && answer.records.length > 0) {
-      this.#open(reading, answer.records, answer.abortedTransactions ?? []);
+      this.#open(reading, answer.records, answer.abortedTransactions ?? [], inflatedBytesMax);
       this.#readings.push(...this.#readings.splice(this.#readings.indexOf(reading), 1));
     }
     return true;
@@ -441,12 +446,13 @@ export class Consumer {
     return true;
   }
 
-  #open(reading: Reading, bytes: Uint8Array, aborted: readonly AbortedFrom[]): void {
+  #open(reading: Reading, bytes: Uint8Array, aborted: readonly AbortedFrom[], inflatedBytesMax: number): void {
     const { topic, partition } = reading;
     const { records, position, lastTerm, unreadable } = openBatches(bytes, {
       from: reading.position ?? 0,
       aborted,
       batchBytesMax: this.#options.batchBytesMax,
+      inflatedBytesMax,
       isVerified: this.#isVerified,
     });
     if (unreadable !== null)

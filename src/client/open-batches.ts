@@ -21,15 +21,27 @@ export interface OpenOptions {
   readonly from: number;
   readonly aborted: readonly AbortedFrom[];
   readonly batchBytesMax: number;
+  /** It stops behind the batch with which compressed batches have yielded this much. */
+  readonly inflatedBytesMax?: number;
   /** False: the batch's records come without the headers that only the broker may write. */
   readonly isVerified?: ((batch: BatchHeader) => boolean) | undefined;
 }
 
+/** About the memory of a decoded record without its content. */
+const RECORD_BYTES = 200;
+
+export function bytesOf({ key, value, headers }: LogRecord): number {
+  let bytes = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
+  return bytes;
+}
+
 export function openBatches(bytes: Uint8Array, options: OpenOptions): OpenedBatches {
-  const { from, batchBytesMax } = options;
+  const { from, batchBytesMax, inflatedBytesMax = Infinity } = options;
   const aborted = new AbortedBatches(options.aborted);
   const records: LogRecord[] = [];
   let position = from;
+  let inflatedBytes = 0;
   let lastTerm: number | null = null;
   const end = (unreadable: string | null): OpenedBatches => ({ records, position, lastTerm, unreadable });
   for (let at = 0; ;) {
@@ -38,17 +50,20 @@ export function openBatches(bytes: Uint8Array, options: OpenOptions): OpenedBatc
     if (next.kind === 'corrupt') return end(next.detail);
     if (next.magic !== 2) return end(`batch format ${next.magic}`);
     const batch = bytes.subarray(at, at + next.size);
+    const header = readBatchHeader(batch);
     at += next.size;
     if (!aborted.leavesOut(batch) && !isControlBatch(batch)) {
       const read = readRecords(batch, decompressStream, batchBytesMax);
       if (read.kind === 'refused') return end(read.detail);
-      const keepsHeaders = options.isVerified?.(readBatchHeader(batch)) ?? true;
+      const keepsHeaders = options.isVerified?.(header) ?? true;
+      if (header.compression !== 'none') for (const record of read.records) inflatedBytes += bytesOf(record);
       for (const record of read.records)
         if (record.offset >= from)
           records.push(keepsHeaders ? record : { ...record, headers: withoutAsserted(record.headers) });
     }
     // Of control batches too: a position behind them belongs to their term, or the log seems to have been cut.
-    lastTerm = readBatchHeader(batch).term;
+    lastTerm = header.term;
     position = Math.max(position, batchEndOffset(batch));
+    if (inflatedBytes >= inflatedBytesMax && position > from) return end(null);
   }
 }

@@ -37,7 +37,7 @@ it('lists, describes and deletes topics and queues, and sees its own changes whi
 });
 
 it('reads the lag of a group', async () => {
-  const { cluster, client, run, create, send } = await startConsumerRig();
+  const { cluster, client, run, create, send, failure } = await startConsumerRig();
   expect(await run(client.groupLag('g'))).toBeNull();
   await create('t', 2);
   await send('t', upTo(3), () => ({ partition: 0 }));
@@ -45,6 +45,7 @@ it('reads the lag of a group', async () => {
   await cluster.pass(2000);
   expect(await run(client.groupLag('g'))).toMatchObject({ lag: 0, members: 1 });
   await run(consumer.stop());
+  expect(await failure(client.deleteTopic('__consumer_offsets'))).toMatchObject({ code: 'INVALID_REQUEST' });
   await send('t', upTo(4), (value) => ({ partition: value % 2 }));
   expect(await run(client.groupLag('g'))).toEqual({
     lag: 4,

@@ -219,7 +219,7 @@ it('refuses bad calls whole, and leaves the job to its caller', async () => {
   const bad = {
     'send has no option "dealy"': (tx) => tx.send(output, 1, { dealy: 1 }),
     'queue must be a queue or fanout of this client': (tx) => tx.send(foreign, 1),
-    'job must be a job that this client has received': (tx) => tx.ack({ id: job.id }),
+    'job must be a job or message that this client has received': (tx) => tx.ack({ id: job.id }),
     'a job of a worker thread': (tx) => tx.ack(Object.create({ [ATTEMPT]: {} })),
     'is in a transaction already': (tx) => tx.ack(job),
     'at most 10000 messages': (tx) => Array.from({ length: 10_000 }, () => tx.produce('t', null)),

@@ -61,7 +61,7 @@ it('commits only the finished prefix, and repeats nothing behind it after a paus
   const consumer = await run(client.consume('t', handler, { group: 'g', concurrency: 2 }));
   expect([await committed(), seen]).toEqual([{ 't-0': 2 }, [0, 1, 3, 4, 5, 7]]);
   consumer.pause();
-  await cluster.pass(1000);
+  await cluster.pass(7000);
   consumer.resume();
   await create('other');
   await run(connect().consume('other', () => 0, { group: 'g' }));
@@ -108,4 +108,59 @@ it('skips nothing when its topic is created again behind a running handler', asy
   await send('t', ['a', 'b', 'c', 'd']);
   await cluster.pass(15_000);
   expect([seen.slice(2).sort(byText), await committed()]).toEqual([['a', 'b', 'c', 'd', 'slow'], { 't-0': 4 }]);
+});
+
+it("repeats a key's later messages once another member has repeated an earlier one", async () => {
+  const { cluster, client, connect, run, create, send } = await startConsumerRig();
+  await create('t', 2);
+  for (const partition of [0, 1])
+    await send('t', ['bad', 'old', 'new'], (value) => ({ partition, key: value === 'bad' ? 'b' : 'k' }));
+  const stored = [];
+  const handlerFailingAt = (failing) => (message) => {
+    if (failing.includes(message.text())) throw new Error('not yet');
+    stored[message.partition] = message.text();
+  };
+  const options = { group: 'g', concurrency: 4 };
+  await run(client.consume('t', handlerFailingAt(['bad']), options));
+  await cluster.until(() => stored.join() === 'new,new');
+  const other = await run(connect().consume('t', handlerFailingAt(['bad', 'new']), options));
+  await cluster.until(() => stored.includes('old'));
+  await run(other.stop());
+  await cluster.pass(10_000);
+  expect(stored).toEqual(['new', 'new']);
+});
+
+it('keeps its position when a fetch arrives after a pause has dropped the window', async () => {
+  const { cluster, client, run, create, send, committed } = await startConsumerRig();
+  await create('t');
+  await send('t', ['bad', 'good', 'good']);
+  const push = vi.spyOn(KeyedRunner.prototype, 'push');
+  const handler = (message) => (message.text() === 'bad' ? Promise.reject(new Error('not yet')) : null);
+  const consumer = await run(client.consume('t', handler, { group: 'g', concurrency: 4 }));
+  await cluster.pass(2000);
+  consumer.pause();
+  await cluster.pass(7000);
+  const [[runner], [[records]]] = [push.mock.contexts, push.mock.calls];
+  push.mockRestore();
+  runner.push(records.slice(1));
+  expect(await committed()).toEqual({ 't-0': 0 });
+});
+
+it('opens a bounded part of a fetch that is highly compressed', async () => {
+  const { cluster, client, run, create, send } = await startConsumerRig();
+  await create('t');
+  const value = Buffer.alloc(500_000);
+  await send('t', upTo(100).fill(value), () => ({ key: 'k', compression: 'gzip' }));
+  const push = vi.spyOn(KeyedRunner.prototype, 'push');
+  const seen = [];
+  let finish = null;
+  const handler = ({ offset }) => seen.push(offset) > 1 || new Promise((resolve) => (finish = resolve));
+  await run(client.consume('t', handler, { from: 'earliest', concurrency: 8 }));
+  await cluster.pass(3000);
+  const fetched = push.mock.calls.flatMap(([records]) => records).length;
+  push.mockRestore();
+  expect(fetched * value.length).toBeLessThan(26 << 20);
+  finish();
+  await cluster.until(() => seen.length >= 100);
+  expect(seen).toEqual(upTo(100));
 });

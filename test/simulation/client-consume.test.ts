@@ -171,3 +171,35 @@ it('refuses bad arguments', async () => {
   ])
     await expect(client.consume(topics, () => 0, options)).rejects.toThrow(TypeError);
 });
+
+it.each([{}, { concurrency: 2 }, { batch: 5 }])('retries with the same message objects, with %j', async (options) => {
+  const { cluster, client, run, create, send } = await startConsumerRig();
+  await create('t');
+  await send('t', ['a']);
+  const calls = [];
+  const handler = (given) => {
+    if (calls.push(Array.isArray(given) ? given.pop() : given) < 3) throw new Error('not yet');
+  };
+  await run(client.consume('t', handler, { group: 'g', ...options }));
+  await cluster.until(() => calls.length === 3);
+  expect(new Set(calls).size).toBe(1);
+});
+
+it.each([1, 2])('continues at once after a short pause, with %i partitions on one node', async (partitions) => {
+  const { cluster, client, run, create, send } = await startConsumerRig();
+  await create('t', partitions);
+  await send('t', upTo(20), () => ({ partition: 0 }));
+  const seen = [];
+  let consumer = null;
+  const handler = ({ offset }) => (seen.push(offset), consumer.pause({ partition: 0 }));
+  consumer = await run(client.consume('t', handler, { group: 'g' }));
+  await cluster.until(() => seen.length === 1);
+  const startedAt = cluster.now();
+  for (const count of upTo(19, 2)) {
+    await cluster.pass(20);
+    consumer.resume();
+    await cluster.until(() => seen.length === count);
+  }
+  expect(seen).toEqual(upTo(20));
+  expect((cluster.now() - startedAt) / 19).toBeLessThan(150);
+});

@@ -101,7 +101,12 @@ async function remove(kafka: KafkaClient, topic: KnownTopic | null): Promise<boo
 }
 
 export async function deleteTopic(kafka: KafkaClient, name: string): Promise<boolean> {
-  return remove(kafka, await findTopic(kafka, name));
+  const topic = await findTopic(kafka, name);
+  if (topic?.internal === true)
+    throw new ClientError('refused', `${name} is an internal topic, which the cluster needs`, {
+      code: 'INVALID_REQUEST',
+    });
+  return remove(kafka, topic);
 }
 
 async function requireQueue(kafka: KafkaClient, name: string, counts: boolean): Promise<QueueDescription> {

@@ -47,7 +47,7 @@ export async function consumerPlan(
     starts: await kafka.within(selection.startOffsets(kafka, offsetPlace('from', from))),
     concurrency: limit ?? Infinity,
     isKeyed,
-    handle: batch === null ? (messages): unknown => call(messages[0]) : (messages): unknown => call(messages),
+    handle: batch === null ? (messages): unknown => call(messages[0]) : (messages): unknown => call([...messages]),
     onError,
     newRunner: (context, place) =>
       isKeyed ? new KeyedRunner(context, place, limit) : new OrderedRunner(context, place, batch ?? 1),

@@ -1,4 +1,4 @@
-/** One call of a consumer's handler, and the transactions that acknowledge its messages. */
+/** One call of a consumer's handler with its retries, and the transactions that acknowledge its messages. */
 import type { CommitPosition } from '../queue/commit-call.ts';
 import { RecordMessage } from './message.ts';
 import type { StoredRecord } from './message.ts';
@@ -35,6 +35,12 @@ export class HandlerCall {
 
   constructor(source: CallSource) {
     this.source = source;
+  }
+
+  /** Before each attempt. */
+  begin(): void {
+    this.failure = null;
+    this.isOver = false;
   }
 }
 

@@ -7,7 +7,8 @@
  */
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { TopicPartition } from '../leader-requests.ts';
-import { BUFFERED_BYTES_MAX, bytesOf, PartitionRunner } from './partition-runner.ts';
+import { bytesOf } from '../open-batches.ts';
+import { BUFFERED_BYTES_MAX, PartitionRunner } from './partition-runner.ts';
 import type { RunnerContext } from './partition-runner.ts';
 
 const WINDOW_BYTES = 16 << 20;
@@ -54,6 +55,8 @@ export class KeyedRunner extends PartitionRunner {
   }
 
   push(records: readonly LogRecord[]): void {
+    // After a dropped window, finished records among these would move the position past the unfinished ones.
+    if (this.isCancelled) return;
     for (const record of records) {
       const isFinished = this.#finished.delete(record.offset);
       const entry = { record, bytes: bytesOf(record), isFinished, next: null, nextOfKey: null };
@@ -66,7 +69,7 @@ export class KeyedRunner extends PartitionRunner {
     this.#step();
   }
 
-  protected override onMoved(): void {
+  protected override forgetFinished(): void {
     this.#finished.clear();
   }
 

@@ -1,7 +1,8 @@
 /** Handles the records of one partition in order: one message, or one batch, at a time. */
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { TopicPartition } from '../leader-requests.ts';
-import { BUFFERED_BYTES_MAX, bytesOf, PartitionRunner } from './partition-runner.ts';
+import { bytesOf } from '../open-batches.ts';
+import { BUFFERED_BYTES_MAX, PartitionRunner } from './partition-runner.ts';
 import type { RunnerContext } from './partition-runner.ts';
 
 /** Of all partitions. Below it, a busy partition is fetched once ahead. */

@@ -10,8 +10,8 @@ import type { Wakeup } from './wakeup.ts';
 
 const RETRY_MIN_MS = 100;
 const RETRY_MAX_MS = 5000;
-/** About the memory of a decoded record without its content. */
-const RECORD_BYTES = 200;
+/** A shorter pause keeps the fetched records. A longer one drops them, so that other partitions can use the memory. */
+const HOLD_MS = 1000;
 /** Of the fetched records of all partitions. Only a partition with nothing to do is fetched up to this. */
 export const BUFFERED_BYTES_MAX = 128 << 20;
 
@@ -19,22 +19,17 @@ export const BUFFERED_BYTES_MAX = 128 << 20;
 export interface RunnerContext {
   readonly host: object;
   /** Gets one message, or one batch. */
-  readonly handle: (messages: Message[]) => unknown;
+  readonly handle: (messages: readonly Message[]) => unknown;
   readonly onError: ErrorListener;
   readonly pacer: Pacer;
   readonly wakeup: Wakeup;
   readonly slots: HandlerSlots;
   bufferedBytes: number;
-  /** A stop or a rebalance is due, or the partition is paused, so no handler may start. */
-  isInterrupted(partition: TopicPartition): boolean;
+  /** A stop or a rebalance is due, so no handler may start. */
+  isInterrupted(): boolean;
+  isPaused(partition: TopicPartition): boolean;
   /** The runner is idle, or has room for another fetch. */
   onDrained(): void;
-}
-
-export function bytesOf({ key, value, headers }: LogRecord): number {
-  let bytes = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
-  return bytes;
 }
 
 export abstract class PartitionRunner {
@@ -51,6 +46,7 @@ export abstract class PartitionRunner {
   #target: number | null = null;
   #source: CallSource;
   #isCancelled = true;
+  #wasLost = false;
 
   constructor(context: RunnerContext, { topic, partition }: TopicPartition) {
     this.context = context;
@@ -95,6 +91,11 @@ export abstract class PartitionRunner {
     this.cancel();
   }
 
+  /** Another member may have the partition, so the next start handles every record from `position` on. */
+  onLost(): void {
+    this.#wasLost = true;
+  }
+
   /** Drops all records that have not started, also those that are pushed later. */
   cancel(): void {
     this.#isCancelled = true;
@@ -102,20 +103,21 @@ export abstract class PartitionRunner {
 
   /** Call it while it is idle, and then push the records from `position` on. */
   start(owner: CallSource['owner']): void {
-    if (this.#target !== null) this.onMoved();
+    if (this.#target !== null || this.#wasLost) this.forgetFinished();
+    this.#wasLost = false;
     this.handledTo = this.position;
     this.#target = null;
     this.#source = { ...this.#source, owner };
     this.#isCancelled = false;
   }
 
-  protected onMoved(): void {
+  protected forgetFinished(): void {
     // Only a runner that finishes records out of order has anything to forget.
   }
 
   /** It stays true until the next start: handling a record behind a dropped one would commit both. */
   protected mustStop(): boolean {
-    return (this.#isCancelled ||= this.context.isInterrupted(this));
+    return (this.#isCancelled ||= this.context.isInterrupted());
   }
 
   /**
@@ -124,20 +126,21 @@ export abstract class PartitionRunner {
    */
   protected async handle(records: readonly LogRecord[], lane: object): Promise<boolean> {
     const { handle, onError, pacer, wakeup, slots } = this.context;
-    let left = records;
-    for (let pauseMs = RETRY_MIN_MS; !this.mustStop(); pauseMs = Math.min(RETRY_MAX_MS, pauseMs * 2)) {
+    const call = new HandlerCall(this.#source);
+    let left = records.map((record) => new ConsumedMessage(call, record));
+    for (let pauseMs = RETRY_MIN_MS; !this.mustStop();) {
       const slot = slots.take();
       if (slot !== null) await slot;
       if (!pacer.hasTurn(lane)) await pacer.turn(lane);
-      if (this.mustStop()) {
+      if (this.mustStop() || this.context.isPaused(this)) {
         slots.release();
-        break;
+        if (!(await wakeup.until(() => this.mustStop() || !this.context.isPaused(this), HOLD_MS))) this.cancel();
+        continue;
       }
-      const call = new HandlerCall(this.#source);
-      const messages = left.map((record) => new ConsumedMessage(call, record));
-      const [first] = messages;
+      call.begin();
+      const [first] = left;
       try {
-        await handle(messages);
+        await handle(left);
         call.isOver = true;
         if (call.open !== null) await call.open.ended;
         if (call.failure === null) return true;
@@ -153,6 +156,7 @@ export abstract class PartitionRunner {
       left = left.filter(({ offset }) => offset >= call.committedTo);
       if (left.length === 0) return true;
       await wakeup.until(() => this.mustStop(), pauseMs);
+      pauseMs = Math.min(RETRY_MAX_MS, pauseMs * 2);
     }
     return false;
   }

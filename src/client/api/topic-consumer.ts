@@ -3,7 +3,7 @@
  *
  * Fetching, each partition's handlers and committing run side by side, so none waits for a slow or failing handler.
  * An offset is committed only after the handler has succeeded, so a crash can repeat records but cannot skip any.
- * A pause, a seek and a rebalance all cancel a partition's runner, which starts again from its position once it is idle.
+ * A long pause, a seek and a rebalance all cancel a partition's runner, which starts again from its position once it is idle.
  */
 import { ClientError } from '../client-error.ts';
 import type { KnownTopic } from '../cluster-metadata.ts';
@@ -58,6 +58,8 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   #assignment: Assignment | null = null;
   #consumer: Consumer | null = null;
   #isOutdated = false;
+  /** Of the last join. */
+  #memberId = '';
 
   constructor(host: TaskHost, plan: ConsumerPlan) {
     super(host, plan.onError);
@@ -75,7 +77,8 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
       wakeup,
       slots: new HandlerSlots(plan.concurrency),
       bufferedBytes: 0,
-      isInterrupted: (place) => this.#interrupted() || selection.isPaused(place),
+      isInterrupted: () => this.#interrupted(),
+      isPaused: (place) => selection.isPaused(place),
       onDrained: () => this.#wake(),
     };
     kafka.onClose(pacer.betweenHandlers(() => this.#member?.heartbeatIfDue()));
@@ -232,6 +235,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     const { kafka, wakeup, onError } = this;
     const ids = new Map(this.#topics.map(({ name, id }) => [name, id]));
     const assigned = (await member.join()).map((place) => ({ ...place, topicId: ids.get(place.topic) ?? '' }));
+    this.#forgetLost(assigned, member.credentials.memberId);
     const committed = await new GroupAdmin(kafka).offsets(member.credentials.group, assigned);
     const offsets = new Map(committed.map((each) => [partitionName(each), each.offset]));
     // Without this commit, the next owner of a partition would look up "latest" again and skip records.
@@ -247,17 +251,26 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     return { runners, positions: new GroupPositions({ kafka, member, wakeup, onError, ...states }, runners) };
   }
 
+  /** Another owner may repeat a key's earlier messages, so its later ones must be repeated too. */
+  #forgetLost(assigned: readonly TopicPartition[], memberId: string): void {
+    const kept = new Set(memberId === this.#memberId ? assigned.map(partitionName) : []);
+    this.#memberId = memberId;
+    for (const [name, runner] of this.#runners) if (!kept.has(name)) runner.onLost();
+  }
+
   /** Feeds the runners until a stop, a rebalance, a change of the topics or an error. Their last handlers may still run afterwards. */
   async #read(assignment: Assignment): Promise<void> {
     const { runners } = assignment;
     const runnerOf = (place: TopicPartition): PartitionRunner | undefined => this.#runners.get(partitionName(place));
     const onEvent = ({ kind, topic, partition, from, to }: ConsumerEvent): void =>
       this.onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`));
+    const takesNothing = (runner: PartitionRunner | undefined): boolean =>
+      runner !== undefined && (runner.isFull || this.#plan.selection.isPaused(runner));
     const consumer = new Consumer(this.#fetcher, {
       assignments: [],
       isolation: 'committed',
       onEvent,
-      isPaused: (partition, topic) => runnerOf({ topic, partition })?.isFull === true,
+      isPaused: (partition, topic) => takesNothing(runnerOf({ topic, partition })),
       onOutage: this.onError,
     });
     const hasOtherTopic = (): boolean =>
@@ -271,7 +284,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
       if (hasOtherTopic()) return await this.kafka.sleep(IDLE_MS);
       while (!this.#interrupted() && !this.#isOutdated) {
         this.#restart(assignment, consumer, active);
-        const isFull = [...active].every((runner) => runner.isFull);
+        const isFull = [...active].every(takesNothing);
         if (isFull) await this.wakeup.wait(IDLE_MS);
         const polled = isFull ? [] : await consumer.poll();
         if (hasOtherTopic()) return;
