@@ -106,9 +106,10 @@ class CallerFaults {
     queues.settle = (source, receipt, settlement) =>
       this.#settle({ ...receipt, source }, settlement, (how) => settle(source, receipt, how), null);
     const commit = queues.commit.bind(queues);
-    queues.commit = async ({ sends, settlements, identity }) => {
+    queues.commit = async (transaction) => {
+      const { sends, settlements } = transaction;
       if (settlements.some(({ receipt }) => this.#isExpired(receipt))) return aborted(EXPIRED);
-      return commit({ sends, identity, settlements: settlements.map((each) => this.#inCommit(each, sends)) });
+      return commit({ ...transaction, settlements: settlements.map((each) => this.#inCommit(each, sends)) });
     };
     queues.consume = (options) => {
       const started = consume(this.#withExpiry(options, expire));

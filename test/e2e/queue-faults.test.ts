@@ -150,6 +150,16 @@ it('a transaction meets the faults of its publishes and acks, and fails whole', 
   expect((await queue.peek()).map((each) => `${each.text()} ${each.state}`)).toEqual(['a ready']);
 });
 
+it("commits a consumer's position in a transaction", async () => {
+  await native.produce('positions', 'a');
+  let isCommitted = false;
+  const handler = (message) => native.atomically((tx) => tx.ack(message)).then(() => (isCommitted = true));
+  const consumer = await native.consume('positions', handler, { group: 'positions' });
+  await until('the commit', WAIT_MS, () => isCommitted);
+  await consumer.stop();
+  expect(await native.groupLag('positions')).toMatchObject({ partitions: [{ offset: 1 }] });
+});
+
 it('STOMP: a lost receipt and two redeliveries', async () => {
   const [sender, receiver] = [await connectStomp(node.stomp), await connectStomp(node.stomp)];
   onTestFinished(() => Promise.all([sender.close(), receiver.close()]));
