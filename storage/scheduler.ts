@@ -33,7 +33,7 @@ export class Scheduler {
   checksPerSlice = Infinity;
   /** Added to a budget's `waitedMs` for each wait. Also for the simulator. */
   msPerWait = 0;
-  readonly #groups = { replication: new WorkGroup(4), clients: new WorkGroup(4), background: new WorkGroup(1) };
+  readonly #groups = { replication: new WorkGroup(4), clients: new WorkGroup(4), background: new WorkGroup(2) };
   readonly #groupList = Object.values(this.#groups);
   readonly replication = new WorkBudget(this, this.#groups.replication);
   readonly background = new WorkBudget(this, this.#groups.background);

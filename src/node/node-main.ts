@@ -210,12 +210,10 @@ function openPorts({ settings }: Configured, link: WorkerLink | null): RealPorts
     link === null ? undefined : { index: link.start.worker, bind: link.bind },
     settings['fetch.zero.copy.enable'] === true,
   );
-  watchDescriptors(real.ports.clock, real.ports.log);
-  if (process.send === undefined) return real;
-  return {
-    ...real,
-    ports: { ...real.ports, log: new ReportingLog(real.ports.log, link === null ? {} : { worker: link.start.worker }) },
-  };
+  const fields = link === null ? {} : { worker: link.start.worker };
+  const log = process.send === undefined ? real.ports.log : new ReportingLog(real.ports.log, fields);
+  watchDescriptors(real.ports.clock, log);
+  return { ...real, ports: { ...real.ports, log } };
 }
 
 /** @param name of the port, in its settings */

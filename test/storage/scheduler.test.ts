@@ -116,7 +116,7 @@ it('groups get their shares, however many clients there are, and save up nothing
   keepBusy(scheduler.background, 1);
   await runFor(9000);
   const used = [groups.replication.usedMs, groups.clients.usedMs - before, groups.background.usedMs];
-  expect(used.map((ms) => Math.round(ms / 100))).toEqual([40, 40, 10]);
+  expect(used.map((ms) => Math.round(ms / 100))).toEqual([36, 36, 18]);
 });
 
 it('slices are short only for a while after a light request', async () => {
