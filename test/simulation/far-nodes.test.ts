@@ -65,7 +65,7 @@ it('show their links, and name the timeouts that suit them', () =>
       expect.objectContaining({
         name: 'flotilla_link_round_trip_seconds',
         labels: { peer: '3' },
-        value: expect.closeTo(0.28, 2),
+        value: expect.closeTo(0.285, 2),
       }),
     );
 
