@@ -33,7 +33,11 @@ export class Scheduler {
   checksPerSlice = Infinity;
   /** Added to a budget's `waitedMs` for each wait. Also for the simulator. */
   msPerWait = 0;
-  readonly #groups = { replication: new WorkGroup(4), clients: new WorkGroup(4), background: new WorkGroup(2) };
+  readonly #groups = {
+    replication: new WorkGroup<WorkBudget>(4),
+    clients: new WorkGroup<WorkBudget>(4),
+    background: new WorkGroup<WorkBudget>(2),
+  };
   readonly #groupList = Object.values(this.#groups);
   readonly replication = new WorkBudget(this, this.#groups.replication);
   readonly background = new WorkBudget(this, this.#groups.background);
@@ -234,7 +238,7 @@ export class Scheduler {
   }
 
   #takeNext(): WorkBudget | undefined {
-    let next: WorkGroup | undefined;
+    let next: WorkGroup<WorkBudget> | undefined;
     for (const group of this.#groupList)
       if (group.line.length > 0 && group.position < (next?.position ?? Infinity)) next = group;
     if (next === undefined) return undefined;

@@ -1,5 +1,4 @@
 /** One party's claim on the event loop: a client connection, replication, or background work. The `Scheduler` serves them. */
-import type { Scheduler } from './scheduler.ts';
 import type { Steps } from './steps.ts';
 import { HEAD_START_MS } from './work-group.ts';
 import type { WorkGroup } from './work-group.ts';
@@ -13,6 +12,15 @@ const BACKLOG_BYTES = 4096;
 /** A client is quiet while it stays below this share of a core, apart from so many milliseconds. */
 const QUIET = { share: 1 / 10, ms: 2 };
 
+/** What a budget needs of the `Scheduler`. */
+export interface BudgetScheduler {
+  readonly msPerWait: number;
+  now(): number;
+  enter(budget: WorkBudget): boolean;
+  leave(budget: WorkBudget): void;
+  enqueue(budget: WorkBudget): void;
+}
+
 export interface Waiter {
   readonly wake: () => void;
   /** It continues in a promise job. */
@@ -21,12 +29,12 @@ export interface Waiter {
 
 /** `Scheduler.client()` makes one. It needs no closing. */
 export class WorkBudget {
-  readonly group: WorkGroup;
+  readonly group: WorkGroup<WorkBudget>;
   /** The time that was charged to it since it was made. */
   usedMs = 0;
   /** The number of the last slice in which the scheduler woke it. */
   wokenIn = -1;
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: BudgetScheduler;
   #position = 0;
   readonly #waiters: Waiter[] = [];
   /** Stays true while the scheduler runs one of its waiters. */
@@ -41,7 +49,7 @@ export class WorkBudget {
   /** Its CPU time beyond a quiet client's, before that slice. */
   #excessMs = 0;
 
-  constructor(scheduler: Scheduler, group: WorkGroup) {
+  constructor(scheduler: BudgetScheduler, group: WorkGroup<WorkBudget>) {
     this.#scheduler = scheduler;
     this.group = group;
   }

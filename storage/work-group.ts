@@ -7,13 +7,12 @@
  */
 import { FairLine } from './fair-line.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
-import type { WorkBudget } from './work-budget.ts';
 
 /** How far the baseline stays behind the budgets that wait. A quiet client stays first even if it is charged a garbage collection. */
 export const HEAD_START_MS = 20;
 
 /** Times and positions are in milliseconds. Only the scheduler and its budgets change them. */
-export class WorkGroup {
+export class WorkGroup<Budget extends { readonly position: number }> {
   readonly share: number;
   /** Totals since the start. */
   usedMs = 0;
@@ -21,11 +20,11 @@ export class WorkGroup {
   /** Its CPU time divided by its share. The waiting group with the lowest position runs next. */
   position = 0;
   baseline = 0;
-  readonly line = new FairLine<WorkBudget>();
+  readonly line = new FairLine<Budget>();
   /** Jobs of several steps run one at a time, because each may hold a whole decompressed batch. */
-  readonly #longJobs = new FairLine<{ readonly budget: WorkBudget; readonly start: () => void }>();
+  readonly #longJobs = new FairLine<{ readonly budget: Budget; readonly start: () => void }>();
   /** The budget of the one that is running. */
-  #longJob: WorkBudget | null = null;
+  #longJob: Budget | null = null;
 
   constructor(share: number) {
     this.share = share;
@@ -44,7 +43,7 @@ export class WorkGroup {
     if (this.line.length === 0 && this.#longJob === null) this.baseline += ms;
   }
 
-  takeNext(): WorkBudget | undefined {
+  takeNext(): Budget | undefined {
     this.#updateFront();
     const lowest = Math.min(this.line.lowestKey, this.#longJobs.lowestKey);
     if (lowest !== Infinity) this.baseline = Math.max(this.baseline, lowest - HEAD_START_MS);
@@ -68,7 +67,7 @@ export class WorkGroup {
   }
 
   /** Null: the job may start now. Either way, call {@link endLongJob} after it. */
-  beginLongJob(budget: WorkBudget): Promise<void> | null {
+  beginLongJob(budget: Budget): Promise<void> | null {
     if (this.#longJob !== null) return new Promise((start) => this.#longJobs.add(budget.position, { budget, start }));
     this.#longJob = budget;
     return null;

@@ -2,14 +2,52 @@
  * The order of a node's services. A service comes after those that it uses: it then sees an image after they have applied it, and
  * stops while they still work. To add a service, give it the methods of `Service` that it needs and list it here.
  */
-import type { ControllerRequests } from '../partition/index.ts';
+import type { NodeId } from '../../raft/index.ts';
+import type { BrokerLifecycle, Controller } from '../cluster/controller/index.ts';
+import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
+import type { Coordinators } from '../coordinators/index.ts';
+import type { ControllerRequests, Hosting } from '../partition/index.ts';
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 import { reportIgnoredConfigs } from '../protocols/index.ts';
-import type { ClusterNode } from './cluster-node.ts';
+import type { IgnoredOptions } from '../protocols/index.ts';
+import type { PeerTransport } from '../replication/peer/index.ts';
+import type { Scrubber } from '../replication/repair/index.ts';
+import type { Security } from '../security/index.ts';
+import type { ClientServer } from '../server/index.ts';
+import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster } from './peer-wiring.ts';
 import { logQueueWarnings } from './queue-warnings.ts';
 import type { Service } from './services.ts';
 import { SettingsWatch } from './settings-watch.ts';
+
+type Listed =
+  | 'versions'
+  | 'heldNames'
+  | 'backups'
+  | 'queueEngine'
+  | 'maintenance'
+  | 'repairs'
+  | 'queues'
+  | 'routing'
+  | 'mirrors'
+  | 'failed'
+  | 'load'
+  | 'serving';
+
+interface OrderedNode extends Readonly<Record<Listed, Service>> {
+  readonly options: ClusterNodeOptions;
+  readonly transport: PeerTransport;
+  readonly controller: Controller;
+  readonly metadata: MetadataGroup | null;
+  readonly metadataLeader: NodeId | null;
+  readonly ignoredOptions: IgnoredOptions;
+  readonly security: Security;
+  readonly hosting: Hosting;
+  readonly coordinators: Coordinators;
+  readonly scrub: Scrubber;
+  readonly clients: ClientServer;
+  readonly lifecycle: BrokerLifecycle;
+}
 
 /** The services that the node does not expose. */
 interface PrivateServices {
@@ -21,7 +59,7 @@ interface PrivateServices {
   readonly waiters: Service;
 }
 
-export function orderServices(node: ClusterNode, own: PrivateServices): readonly Service[] {
+export function orderServices(node: OrderedNode, own: PrivateServices): readonly Service[] {
   return [
     new SettingsWatch(node),
     // Before any service that may write a new format.
@@ -64,19 +102,19 @@ export function orderServices(node: ClusterNode, own: PrivateServices): readonly
   ];
 }
 
-function resign({ metadata, controller }: ClusterNode): void {
+function resign({ metadata, controller }: OrderedNode): void {
   metadata?.replica.input({ kind: 'resign' });
   controller.onLeadershipLost();
 }
 
-function warnAboutTopics(node: ClusterNode, image: MetadataImage, changes: readonly TopicChange[]): void {
+function warnAboutTopics(node: OrderedNode, image: MetadataImage, changes: readonly TopicChange[]): void {
   const { config, ports } = node.options;
   reportIgnoredConfigs(node.ignoredOptions, changes);
   if (node.metadataLeader === config.node) logQueueWarnings(ports.log, image, changes);
 }
 
 /** Committed offsets go with their topic. */
-function deleteOffsets({ coordinators }: ClusterNode, changes: readonly TopicChange[]): void {
+function deleteOffsets({ coordinators }: OrderedNode, changes: readonly TopicChange[]): void {
   for (const { before, after } of changes)
     if (before !== undefined && after === undefined) coordinators.groups.topicDeleted(before.name, before.id);
 }

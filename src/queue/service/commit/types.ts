@@ -1,7 +1,6 @@
 /** A queue transaction as callers see it, and what the queue service needs from the transaction coordinator. */
 import type { CommitProducer } from '../../engine/index.ts';
 import type { NewMessage, Settlement, SourcedReceipt } from '../messages.ts';
-import type { LeaderCall } from '../queue-service.ts';
 import type { QueueError, Result } from '../result.ts';
 
 /**
@@ -104,7 +103,10 @@ export interface PositionPort {
   /** The partition of `__consumer_offsets` that stores the group. Null: the topic does not exist yet. */
   participantOf(group: string): Participant | null;
   /** Makes the position pending until the marker. `fenced`: the coordinator has aborted the transaction. */
-  readonly prepare: LeaderCall<PositionRequest, 'ok' | 'fenced'>;
+  readonly prepare: (
+    to: { readonly topicId: string; readonly partition: number },
+    request: PositionRequest,
+  ) => Promise<Result<'ok' | 'fenced'>>;
 }
 
 export interface TransactionPort {
