@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { textHeader } from '../../src/message/index.ts';
 import { DIRECT_REPLY } from '../../src/queue/routing/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import { newTopic } from '../cluster/controller/scene.ts';
 import { bodies, routingStory } from './routing-rig.ts';
 import { seedRange } from '../seed.ts';
@@ -90,6 +91,44 @@ it('publishing resumes within a second of a controller kill, and a node that is 
     cluster.world.network.heal();
     for (const each of held) expect(await ok(each)).toBe('routed');
     expect(bodies(await publisher.take('q'))).toEqual(['q', ...numbers(3)]);
+  }));
+
+/** Returns a node that is cut off, and knows that its table may be out of date. */
+async function cutOff({ cluster, connect }, binding) {
+  const [lonely, binder] = others(cluster.controller());
+  await cluster.run(100);
+  cluster.world.network.isolate(cluster.machine(lonely));
+  await connect(binder).bind(...binding);
+  return lonely;
+}
+
+it('when the table is current again, a quiet publisher does not wait for all that a busy one has sent', () =>
+  routingStory({}, async (story) => {
+    const { cluster, connect, ok } = story;
+    const reader = connect(cluster.controller());
+    const lonely = await cutOff(story, ['amq.direct', await reader.queue('q'), 'q']);
+    Scheduler.of(story.rig.node(lonely).options.ports.clock).checksPerSlice = 20;
+    const [busy, quiet] = [connect(lonely), connect(lonely)];
+    const sent = numbers(600).map((body) => busy.publish('amq.direct', 'q', body));
+    sent.push(quiet.publish('amq.direct', 'q', 'quiet'));
+    cluster.world.network.heal();
+    await ok(sent[0]);
+    sent.push(busy.publish('amq.direct', 'q', '600'));
+    for (const each of sent) await ok(each);
+    const stored = bodies(await reader.take('q'));
+    expect(stored.indexOf('quiet')).toBeLessThan(100);
+    expect(stored.filter((body) => body !== 'quiet')).toEqual(numbers(601));
+  }));
+
+it('publishes that waited for the table are not refused because their copies fill the publish buffer', () =>
+  routingStory({ settings: ['memory.budget.bytes=268435456'] }, async (story) => {
+    const { cluster, connect, ok } = story;
+    const admin = connect(cluster.controller());
+    for (const name of numbers(39)) await admin.bind('amq.fanout', await admin.queue(name), '');
+    const busy = connect(await cutOff(story, ['amq.fanout', await admin.queue('last'), '']));
+    const sent = numbers(3000).map((body) => busy.publish('amq.fanout', '', body));
+    cluster.world.network.heal();
+    for (const each of sent) expect(await ok(each)).toBe('routed');
   }));
 
 it('exclusive use and auto-delete follow the consumers on all nodes through leader changes', () =>

@@ -60,6 +60,7 @@ export class CallerQueues implements api.Queues {
   /** Null: everything is allowed. */
   readonly #access: RequestAccess | null;
   #unconfirmed = 0;
+  readonly #onConfirmed = (): void => void (this.#unconfirmed -= 1);
 
   constructor(parts: ServiceParts, access: RequestAccess | null) {
     this.#parts = parts;
@@ -108,7 +109,7 @@ export class CallerQueues implements api.Queues {
     const own = headers === undefined || headers === message.headers ? message : { ...message, headers };
     const published = this.#parts.publisher.publish(name, own, user);
     this.#unconfirmed += 1;
-    void published.then(() => (this.#unconfirmed -= 1));
+    void published.then(this.#onConfirmed);
     return published;
   }
 

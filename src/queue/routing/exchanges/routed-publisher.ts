@@ -1,6 +1,7 @@
-/** Sends a routed message to its targets. While the node's table may be out of date, messages wait here in order, unrouted. */
+/** Sends a routed message to its targets. While the node's table may be out of date, messages wait here, unrouted. */
 import type { NodeId } from '../../../../raft/index.ts';
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import { queueSettings } from '../../../cluster/metadata/routing/index.ts';
 import { HEADERS, spendDedupeId, textHeader } from '../../../message/index.ts';
 import { OK, PublishBuffer, queueError } from '../../service/index.ts';
@@ -28,6 +29,8 @@ import type { Demand } from '../temporary/temporary-queue.ts';
 import { TemporarySender } from '../temporary/temporary-sender.ts';
 import type { LocalQueues } from '../temporary/temporary-sender.ts';
 import { memoryOf } from '../temporary/temporary-totals.ts';
+import { WaitingPublishes } from './waiting-publishes.ts';
+import type { Resume, WaitingPorts } from './waiting-publishes.ts';
 
 type Sent = Promise<Result<unknown>>;
 type Payload = Pick<NewMessage, 'key' | 'value'>;
@@ -57,7 +60,7 @@ export class RoutedPublisher {
   readonly #sender: TemporarySender;
   readonly #local: LocalQueues;
   readonly #routes: Routes;
-  #waiting: ((isCurrent: boolean) => void)[] = [];
+  readonly #waiting = new Map<object, WaitingPublishes>();
 
   constructor(context: RoutingContext, lease: TableLease, local: LocalQueues, routes: Routes) {
     this.#context = context;
@@ -67,12 +70,14 @@ export class RoutedPublisher {
     this.#routes = routes;
   }
 
-  get mayRoute(): boolean {
-    return this.#waiting.length === 0 && this.#lease.isCurrent();
+  /** @param sender stands for a connection, whose messages keep their order */
+  mayRoute(sender: object): boolean {
+    return !this.#waiting.has(sender) && this.#lease.isCurrent();
   }
 
-  /** Calls `publish` once the table is current, after those that waited longer. */
+  /** Calls `publish` once the table is current, after the sender's earlier messages. */
   later<Value>(
+    sender: object,
     message: RoutedMessage,
     user: string | null,
     publish: () => Promise<Value>,
@@ -80,20 +85,21 @@ export class RoutedPublisher {
     const bytes = memoryOf(message);
     const refusal = this.#buffer.take(this.#share, user, bytes);
     if (refusal !== null) return Promise.resolve(refusal);
-    if (this.#waiting.length === 0)
-      void this.#lease.whenCurrent().then((isCurrent) => {
-        for (const resume of this.#waiting.splice(0)) resume(isCurrent);
-      });
-    return new Promise((resolve) => {
-      this.#waiting.push((isCurrent) => {
+    return new Promise((resolve) =>
+      this.#wait(sender, user, (isCurrent) => {
         this.#buffer.free(this.#share, user, bytes);
         resolve(isCurrent ? publish() : NO_CONTROLLER);
-      });
-    });
+      }),
+    );
   }
 
-  backpressure(user: string | null, isIdle = false): Promise<void> | null {
-    return this.#context.queues.publisher.buffer.backpressure(user, isIdle) ?? this.#buffer.backpressure(user, isIdle);
+  backpressure(user: string | null, isIdle = false, sender: object = this): Promise<void> | null {
+    return (
+      this.#context.queues.publisher.buffer.backpressure(user, isIdle) ??
+      this.#buffer.backpressure(user, isIdle) ??
+      this.#waiting.get(sender)?.backpressure() ??
+      null
+    );
   }
 
   publish(vhost: string, route: Route, message: RoutedMessage, user: string | null): Sent {
@@ -170,6 +176,19 @@ export class RoutedPublisher {
       const isMissed = result.kind === 'error' && rerouted.targets.some(({ name }) => homeNode(name) !== null);
       if (isMissed || isRefusal(result)) this.#local.totals.discard('undeliverable');
     });
+  }
+
+  #wait(sender: object, user: string | null, resume: Resume): void {
+    const earlier = this.#waiting.get(sender);
+    if (earlier !== undefined) return earlier.add(resume);
+    const { queues, ports } = this.#context;
+    const waitingPorts: WaitingPorts = {
+      lease: this.#lease,
+      budget: Scheduler.of(ports.clock).current,
+      room: () => queues.publisher.buffer.backpressure(user),
+      onEmpty: () => void this.#waiting.delete(sender),
+    };
+    this.#waiting.set(sender, new WaitingPublishes(waitingPorts, resume));
   }
 
   #send(

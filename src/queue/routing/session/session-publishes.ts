@@ -51,19 +51,19 @@ export class SessionPublishes {
 
   publish(message: RoutedMessage): Promise<Outcome> {
     const { publisher, access } = this.#parts;
-    if (publisher.mayRoute) return this.#publish(message);
+    if (publisher.mayRoute(this.#parts)) return this.#publish(message);
     this.#group.pending += 1;
-    return publisher.later(message, access.user, () => this.#publish(message)).then(this.#group.finish);
+    return publisher.later(this.#parts, message, access.user, () => this.#publish(message)).then(this.#group.finish);
   }
 
   /** Null while the table may be out of date. */
   checkPublish(exchange: string, routingKey: string): RoutingError | null {
-    const route = this.#parts.publisher.mayRoute ? this.#route(exchange, routingKey, null) : null;
+    const route = this.#parts.publisher.mayRoute(this.#parts) ? this.#route(exchange, routingKey, null) : null;
     return route !== null && 'kind' in route ? route : null;
   }
 
   backpressure(): Promise<void> | null {
-    return this.#parts.publisher.backpressure(this.#parts.access.user, this.#group.pending === 0);
+    return this.#parts.publisher.backpressure(this.#parts.access.user, this.#group.pending === 0, this.#parts);
   }
 
   /** Authorized. The table must be current. */
