@@ -1,4 +1,4 @@
-/** Plays a run whose faults follow from its seed and shape alone, so that it has no decisions to replay or shrink. */
+/** Plays a run and describes its failure. The result has no decisions to replay or shrink, unless the caller adds them. */
 import { describeCluster } from '../checkers/index.ts';
 import { SimulationError } from '../sim/index.ts';
 import type { Stage } from '../workload/index.ts';

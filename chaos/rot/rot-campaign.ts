@@ -6,14 +6,13 @@
  * ```
  */
 import { seededRandom } from '../../raft/index.ts';
-import { BOUNDS, describeCluster, LastCopies } from '../checkers/index.ts';
-import { failureOf, Nemesis, stageOf } from '../nemesis/index.ts';
-import type { Failure, RunResult } from '../nemesis/index.ts';
+import { BOUNDS, LastCopies } from '../checkers/index.ts';
+import { Nemesis, playSeeded, stageOf } from '../nemesis/index.ts';
+import type { RunResult } from '../nemesis/index.ts';
 import { Recorder } from '../report/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision } from '../schedule/index.ts';
-import { SimulationError } from '../sim/index.ts';
 import { acceptLosses, startWorkload } from '../workload/index.ts';
 import { CopyBudget } from './copy-budget.ts';
 import { ROT_FAULTS } from './faults.ts';
@@ -50,8 +49,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
   const budget = new CopyBudget(cluster, copies.ledger, { ...shape, fragile: history.fragile });
   const nemesis = new Nemesis({ cluster, shape, faults: ROT_FAULTS, random: random.fork('faults'), budget, schedule });
   let healedAt: number | null = null;
-  let failure: Failure | null = null;
-  try {
+  const play = async (): Promise<void> => {
     await stage.open();
     await gaps?.start();
     const workload = await startWorkload(stage, shape.workload, shape.storms);
@@ -72,22 +70,16 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     await replicasBecomeWhole(stage, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
     const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));
     await stage.end({ patience: shape.timeouts, topics }, gaps?.audit.bind(gaps));
-  } catch (error) {
-    const what = error instanceof SimulationError ? error.message : world.describeFailure(error);
-    failure = failureOf(error, world.now(), `${schedule.lines().join('\n')}\n${what}\n${describeCluster(cluster)}`);
-  }
-  return {
-    seed,
-    shape,
-    hash: world.traceHash(),
-    virtualMs: world.now(),
-    acked: history.acked,
-    tolerated: Object.fromEntries(history.tolerated),
-    faults: Object.fromEntries(nemesis.counts),
-    markers: [...markers],
-    decisions: schedule.decisions,
-    misfits: schedule.misfits,
-    healedAt,
-    failure,
   };
+  const run = {
+    get lines(): readonly string[] {
+      return schedule.lines();
+    },
+    faults: {},
+    markers,
+    play,
+  };
+  const result = await playSeeded({ seed, shape }, stage, run);
+  const { misfits } = schedule;
+  return { ...result, faults: Object.fromEntries(nemesis.counts), decisions: schedule.decisions, misfits, healedAt };
 }
