@@ -8,6 +8,7 @@ import type { Incarnation, NodeId } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { defineMethod } from '../../../replication/rpc/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
+import { preferredRacks } from '../../metadata/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import { returningReplicas } from './preferred-successor.ts';
 
@@ -73,10 +74,11 @@ export class CatchUpHolds {
 function leadersByReturningNode(image: MetadataImage): ReadonlyMap<NodeId, ReadonlySet<NodeId>> {
   const returning = new Set<NodeId>();
   const leaders = new Map<NodeId, Set<NodeId>>();
-  for (const { partitions } of image.topicsById.values()) {
-    for (const partition of partitions) {
+  for (const topic of image.topicsById.values()) {
+    const racks = preferredRacks(image, topic);
+    for (const partition of topic.partitions) {
       const { leader, replicas, isr } = partition;
-      for (const node of returningReplicas(image, partition)) returning.add(node);
+      for (const node of returningReplicas(image, partition, racks)) returning.add(node);
       if (leader === null || isr.length === replicas.length) continue;
       for (const node of replicas)
         if (!isr.includes(node)) leaders.set(node, (leaders.get(node) ?? new Set<NodeId>()).add(leader));

@@ -229,9 +229,10 @@ export function decideBalanceLeaders(
   const facts = factsOf(image, context);
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
+    const racks = preferredRacks(image, topic);
     for (const partition of topic.partitions) {
       if (records.length >= movesMax) continue;
-      const change = returnTo(facts, topic, partition, preferredSuccessor(facts, partition, excluded));
+      const change = returnTo(facts, topic, partition, preferredSuccessor(facts, partition, excluded, racks));
       if (change !== null) records.push(change);
     }
   }

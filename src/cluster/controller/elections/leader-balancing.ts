@@ -2,7 +2,7 @@
 import { millis } from '../../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../../raft/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
-import { brokerConfig, queueMode } from '../../metadata/index.ts';
+import { brokerConfig, preferredRacks, queueMode } from '../../metadata/index.ts';
 import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import type { PolicyContext } from '../policy.ts';
 import { buildingIndexes } from './building-indexes.ts';
@@ -61,8 +61,9 @@ function returningQueues(image: MetadataImage): ReadonlyMap<NodeId, readonly Par
   const returning = new Map<NodeId, Partition[]>();
   for (const topic of image.topicsById.values()) {
     if (queueMode(topic) === null) continue;
+    const racks = preferredRacks(image, topic);
     for (const partition of topic.partitions) {
-      for (const preferred of returningReplicas(image, partition)) {
+      for (const preferred of returningReplicas(image, partition, racks)) {
         const own = returning.get(preferred) ?? [];
         returning.set(preferred, own);
         own.push(partition);

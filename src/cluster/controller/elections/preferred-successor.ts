@@ -5,12 +5,18 @@ import type { MetadataImage, Partition } from '../../metadata/index.ts';
 import { mayReturnTo } from '../../serving/index.ts';
 import type { Facts } from './partition-change.ts';
 
-/** The in-sync replicas that should lead rather than the present leader, best first. */
-export function returningReplicas(image: MetadataImage, partition: Partition): readonly NodeId[] {
+/**
+ * The in-sync replicas that should lead rather than the present leader, best first.
+ * @param racks a pass over all partitions finds them once for each topic
+ */
+export function returningReplicas(
+  image: MetadataImage,
+  partition: Partition,
+  racks = preferredRacks(image, image.topicsById.get(partition.topicId)),
+): readonly NodeId[] {
   const { replicas, leader, isr } = partition;
-  if (leader === null) return [];
+  if (leader === null || (racks.length === 0 && leader === replicas[0])) return [];
   const preferred = preferredReplicas(image, partition);
-  const racks = preferredRacks(image, image.topicsById.get(partition.topicId));
   const isNear = (node: NodeId): boolean => isInRacks(image, racks, node) && !hasOtherSettings(image, node);
   // While the preferred racks are out of sync, the assigned order keeps the leaders spread over the others.
   const isAvailable = preferred.some((node) => isr.includes(node));
@@ -25,10 +31,11 @@ export function preferredSuccessor(
   facts: Facts,
   partition: Partition,
   excluded: readonly NodeId[] = [],
+  racks?: readonly string[],
 ): NodeId | undefined {
   const { leader } = partition;
   if (leader === null) return undefined;
-  return returningReplicas(facts.image, partition).find(
+  return returningReplicas(facts.image, partition, racks).find(
     (node) => !excluded.includes(node) && mayReturnTo(facts, leader, node),
   );
 }
