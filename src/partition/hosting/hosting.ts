@@ -123,6 +123,7 @@ export function partitionOf(group: GroupId): [topicId: string, index: number] {
 
 /** Names of files end at 255 bytes; a topic's may have 249 of them, its id 22, the number of a partition 10. */
 const TOPIC_CHARACTERS_MAX = 200;
+const REMOVED_PER_LINE = 500;
 
 /** Name of the log directory below `logs/`: readable first (a very long topic name only in part), unique by the topic's id. */
 export function logDirectory(topic: Topic, index: number): string {
@@ -637,14 +638,20 @@ export class Hosting {
   }
 
   #removeUnassigned({ before, after }: TopicChange): void {
+    const removed: number[] = [];
     for (const old of before?.partitions ?? []) {
       const record = after?.partitions[old.index];
       if (record === old || record?.replicas.includes(this.#options.self) === true) continue;
       const entry = this.#entries.get(partitionGroup(old.topicId, old.index));
       if (entry === undefined) continue;
-      this.#options.sink.log('info', 'partition removed', { topic: entry.topic.name, partition: entry.record.index });
+      removed.push(old.index);
       this.#drop(entry);
       this.#delete(entry.group);
+    }
+    // A line for each partition would take most of the time of a large topic's deletion.
+    while (before != null && removed.length > 0) {
+      const partitions = removed.splice(0, REMOVED_PER_LINE).join(',');
+      this.#options.sink.log('info', 'partitions removed', { topic: before.name, partitions });
     }
   }
 
