@@ -5,6 +5,7 @@ import { connect as connectAmqp } from 'amqplib';
 import type { RealCluster } from '../../chaos/testing.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
+import type { Compression } from '../../storage/compression/index.ts';
 import { connectClient, produceTo } from '../bench-cluster.ts';
 
 export const BUSY_TOPIC = 'clicks';
@@ -17,14 +18,14 @@ export interface BusyLoad {
   stop(): Promise<void>;
 }
 
-export function gzipBatch(): Uint8Array {
+export function clicksBatch(compression: Compression = 'gzip', count = 10_000): Uint8Array {
   const timestamp = Date.now();
-  const records = Array.from({ length: 10_000 }, (_, id) => {
+  const records = Array.from({ length: count }, (_, id) => {
     const value = Buffer.from(JSON.stringify({ id, kind: 'click', user: (id * 7919) % 9973 }));
     return { key: null, value, timestamp };
   });
   const plain = buildBatch({ records });
-  return compressedBatch({ ...readBatchHeader(plain), compression: 'gzip' }, plain.subarray(BATCH_HEADER_SIZE));
+  return compressedBatch({ ...readBatchHeader(plain), compression }, plain.subarray(BATCH_HEADER_SIZE));
 }
 
 export async function connectProducers(cluster: RealCluster, count: number): Promise<KafkaClient[]> {
@@ -35,7 +36,7 @@ export async function connectProducers(cluster: RealCluster, count: number): Pro
 
 /** Counts acknowledged batches. */
 export async function gzipProducers(cluster: RealCluster, count: number): Promise<BusyLoad> {
-  const batches = [{ partition: 0, records: gzipBatch() }];
+  const batches = [{ partition: 0, records: clicksBatch() }];
   const clients = await connectProducers(cluster, count);
   const state = { stored: 0, isRunning: true };
   const send = async (client: KafkaClient): Promise<void> => {

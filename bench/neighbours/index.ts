@@ -1,17 +1,26 @@
 /**
- * A quiet job beside busy clients, and useful throughput under overload, on one node. Times are the CPU time of its event loop.
+ * A quiet job beside busy clients, useful throughput under overload, and the longest turns, on one node. Times are the
+ * CPU time of its event loop.
  * With `--against CHECKOUT`, each workload runs on this build and then on the other. Linux only.
  */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { flotillaProgram } from '../../chaos/live/node-program.ts';
 import { startCluster } from '../../chaos/testing.ts';
 import type { RealCluster } from '../../chaos/testing.ts';
 import { connect } from '../../src/client/connect.ts';
+import { connectClient } from '../bench-cluster.ts';
 import { percentile } from '../figure.ts';
 import { eventLoopCpuMs } from '../node-processes.ts';
+import { withProbe } from '../probe.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { amqpPublisher, BUSY_TOPIC, gzipProducers } from './busy-clients.ts';
 import type { BusyLoad } from './busy-clients.ts';
 import { offer } from './overload.ts';
+import { SURVEY } from './survey.ts';
+import { longestTurnMs, TURN_PROBE } from './turn-probe.ts';
 
 interface Run {
   readonly cluster: RealCluster;
@@ -19,6 +28,8 @@ interface Run {
   /** Of each phase. The warm-up takes half as long. */
   readonly durationMs: number;
   readonly cpuMs: () => number;
+  /** The directory of `TURN_PROBE`. */
+  readonly probes: string;
   readonly add: (what: string, value: number, unit: string) => void;
 }
 
@@ -59,19 +70,53 @@ async function quietJob(run: Run, start: (cluster: RealCluster) => Promise<BusyL
   run.add('busy load beside the jobs', 1e6 / beside.cpu, `µs of CPU per ${unit}`);
 }
 
-async function overload(run: Run): Promise<void> {
+async function capacityOf(run: Run): ReturnType<typeof rates> {
   const load = await gzipProducers(run.cluster, 20);
   await sleep(run.durationMs / 2);
   const capacity = await rates(run, () => load.count(), sleep(run.durationMs / 2));
   await load.stop();
-  const offered = await offer(run.cluster, 2 * capacity.wall);
+  return capacity;
+}
+
+/** A machine's speed drifts, so the capacity is the mean of one measurement before and one after. */
+async function overload(run: Run): Promise<void> {
+  const before = await capacityOf(run);
+  const offered = await offer(run.cluster, 2 * before.wall);
   await sleep(run.durationMs / 2);
   const useful = await rates(run, () => offered.acknowledged(), sleep(run.durationMs));
   await offered.stop();
+  const after = await capacityOf(run);
+  const capacity = { wall: (before.wall + after.wall) / 2, cpu: (before.cpu + after.cpu) / 2 };
   run.add('capacity', capacity.wall, 'batches/s');
   run.add('useful throughput', (100 * useful.wall) / capacity.wall, '% of capacity');
   run.add('useful throughput for its CPU time', (100 * useful.cpu) / capacity.cpu, '% of capacity');
 }
+
+/** While a quiet job passes every 20 ms. */
+async function turns(run: Run): Promise<void> {
+  const queue = await run.client.queue('quiet');
+  const worker = queue.work(() => undefined);
+  const site = { cluster: run.cluster, kafka: connectClient(run.cluster.bootstrap), durationMs: run.durationMs / 4 };
+  const state = { isRunning: true };
+  const beQuiet = async (): Promise<void> => {
+    for (; state.isRunning; await sleep(JOB_INTERVAL_MS)) await queue.send('job');
+  };
+  const survey = async (): Promise<void> => {
+    await site.kafka.refresh([BUSY_TOPIC]);
+    for (const [name, operation] of Object.entries(SURVEY)) {
+      await operation.prepare?.(site);
+      await operation.run(site, 0);
+      const since = Date.now();
+      await operation.run(site, 1);
+      await sleep(JOB_INTERVAL_MS);
+      run.add(name, longestTurnMs(run.probes, run.cluster.pid(1), since), 'ms of CPU');
+    }
+  };
+  await Promise.all([beQuiet(), survey().finally(() => (state.isRunning = false))]).finally(() => site.kafka.close());
+  await worker.stop();
+}
+
+const TURN_SETTINGS = { 'metadata.snapshot.bytes': 4096 };
 
 const SCENARIOS: readonly (readonly [string, string, (run: Run) => Promise<void>])[] = [
   [
@@ -85,6 +130,7 @@ const SCENARIOS: readonly (readonly [string, string, (run: Run) => Promise<void>
     (run) => quietJob(run, amqpPublisher, 'message'),
   ],
   ['overload', '200 producers offer twice the capacity, with timeouts of 1 s', overload],
+  ['turns', 'the longest turn of the event loop during each large operation', turns],
 ];
 
 /** @param other the program of another build */
@@ -94,12 +140,18 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
     about,
     run: async (flush, figures, { quick }) => {
       for (const build of other === undefined ? [{}] : [{}, { program: other }]) {
+        const probes = mkdtempSync(join(tmpdir(), 'flotilla-turns-'));
+        const program = build.program ?? flotillaProgram();
         const cluster = await startCluster({
           nodes: 1,
           faults: false,
-          protocols: ['amqp'],
-          settings: { flush },
-          ...build,
+          ...(scenario === turns
+            ? {
+                protocols: ['amqp', 'rabbitmq-management'],
+                settings: { flush, ...TURN_SETTINGS },
+                program: withProbe(program, probes, TURN_PROBE),
+              }
+            : { protocols: ['amqp'], settings: { flush }, program }),
         });
         let client: Run['client'] | undefined;
         try {
@@ -110,6 +162,7 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
           await scenario({
             cluster,
             client,
+            probes,
             durationMs: quick ? 4000 : 12_000,
             cpuMs: () => eventLoopCpuMs(cluster.pid(1)),
             add: (what, value, unit) => figures.add(prefix + what, value, unit),
@@ -117,6 +170,7 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
         } finally {
           await client?.close();
           await cluster.stop();
+          rmSync(probes, { recursive: true });
         }
       }
     },

@@ -4,7 +4,7 @@ import type { RealCluster } from '../../chaos/testing.ts';
 import { ClientError } from '../../src/client/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
-import { BUSY_TOPIC, connectProducers, gzipBatch, IN_FLIGHT_MAX } from './busy-clients.ts';
+import { BUSY_TOPIC, clicksBatch, connectProducers, IN_FLIGHT_MAX } from './busy-clients.ts';
 
 const PRODUCERS = 200;
 const TIMEOUT_MS = 1000;
@@ -43,7 +43,7 @@ export async function offer(cluster: RealCluster, batchesPerSecond: number): Pro
     inFlight: 0,
     isReady: false,
   }));
-  const partitionData = [{ index: 0, records: gzipBatch() }];
+  const partitionData = [{ index: 0, records: clicksBatch() }];
   const state = { acknowledged: 0, isRunning: true };
   await Promise.all(producers.map((producer) => handshake(producer, state)));
   const send = async (producer: Producer): Promise<void> => {

@@ -13,7 +13,8 @@ import { parseArgs } from 'node:util';
 import { flotillaProgram } from '../../chaos/live/node-program.ts';
 import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 import { cpuSeconds } from '../node-processes.ts';
-import { measureIndex, sample, withHeapProbe } from './measurements.ts';
+import { withProbe } from '../probe.ts';
+import { HEAP_PROBE, measureIndex, sample } from './measurements.ts';
 import { SoakWorkload } from './workload.ts';
 
 const DAY_TAKES_MS = 4000;
@@ -34,7 +35,7 @@ if (!(third >= 5 && ids >= 1)) throw new RangeError('--minutes and --ids must be
 const probes = mkdtempSync(join(tmpdir(), 'flotilla-soak-'));
 const cluster = await startRealCluster({
   protocols: ['amqp', 'stomp', 'openwire', 'beanstalk', 'rocketmq'],
-  program: withHeapProbe(resolve(values.program ?? flotillaProgram()), probes),
+  program: withProbe(resolve(values.program ?? flotillaProgram()), probes, HEAP_PROBE),
 });
 const samples: ReadonlyMap<string, number>[] = [];
 

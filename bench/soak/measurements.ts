@@ -1,5 +1,5 @@
 /** What the soak measures. The judged figures come from outside the nodes, so that it can judge older releases too. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
 import type { RealCluster } from '../../chaos/live/real-cluster.ts';
@@ -8,7 +8,8 @@ import { residentBytes } from '../node-processes.ts';
 import { diskMiB } from '../resource-samples.ts';
 
 const MIB = 2 ** 20;
-const PROBE = `
+/** Writes a process's memory use after a full collection into the probe's directory. */
+export const HEAP_PROBE = `
 if (require('node:worker_threads').isMainThread) {
   const fs = require('node:fs');
   require('node:v8').setFlagsFromString('--expose-gc');
@@ -24,18 +25,6 @@ if (require('node:worker_threads').isMainThread) {
   write();
   setInterval(write, 20_300).unref();
 }`;
-
-/** Returns a wrapper of `program` whose child processes write their memory use after a full collection into `directory`. */
-export function withHeapProbe(program: string, directory: string): string {
-  const [probe, wrapper] = [join(directory, 'probe.cjs'), join(directory, 'flotilla.cjs')];
-  writeFileSync(probe, PROBE);
-  const options = JSON.stringify(`--require ${JSON.stringify(probe)}`);
-  writeFileSync(
-    wrapper,
-    `process.env.NODE_OPTIONS = ${options}; import(process.argv[1] = ${JSON.stringify(program)});`,
-  );
-  return wrapper;
-}
 
 /** Summed over the nodes. */
 export async function sample(cluster: RealCluster, probes: string): Promise<ReadonlyMap<string, number>> {
