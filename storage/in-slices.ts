@@ -5,6 +5,7 @@ import type { WorkBudget } from './work-budget.ts';
 /** A row takes some microseconds, and a look at the budget a fraction of one. */
 const ROWS_PER_STEP = 16;
 const SORTED_PER_STEP = 512;
+const SHORT_STEPS = 16;
 
 /** Unlike `WorkBudget.run`, it does not wait for other long jobs. It is for steps that hold no large buffer. */
 export async function inSlices<Result>(budget: WorkBudget, steps: Steps<Result>): Promise<Result> {
@@ -13,6 +14,15 @@ export async function inSlices<Result>(budget: WorkBudget, steps: Steps<Result>)
     const step = steps.next();
     if (step.done === true) return step.value;
   }
+}
+
+/** {@link inSlices} for work that is usually short. Then it returns the result itself, and does not ask the budget. */
+export function inSlicesIfLong<Result>(budget: WorkBudget, steps: Steps<Result>): Result | Promise<Result> {
+  for (let count = 0; count < SHORT_STEPS; count += 1) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+  return inSlices(budget, steps);
 }
 
 /** Pass a collection that does not change, or one whose changes the result may show in part. */

@@ -18,7 +18,7 @@ const SMALLEST = {
   connectionRequests: 1024,
   connectionResponses: 1024,
   workSlice: 4,
-  schedulerWait: 150,
+  schedulerWait: 225,
   assignmentSlice: 1,
   largeCommit: 1,
   trace: 1 << 20,

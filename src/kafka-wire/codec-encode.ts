@@ -51,7 +51,7 @@ function encodeInt64(writer: Writer, value: unknown): void {
 }
 
 /** Writes a length or count; -1 is null. */
-function writeLength(writer: Writer, size: number, compact: boolean, width: 2 | 4): void {
+export function writeLength(writer: Writer, size: number, compact: boolean, width: 2 | 4): void {
   if (compact) writer.uvarint(size + 1);
   else if (width === 4) writer.int32(size);
   else writer.int16(size);
@@ -143,7 +143,7 @@ function writeNull(writer: Writer, field: FieldPlan, compact: boolean): void {
   else writeLength(writer, -1, compact, field.type.scalar === 'string' ? 2 : 4);
 }
 
-function compileField(field: FieldPlan, flexible: boolean): Encode {
+export function compileField(field: FieldPlan, flexible: boolean): Encode {
   const compact = flexible && !field.classic;
   const struct = field.type.kind === 'struct' ? compileEncoder(field.type.struct) : null;
   const item = field.type.kind === 'scalar' ? compileScalar(field.type.scalar, compact) : present(struct, 'struct');
@@ -184,7 +184,7 @@ function writeTagged(writer: Writer, tag: number, encode: (inner: Writer) => voi
   for (const part of inner.finish()) writer.copy(part);
 }
 
-function compileTags(plan: StructPlan): (writer: Writer, value: Record<string | symbol, unknown>) => void {
+export function compileTags(plan: StructPlan): (writer: Writer, value: Record<string | symbol, unknown>) => void {
   const fields = plan.tagged.map((field) => ({
     field,
     tag: present(field.tag, 'tag'),

@@ -9,11 +9,15 @@
  * Measured (2-core VM, Node 20): Produce 9 with one 16 KiB batch decodes in 0.7 µs, its answer encodes in 1.7 µs,
  * Fetch 12 of 100 partitions decodes in 44 µs. The first use of a message at a version costs about 2 ms cold.
  */
+import type { Steps } from '../../storage/index.ts';
 import { compileDecoder } from './codec-decode.ts';
 import type { Decode, DecodeOptions } from './codec-decode.ts';
 import { compileEncoder } from './codec-encode.ts';
 import type { Encode } from './codec-encode.ts';
+import { compileCounter, compileStepEncoder } from './codec-encode-steps.ts';
+import type { CountItems, EncodeSteps } from './codec-encode-steps.ts';
 import { planStruct } from './plan.ts';
+import type { StructPlan } from './plan.ts';
 import { Reader } from './reader.ts';
 import type { ApiSchema, DataSchema, Decoded, Encodable, Fields } from './schema/field.ts';
 import { WireError } from './wire-error.ts';
@@ -23,6 +27,9 @@ import { Writer } from './writer.ts';
 interface Compiled {
   readonly decode: Decode;
   readonly encode: Encode;
+  readonly countItems: CountItems | null;
+  readonly plan: StructPlan;
+  encodeSteps?: EncodeSteps;
 }
 
 interface Versioned {
@@ -105,6 +112,21 @@ export class WireCodec {
   ): Writer {
     return this.encode(api, api.response, version, body, writer);
   }
+  /** Whether the arrays of a response hold at least `count` structs, at any depth. */
+  responseHasItems(api: ApiSchema, version: number, body: unknown, count: number): boolean {
+    return (this.at(api, api.response, version).countItems?.(body, count) ?? 0) >= count;
+  }
+  /** {@link encodeResponse} for a body with many items. */
+  *encodeResponseSteps(api: ApiSchema, version: number, body: unknown, writer: Writer): Steps<Writer> {
+    try {
+      const compiled = this.at(api, api.response, version);
+      compiled.encodeSteps ??= compileStepEncoder(compiled.plan);
+      yield* compiled.encodeSteps(writer, body);
+      return writer;
+    } catch (error) {
+      throw error instanceof WireError ? error.of(api.name, version) : error;
+    }
+  }
   encodeData<Data extends DataSchema>(
     data: Data,
     version: number,
@@ -148,7 +170,12 @@ export class WireCodec {
       throw new WireError('version', `versions ${low} to ${high} are known, not ${version}`);
     }
     const plan = planStruct(fields, version, isFlexible(schema, version), this.options.int64);
-    const made = { decode: compileDecoder(plan, this.options), encode: compileEncoder(plan) };
+    const made = {
+      decode: compileDecoder(plan, this.options),
+      encode: compileEncoder(plan),
+      countItems: compileCounter(plan),
+      plan,
+    };
     const versions = this.compiled.get(fields) ?? [];
     versions[version] = made;
     this.compiled.set(fields, versions);

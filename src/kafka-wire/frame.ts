@@ -7,7 +7,7 @@
  * v2 and v1 go with flexible versions, but ApiVersions is always answered with v0, since the client does not yet
  * know what we speak. The client id keeps its int16 length in both.
  */
-import type { FileRegion } from '../../storage/index.ts';
+import type { FileRegion, Steps } from '../../storage/index.ts';
 import type { WireCodec } from './codec.ts';
 import { isFlexible } from './codec.ts';
 import { Reader } from './reader.ts';
@@ -86,6 +86,14 @@ function framed<Region extends FileRegion = never>(writer: Writer): readonly (Ui
   return buffers;
 }
 
+function responseHeader(api: ApiSchema, version: number, correlationId: number): Writer {
+  const writer = new Writer();
+  writer.int32(0);
+  writer.int32(correlationId);
+  if (responseHeaderVersion(api, version) === 1) writer.uvarint(0);
+  return writer;
+}
+
 /**
  * A whole response frame, size included, as buffers to be written one after the other. `records` in `body` are among
  * them as they are, and must not change until they are sent.
@@ -97,11 +105,19 @@ export function responseFrame<Api extends ApiSchema, Region extends FileRegion =
   correlationId: number,
   body: Encodable<Api['response']>,
 ): readonly (Uint8Array | NoInfer<Region>)[] {
-  const writer = new Writer();
-  writer.int32(0);
-  writer.int32(correlationId);
-  if (responseHeaderVersion(api, version) === 1) writer.uvarint(0);
-  return framed<Region>(codec.encodeResponse(api, version, body, writer));
+  return framed<Region>(codec.encodeResponse(api, version, body, responseHeader(api, version, correlationId)));
+}
+
+/** {@link responseFrame} for a body with many items. */
+export function* responseFrameSteps(
+  codec: WireCodec,
+  api: ApiSchema,
+  version: number,
+  correlationId: number,
+  body: unknown,
+): Steps<readonly (Uint8Array | FileRegion)[]> {
+  const header = responseHeader(api, version, correlationId);
+  return framed<FileRegion>(yield* codec.encodeResponseSteps(api, version, body, header));
 }
 
 /** A whole request frame, size included; `records` as in {@link responseFrame}. */

@@ -13,6 +13,7 @@ export {
   readResponseHeader,
   requestFrame,
   responseFrame,
+  responseFrameSteps,
   responseHeaderVersion,
 } from './frame.ts';
 export { coordinatorPartition, javaStringHash, murmur2, partitionOfKey } from './hash.ts';

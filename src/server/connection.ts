@@ -528,7 +528,7 @@ export class ClientConnection implements ConnectionInfo {
 
   readonly #endYield = (): void => {
     this.#isYielding = false;
-    if (this.#cause === null) this.#session.startQueued?.();
+    this.#session.startQueued?.();
     this.advance();
   };
 

@@ -49,7 +49,7 @@ export interface Session<Request = unknown> {
   sizeOf(request: Request): number;
   /**
    * For a session whose `start` only queues the request. It is read without asking the scheduler, and asks `connection.yields()`
-   * before it runs a request. This is called when that wait is over.
+   * before it runs a request. This is called when that wait is over, even if the connection has closed meanwhile.
    */
   startQueued?(): void;
   /** True: `read` is not called now. */

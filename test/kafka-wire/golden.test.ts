@@ -3,7 +3,13 @@ import { expect, test } from 'vitest';
 import { WireCodec } from '../../src/kafka-wire/codec.ts';
 import { parseExactJson, printExactJson } from '../../src/kafka-wire/exact-json.ts';
 import { FrameReader } from '../../src/kafka-wire/frame-reader.ts';
-import { readRequestHeader, readResponseHeader, requestFrame, responseFrame } from '../../src/kafka-wire/frame.ts';
+import {
+  readRequestHeader,
+  readResponseHeader,
+  requestFrame,
+  responseFrame,
+  responseFrameSteps,
+} from '../../src/kafka-wire/frame.ts';
 import { ALL_APIS } from '../../src/kafka-wire/schema/all.ts';
 import { WireTool } from '../../src/kafka-wire/tool.ts';
 import { Writer } from '../../src/kafka-wire/writer.ts';
@@ -137,4 +143,33 @@ test('keys and values of the internal topics decode to their JSON and encode to 
     const encoded = parse(tool.encodeLine(printExactJson({ ...name, json, unknownTags }), 1));
     expect(encoded.hex).toBe(hex);
   }
+});
+
+/** Repeats the items of the arrays at one depth. */
+function lengthened(value, depth: number) {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  if (!Array.isArray(value))
+    return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, lengthened(field, depth)]));
+  return depth === 0 ? Array(70).fill(value).flat() : value.map((item) => lengthened(item, depth - 1));
+}
+
+test.each([0, 1, 2])('a response with long arrays at depth %i encodes in steps to the same bytes', (depth) => {
+  const codec = new WireCodec({ int64: 'exact', keepUnknownTags: false });
+  let sliced = 0;
+  for (const { api: name, version, hex } of fixtureLines('responses').map(parse)) {
+    const api = present(
+      ALL_APIS.find((each) => each.name === name),
+      name,
+    );
+    const body = lengthened(codec.decodeResponse(api, version, Buffer.from(hex, 'hex')), depth);
+    const steps = responseFrameSteps(codec, api, version, 7, body);
+    let [step, count] = [steps.next(), 1];
+    for (; !step.done; count += 1) step = steps.next();
+    expect(Buffer.concat(step.value).equals(Buffer.concat(responseFrame(codec, api, version, 7, body))), name).toBe(
+      true,
+    );
+    expect(codec.responseHasItems(api, version, body, 200 * count), name).toBe(false);
+    if (count > 1) sliced += 1;
+  }
+  expect(sliced).toBeGreaterThan(10);
 });

@@ -5,10 +5,12 @@
  * 3 meanwhile and clients ask again, as with Kafka. However often a topic is asked for, it is told once.
  */
 import type { NodeId } from '../../../../raft/index.ts';
+import { inSlicesIfLong, mapRows, Scheduler } from '../../../../storage/index.ts';
+import type { Steps } from '../../../../storage/index.ts';
 import { brokersOn, countingReplicas, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
-import type { ApiHandler, RequestContext } from '../server/index.ts';
+import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, CLUSTER_OPERATIONS, errorCode, TOPIC_OPERATIONS, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { MetadataRequest, MetadataResponse } from '../../../kafka-wire/index.ts';
 import type { ReadPartition } from '../../../server/index.ts';
@@ -17,6 +19,7 @@ import type { BrokerView } from './broker-view.ts';
 
 /** Topics that one request may bring into being; the rest is created when the client asks again. */
 const CREATED_AT_ONCE = 1000;
+const TOPICS_PER_STEP = 16;
 
 type TopicResponse = MetadataResponse['topics'][number];
 type PartitionResponse = TopicResponse['partitions'][number];
@@ -52,8 +55,13 @@ function partitionResponse(
   };
 }
 
-function topicResponse(image: MetadataImage, topic: Topic, live: readonly number[], version: number): TopicResponse {
-  const partitions = topic.partitions.map((record) => partitionResponse(image, record, live, version));
+function* topicResponse(
+  image: MetadataImage,
+  topic: Topic,
+  live: readonly number[],
+  version: number,
+): Steps<TopicResponse> {
+  const partitions = yield* mapRows(topic.partitions, (record) => partitionResponse(image, record, live, version));
   return { errorCode: 0, name: topic.name, topicId: topic.id, isInternal: topic.internal, partitions };
 }
 
@@ -80,27 +88,39 @@ function missing(name: string | null, topicId: string, code: number, version: nu
   return { errorCode: code, name: name ?? (version < 12 ? '' : null), topicId, isInternal: false, partitions: [] };
 }
 
+/** A topic to describe, or the error for one. */
+type Found = Topic | TopicResponse;
+
+function* describe(
+  image: MetadataImage,
+  found: readonly Found[],
+  live: readonly number[],
+  version: number,
+): Steps<TopicResponse[]> {
+  const responses: TopicResponse[] = [];
+  for (const each of found) {
+    responses.push('errorCode' in each ? each : yield* topicResponse(image, each, live, version));
+    if (responses.length % TOPICS_PER_STEP === 0) yield;
+  }
+  return responses;
+}
+
 export function metadataHandler(broker: BrokerView, options: MetadataOptions): ApiHandler {
-  const topicsOf = (
-    request: MetadataRequest,
-    context: RequestContext,
-    live: readonly number[],
-  ): readonly TopicResponse[] => {
+  function* topicsOf(request: MetadataRequest, context: RequestContext, image: MetadataImage): Steps<Found[]> {
     const { version, access } = context;
-    const image = broker.image();
     const all = request.topics === null || (version === 0 && request.topics.length === 0);
     const lookedUp: string[] = [];
     if (context.work !== undefined) context.work.lookedUp = all ? 'all' : lookedUp;
     if (all)
-      return [...image.topicsByName.values()]
-        .filter(({ name }) => access?.allows('describe', 'topic', name) !== false)
-        .map((topic) => topicResponse(image, topic, live, version));
+      return yield* mapRows(image.topicsByName.values(), (topic) =>
+        access?.allows('describe', 'topic', topic.name) === false ? undefined : topic,
+      );
     const { staleness } = broker.serving;
     const creates = request.allowAutoTopicCreation && options.autoCreateTopics() && staleness?.isIncomplete !== true;
     const denied = errorCode('TOPIC_AUTHORIZATION_FAILED');
     const wanted = new Set<string>();
     const asked = new Map((request.topics ?? []).map((topic) => [`${topic.topicId} ${topic.name ?? ''}`, topic]));
-    const responses = [...asked.values()].map(({ name, topicId }) => {
+    const responses = yield* mapRows(asked.values(), ({ name, topicId }): Found => {
       const byId = name === null || (topicId !== ZERO_UUID && name === '');
       const topic = byId ? image.topicsById.get(topicId) : image.topicsByName.get(name);
       const known = byId ? topic?.name : name;
@@ -108,7 +128,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
         return byId ? missing(null, topicId, denied, version) : missing(name, ZERO_UUID, denied, version);
       if (topic !== undefined) {
         lookedUp.push(topic.id);
-        return topicResponse(image, topic, live, version);
+        return topic;
       }
       // A node that is cut off does not learn of new topics.
       context.work?.refuse();
@@ -123,21 +143,15 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     });
     if (creates && wanted.size > 0) options.createTopics([...wanted].slice(0, CREATED_AT_ONCE));
     return responses;
-  };
-  return apiHandler(API_TABLE.metadata, (request, context) => {
-    // kafkajs would reconnect to this node, unless the connection closes during a request.
-    if (context.work?.isMisled === true)
-      return { kind: 'close', reason: 'this node and the leader have no controller' };
+  }
+  function* responseTo(request: MetadataRequest, context: RequestContext): Steps<HandlerResult<MetadataResponse>> {
     const image = broker.image();
     const [controller, hidesSelf] = [options.controller(), !broker.serving.admission.advertisesSelf];
     const brokers = brokersOn(image, context.listener?.name)
       .filter(({ node, fenced }) => !fenced && !(node === broker.self && hidesSelf))
       .map(({ node, kafka, rack }) => ({ nodeId: node, host: kafka.host, port: kafka.port, rack }));
-    const known = topicsOf(
-      request,
-      context,
-      brokers.map(({ nodeId }) => nodeId),
-    );
+    const live = brokers.map(({ nodeId }) => nodeId);
+    const known = yield* describe(image, yield* topicsOf(request, context, image), live, context.version);
     const topics = hidesSelf && brokers.length > 0 ? known.map(withoutPartitionErrors) : known;
     // The client will ask again, and this node may never learn of the new leaders.
     if (hidesSelf && context.work !== undefined) context.work.reads = topics.flatMap(leaderless);
@@ -149,5 +163,11 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       errorCode: 0,
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
     });
+  }
+  return apiHandler(API_TABLE.metadata, (request, context) => {
+    // kafkajs would reconnect to this node, unless the connection closes during a request.
+    if (context.work?.isMisled === true)
+      return { kind: 'close', reason: 'this node and the leader have no controller' };
+    return inSlicesIfLong(Scheduler.of(broker.clock).current, responseTo(request, context));
   });
 }

@@ -9,6 +9,7 @@ import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../../storage/batch/in
 import { Scheduler } from '../../../../storage/index.ts';
 import type { Steps } from '../../../../storage/index.ts';
 import type { PartitionRefusal } from '../../../partition/index.ts';
+import { SEND_WAIT_MS_MIN, waitedMs } from '../server/index.ts';
 import type { RequestContext } from '../server/index.ts';
 import type { BrokerView } from './broker-view.ts';
 
@@ -20,9 +21,7 @@ interface Send {
 }
 
 /** The rest of a request's time is needed to replicate it and to respond. */
-const WAIT_SHARE = 1 / 2;
-/** A shorter wait is no overload, whatever the request's timeout. */
-const WAIT_MS_MIN = 250;
+const WAIT_SHARE = 3 / 4;
 
 const STOPPED: PartitionRefusal = {
   kind: 'overloaded',
@@ -36,13 +35,22 @@ function isSequenced(batch: Buffer): boolean {
   return producerId >= 0 && baseSequence >= 0;
 }
 
-function refusalOf({ context: { backlog }, timeoutMs }: Send, batch: Buffer): PartitionRefusal | null {
-  if (backlog === undefined) return null;
+export function schedulerWaitMsMax(timeoutMs: number): number {
+  return Math.max(SEND_WAIT_MS_MIN, timeoutMs * WAIT_SHARE);
+}
+
+/** Once true, it stays true. */
+export function isRefused({ backlog }: RequestContext, timeoutMs: number): boolean {
+  return backlog !== undefined && (backlog.sends.areStopped || waitedMs(backlog) > schedulerWaitMsMax(timeoutMs));
+}
+
+function refusalOf({ context, timeoutMs }: Send, batch: Buffer): PartitionRefusal | null {
+  const { backlog } = context;
+  if (backlog === undefined || !isRefused(context, timeoutMs)) return null;
   if (backlog.sends.areStopped) return STOPPED;
-  const waitedMs = backlog.budget.waitedMs - backlog.waitedMsBefore;
-  if (waitedMs <= Math.max(WAIT_MS_MIN, timeoutMs * WAIT_SHARE)) return null;
   backlog.sends.areStopped = !isSequenced(batch);
-  return { kind: 'overloaded', reason: `the node is overloaded: the batch waited ${Math.round(waitedMs)} ms; retry` };
+  const reason = `the node is overloaded: the batch waited ${Math.round(waitedMs(backlog))} ms; retry`;
+  return { kind: 'overloaded', reason };
 }
 
 export function refuseOverload(send: Send, batch: Buffer): PartitionRefusal | null {

@@ -30,7 +30,7 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
-import { refuseOverload, unlessOverloaded } from './produce-overload.ts';
+import { isRefused, refuseOverload, schedulerWaitMsMax, unlessOverloaded } from './produce-overload.ts';
 import { ProduceVerification } from './produce-verification.ts';
 import { refusalCode, refusalMessage, refusedRecords } from './refusal-code.ts';
 import { NO_COORDINATOR, retriableWhileImpaired } from './transaction-verifier.ts';
@@ -62,6 +62,15 @@ const RECORD_ERRORS_MAX = 10_000;
 function acknowledgementOf(acks: number): Acknowledgement | null {
   if (acks === -1) return 'all';
   return acks === 1 || acks === 0 ? 'leader' : null;
+}
+
+function waitMsOf({ acks, timeoutMs }: ProduceRequest): number {
+  return Math.max(acks === -1 ? 0 : DISK_MS, timeoutMs);
+}
+
+/** Infinity if the request wants no acknowledgement. */
+function timeoutMsOf(request: ProduceRequest): number {
+  return request.acks === 0 ? Infinity : waitMsOf(request);
 }
 
 interface Asked {
@@ -104,7 +113,7 @@ class PendingProduce {
   readonly #broker: BrokerView;
   readonly #listener: string | undefined;
   readonly #acks: number;
-  readonly waitMs: number;
+  readonly #waitMs: number;
   readonly #topics: readonly TopicAnswer[];
   #memory: SharedBuffer | null;
   #missing = 0;
@@ -117,7 +126,7 @@ class PendingProduce {
     this.#memory = memory;
     this.#broker = broker;
     this.#acks = request.acks;
-    this.waitMs = Math.max(request.acks === -1 ? 0 : DISK_MS, request.timeoutMs);
+    this.#waitMs = waitMsOf(request);
     this.#topics = request.topicData.map(({ name, topicId, partitionData }) => {
       this.#missing += partitionData.length;
       return {
@@ -143,7 +152,7 @@ class PendingProduce {
   result(): Result | Promise<Result> {
     if (this.#result !== null) return this.#result;
     return new Promise((resolve) => {
-      const timer = this.#broker.clock.setTimer(millis(this.waitMs), () => this.#expire());
+      const timer = this.#broker.clock.setTimer(millis(this.#waitMs), () => this.#expire());
       this.#answer = (result) => {
         timer.cancel();
         resolve(result);
@@ -334,13 +343,15 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
       transactionalId === null
         ? null
         : new ProduceVerification(verifier, broker.clock, transactionalId, context.version);
-    const budget = context.backlog?.budget ?? Scheduler.of(broker.clock).current;
-    const timeoutMs = request.acks === 0 ? Infinity : pending.waitMs;
+    const [scheduler, timeoutMs] = [Scheduler.of(broker.clock), timeoutMsOf(request)];
+    // A refusal must not wait for the turn of a client that is far behind.
+    const budget = isRefused(context, timeoutMs) ? scheduler.client() : (context.backlog?.budget ?? scheduler.current);
     const appending = order.run(
       context.remote,
       produceAll({ broker, context, budget, acks, timeoutMs, verification, pending }, request),
     );
     return appending === null ? pending.result() : appending.then(() => pending.result());
   };
-  return apiHandler(API_TABLE.produce, handle, { pipelined: true });
+  const waitMsMax = (request: unknown): number => schedulerWaitMsMax(timeoutMsOf(request as ProduceRequest));
+  return { ...apiHandler(API_TABLE.produce, handle, { pipelined: true }), waitMsMax };
 }

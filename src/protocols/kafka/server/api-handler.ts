@@ -76,6 +76,8 @@ export interface ApiHandler {
    * produces are appended in the order of arrival and wait side by side. All others wait for their turn.
    */
   readonly pipelined: boolean;
+  /** A request that has waited for the scheduler for longer than this is refused by `handle`. */
+  readonly waitMsMax?: (request: unknown) => number;
   readonly handle: (
     request: unknown,
     context: RequestContext,

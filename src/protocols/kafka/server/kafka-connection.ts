@@ -21,6 +21,7 @@ import {
   readRequestHeader,
   readRequestStart,
   responseFrame,
+  responseFrameSteps,
   WireError,
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
@@ -29,6 +30,7 @@ import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
+import { OverdueSends } from './overdue-sends.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
 
@@ -65,6 +67,8 @@ interface Turn {
   started: boolean;
   /** Set when the handler has answered. */
   result: HandlerResult<unknown> | null;
+  /** Set for a large response, which is encoded in slices before it counts as answered. */
+  frame?: readonly Sendable[];
 }
 
 /** Replaces `read` once it was called, so that a parked request does not keep its frame alive. */
@@ -74,6 +78,8 @@ const ALREADY_READ = (): null => null;
 const ENTRIES_MAX = 100_000;
 /** A request of this size may hold enough items to use up the work budget. */
 const LARGE_REQUEST_BYTES = 256 << 10;
+/** A response with this many topics, partitions or configs takes about a millisecond to encode. */
+const LARGE_RESPONSE_ITEMS = 1000;
 
 /** The first two bytes that a TLS client sends. */
 const TLS_HANDSHAKE = 0x1603;
@@ -109,7 +115,9 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
   readonly #sends = { areStopped: false };
+  readonly #overdue: OverdueSends;
   #closed = false;
+  #startsAfterClose: Turn[] = [];
   #pendingBytes = 0;
 
   constructor(connection: ClientConnection, listener: ListenerIdentity, options: ConnectionOptions) {
@@ -127,6 +135,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#budget = connection.budget;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
+    this.#overdue = new OverdueSends(options.clock, () => this.startQueued());
   }
 
   isBusy(): boolean {
@@ -210,12 +219,12 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   onClose({ kind }: CloseCause): void {
-    const received =
+    this.#startsAfterClose =
       kind === 'done' && this.#connection.isGone && !this.#session.failed ? this.#takeReceivedProduces() : [];
     this.#closed = true;
     this.#throttle.close();
     for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
-    this.#startAfterClose(received);
+    this.#startAfterClose();
     for (const callback of [...this.#gone.keys()]) callback();
     this.#gone.clear();
   }
@@ -236,12 +245,18 @@ export class KafkaConnection implements Session<Buffer> {
     return received;
   }
 
-  #startAfterClose(turns: Turn[]): void {
+  #startAfterClose(): void {
+    const turns = this.#startsAfterClose;
     for (let turn = turns[0]; turn !== undefined; turn = turns[0]) {
-      if (this.#budget.exhausted()) return this.#budget.later(() => this.#startAfterClose(turns));
+      if (this.#yields(turn)) return;
       turns.shift();
       this.#start(turn);
     }
+    this.#overdue.close();
+  }
+
+  #yields(turn: Turn): boolean {
+    return this.#connection.yields(this.#pendingBytes) && !this.#overdue.isOverdue(turn);
   }
 
   /** Queues the request. Throws {@link WireError} for bytes that are none. */
@@ -316,6 +331,7 @@ export class KafkaConnection implements Session<Buffer> {
 
   /** Starts what may start: the first waiting turn, and behind it others that may run side by side with all before them. */
   startQueued(): void {
+    if (this.#closed) return this.#startAfterClose();
     const first = this.#turns[0];
     // Turns start in order: when the last has started, all have.
     if (first === undefined || this.#turns.at(-1)?.started === true) return;
@@ -325,7 +341,7 @@ export class KafkaConnection implements Session<Buffer> {
       if (!turn.started) {
         // The response to a produce is small, so other clients' unread responses do not hold it back.
         const mustWait = turn.handler.pipelined ? this.#connection.isBacklogged : this.#connection.isCongested;
-        if (mustWait || this.#connection.yields(this.#pendingBytes)) return;
+        if (mustWait || this.#yields(turn)) return;
         this.#start(turn);
       }
       if (this.#closed) return;
@@ -391,6 +407,12 @@ export class KafkaConnection implements Session<Buffer> {
 
   #settle(turn: Turn, result: HandlerResult<unknown>): void {
     if (this.#closed) return;
+    const { handler, context, correlationId } = turn;
+    if (result.kind === 'response' && !handler.pipelined && correlationId !== null && turn.frame === undefined) {
+      const { codec } = this.#options;
+      if (codec.responseHasItems(handler.api.schema, context.version, result.body, LARGE_RESPONSE_ITEMS))
+        return void this.#settleLarge(turn, correlationId, result);
+    }
     const { work } = this.#connection;
     if (work.isRefused === false && result.kind === 'response') work.isRefused = isRetriedInPlace(result.body);
     const isSentAway =
@@ -402,6 +424,26 @@ export class KafkaConnection implements Session<Buffer> {
     if (this.#session.failed) return this.#connection.close(LOGIN_FAILED);
     if (this.#sends.areStopped && this.#turns.length === 0) return this.#connection.fail(OVERLOADED);
     this.#resume();
+  }
+
+  async #settleLarge(
+    turn: Turn,
+    correlationId: number,
+    result: HandlerResult<unknown> & { body: unknown },
+  ): Promise<void> {
+    const { handler, context, meter } = turn;
+    const body = meter === null ? result.body : meter.encode(result.body, (throttled) => throttled);
+    const steps = responseFrameSteps(this.#options.codec, handler.api.schema, context.version, correlationId, body);
+    try {
+      while (turn.frame === undefined && !this.#closed) {
+        if (this.#budget.exhausted()) await this.#budget.nextSlice();
+        const step = meter === null ? steps.next() : meter.account.timed(() => steps.next());
+        if (step.done === true) turn.frame = step.value;
+      }
+    } catch (error) {
+      this.#refuseResponse(error);
+    }
+    if (turn.frame !== undefined) this.#settle(turn, result);
   }
 
   /** Writes the responses of the finished turns at the front, as one write. */
@@ -421,9 +463,10 @@ export class KafkaConnection implements Session<Buffer> {
       }
       if (result.kind === 'none') continue;
       const frame =
-        turn.meter === null
+        turn.frame ??
+        (turn.meter === null
           ? this.#frameOf(turn, result.body)
-          : turn.meter.encode(result.body, this.#frameOf.bind(this, turn));
+          : turn.meter.encode(result.body, this.#frameOf.bind(this, turn)));
       if (frame === null) return;
       this.#connection.countDelivered(deliveredRecords(turn.handler.api.schema, result.body));
       for (const buffer of frame) buffers.push(buffer);
@@ -462,10 +505,14 @@ export class KafkaConnection implements Session<Buffer> {
         body as Encodable<ApiSchema['response']>,
       );
     } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      this.#refuse(`cannot encode the response: ${error.message}`);
+      this.#refuseResponse(error);
       return null;
     }
+  }
+
+  #refuseResponse(error: unknown): void {
+    if (!(error instanceof WireError)) throw error;
+    this.#refuse(`cannot encode the response: ${error.message}`);
   }
 }
 

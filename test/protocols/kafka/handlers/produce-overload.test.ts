@@ -1,10 +1,10 @@
 /** Batches that wait too long for the scheduler are refused, and none overtakes them. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { API_TABLE, errorCode, FrameReader, readResponseHeader, WireCodec } from '../../../../src/kafka-wire/index.ts';
 import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
-import { frameOf, metadataFrame, serverRig } from '../server/fake-connection.ts';
+import { frameOf, gone, metadataFrame, serverRig } from '../server/fake-connection.ts';
 import { HandlerRig } from './handler-rig.ts';
 
 const { schema } = API_TABLE.produce;
@@ -37,6 +37,15 @@ async function node() {
     await clock.advance(1);
     scheduler.msPerWait = 0;
   };
+  /** Other clients stay ahead of this one until the returned function is called. */
+  const sendAndStarve = (...frames) => {
+    scheduler.client().exhausted();
+    scheduler.prepay(10);
+    const enqueue = vi.spyOn(scheduler, 'enqueue').mockReturnValueOnce(undefined);
+    client.send(...frames);
+    const [[budget]] = enqueue.mock.calls;
+    return () => scheduler.enqueue(budget);
+  };
   const codes = () => {
     const reader = new FrameReader(1 << 20);
     for (const bytes of client.connection.written.splice(0)) reader.push(bytes);
@@ -58,6 +67,7 @@ async function node() {
     scheduler,
     produce,
     sendAndWait,
+    sendAndStarve,
     codes,
     settle,
     logEnd: () => hosted.partition(1).replica.log.logEnd,
@@ -65,12 +75,12 @@ async function node() {
 }
 
 it.each([
-  [{}, 400, 0],
-  [{}, 600, REFUSED],
-  [{ timeoutMs: 30_000 }, 14_000, 0],
+  [{}, 700, 0],
+  [{}, 800, REFUSED],
+  [{ timeoutMs: 30_000 }, 22_000, 0],
   [{ timeoutMs: 100 }, 200, 0],
-  [{ acks: 1 }, 14_000, 0],
-  [{ acks: 1 }, 16_000, REFUSED],
+  [{ acks: 1 }, 22_000, 0],
+  [{ acks: 1 }, 23_000, REFUSED],
 ])('a send with %o that waits for %i ms gets code %i', async (options, waitMs, code) => {
   const { scheduler, produce, sendAndWait, codes, settle, logEnd } = await node();
   await sendAndWait(waitMs, produce(options));
@@ -87,7 +97,7 @@ it('never refuses acks=0', async () => {
 
 it('refuses the batches behind a refused one of a new idempotent producer, and takes their retries', async () => {
   const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
-  await sendAndWait(600, produce({ sequence: 0 }));
+  await sendAndWait(800, produce({ sequence: 0 }));
   client.send(produce({ sequence: 1 }), produce({ sequence: 2 }));
   await settle();
   expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED, REFUSED], 0, 'no']);
@@ -99,7 +109,7 @@ it('refuses the batches behind a refused one of a new idempotent producer, and t
 it('responds to what it has read, appends nothing more and closes the connection of any other producer', async () => {
   const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
   client.send(produce());
-  await sendAndWait(600, produce(), produce({ timeoutMs: 30_000 }), metadataFrame(0));
+  await sendAndWait(800, produce(), produce({ timeoutMs: 30_000 }), metadataFrame(0));
   client.send(produce());
   await settle();
   expect([codes(), logEnd(), client.connection.closed]).toEqual([[0, REFUSED, REFUSED, 'metadata'], 1, 'ended']);
@@ -109,14 +119,14 @@ it('responds to what it has read, appends nothing more and closes the connection
 it('takes a batch with a sequence but no producer id, as kafkajs sends it, for one without idempotence', async () => {
   const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
   const plain = { producerId: -1, sequence: 0 };
-  await sendAndWait(600, produce(plain), produce({ ...plain, timeoutMs: 30_000 }));
+  await sendAndWait(800, produce(plain), produce({ ...plain, timeoutMs: 30_000 }));
   await settle();
   expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED], 0, 'ended']);
 });
 
 it.each([
-  [400, [[0, 0], 2, 0]],
-  [600, [[REFUSED, REFUSED], 0, 2]],
+  [700, [[0, 0], 2, 0]],
+  [800, [[REFUSED, REFUSED], 0, 2]],
 ])('counts the %i ms that a large batch waits for the decompression of others', async (waitMs, expected) => {
   const { client, clock, scheduler, produce, codes, settle, logEnd } = await node();
   const other = scheduler.client();
@@ -126,4 +136,37 @@ it.each([
   other.group.endLongJob();
   await settle();
   expect([codes(), logEnd(), scheduler.stats.refused]).toEqual(expected);
+});
+
+it('refuses a batch before the client times out, although its turn has not come', async () => {
+  const { client, clock, produce, sendAndStarve, codes, logEnd } = await node();
+  sendAndStarve(produce(), produce({ timeoutMs: 30_000 }));
+  await clock.advance(740);
+  expect(codes()).toEqual([]);
+  await clock.advance(20);
+  expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED], 0, 'ended']);
+});
+
+it('lets a batch that is not overdue wait for its turn behind a refused one', async () => {
+  const { clock, produce, sendAndStarve, codes, settle, logEnd } = await node();
+  const giveTurn = sendAndStarve(produce({ sequence: 0 }), produce({ sequence: 0, producerId: 8, timeoutMs: 30_000 }));
+  await clock.advance(5000);
+  expect([codes(), logEnd()]).toEqual([[REFUSED], 0]);
+  giveTurn();
+  await settle();
+  expect([codes(), logEnd()]).toEqual([[0], 1]);
+});
+
+it.each([
+  [-1, 2, 0],
+  [0, 0, 2],
+])('with acks=%i, drops %i waiting batches of a client that has left, and appends %i', async (acks, refused, end) => {
+  const { client, clock, scheduler, produce, sendAndStarve, settle, logEnd } = await node();
+  const giveTurn = sendAndStarve(produce({ acks }), produce({ acks }));
+  gone(client, 'ended');
+  await clock.advance(5000);
+  expect(scheduler.stats.refused).toBe(refused);
+  giveTurn();
+  await settle();
+  expect(logEnd()).toBe(end);
 });

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
 import { apiVersionsHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import {
   FETCHED,
   fetchFrame,
@@ -265,5 +266,41 @@ describe('a connection that is gone', () => {
     await rig.clock.settle();
     expect(rig.connection.written).toEqual([]);
     expect(rig.closedCount()).toBe(1);
+  });
+});
+
+describe('a response with thousands of items', () => {
+  async function sliced(name = 'topic') {
+    const rig = serverRig({ unsentBytesMax: 1 << 20 });
+    Scheduler.of(rig.clock).checksPerSlice = 5;
+    rig.send(fetchFrame(1), metadataFrame(2));
+    const responses = Array.from({ length: 3000 }, (_, at) => ({
+      topic: at === 2999 ? name : 'topic',
+      partitions: [],
+    }));
+    rig.fetches.answer(0, { kind: 'response', body: { responses } });
+    await new Promise(setImmediate);
+    expect(rig.answered()).toEqual([]);
+    return rig;
+  }
+
+  it('is encoded in several slices, and the next response waits for it', async () => {
+    const rig = await sliced();
+    await rig.clock.advance(1);
+    expect(rig.answered()).toEqual([1, 2]);
+  });
+
+  it('is dropped if its client leaves meanwhile', async () => {
+    const rig = await sliced();
+    gone(rig, 'local');
+    await rig.clock.advance(1);
+    expect([rig.answered(), rig.closedCount()]).toEqual([[], 1]);
+  });
+
+  it('closes the connection if an item does not fit the wire', async () => {
+    const rig = await sliced('x'.repeat(40_000));
+    await rig.clock.advance(1);
+    expect([rig.answered(), rig.connection.closed]).toEqual([[], 'destroyed']);
+    expect(rig.lines.join()).toContain('cannot encode the response');
   });
 });

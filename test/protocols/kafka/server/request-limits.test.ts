@@ -135,7 +135,8 @@ it.each([
   rig.clock.creep = 5;
   rig.send(frameOf(API_TABLE.metadata.schema, 1, 1, { topics: times(count, () => ({ name: 't' })) }), metadataFrame(2));
   expect(rig.answered()).toEqual([]);
-  await rig.clock.advance(1000);
+  // The response is encoded in slices, and each look at the clock takes time.
+  await rig.clock.advance(60_000);
   expect([rig.answered(), requests.bytes]).toEqual([answered, 0]);
   expect(lines.join()).toMatch(logged);
 });

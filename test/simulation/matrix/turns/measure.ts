@@ -12,8 +12,6 @@ const GROWTH_MAX = 2;
 const FREE_VISITS = { turn: 30 * VISITS_PER_MS, wait: 50 * VISITS_PER_MS };
 /** Operations with a step that is not sliced, and the visits that it may add for each item. */
 const UNSLICED: Readonly<Record<string, number>> = {
-  // The response is encoded at once.
-  'kafka-metadata': 30,
   // The controller decides and encodes a change at once, and a node applies it at once.
   create: 80,
   delete: 80,

@@ -25,6 +25,7 @@ const CONTENT = { properties: {}, body: Buffer.from(BODY) };
 /** What each busy producer sends without waiting. */
 const BURST = 100;
 const DELAY_MS = 60_000;
+const TOPIC_RESOURCE = 2;
 
 function times<Result>(count: number, run: (index: number) => Promise<Result>): Promise<Result[]> {
   return Promise.all(Array.from({ length: count }, (_, index) => run(index)));
@@ -100,6 +101,15 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       'management-overview': get('/api/overview', 'management'),
       'management-bindings': get('/api/bindings', 'management'),
       'kafka-metadata': (site) => site.kafka().refresh(null),
+      'kafka-configs': (site, size) =>
+        site.kafka().any(API_TABLE.describeConfigs.schema, {
+          resources: Array.from({ length: size }, (_, index) => ({
+            resourceType: TOPIC_RESOURCE,
+            resourceName: `jobs-${index}`,
+            configurationKeys: null,
+          })),
+        }),
+      'kafka-log-dirs': (site) => site.kafka().any(API_TABLE.describeLogDirs.schema, { topics: null }),
       snapshot: (site) => site.node.metadata.replaceFiles(),
       idle: (site) => site.sleep(3000),
     },
