@@ -1,4 +1,5 @@
 /** Steps for lists that grow with a node's partitions, queues or connections, and a way to run them beside its other work. */
+import { finish } from './steps.ts';
 import type { Steps } from './steps.ts';
 import type { WorkBudget } from './work-budget.ts';
 
@@ -6,6 +7,7 @@ import type { WorkBudget } from './work-budget.ts';
 const ROWS_PER_STEP = 16;
 const SORTED_PER_STEP = 512;
 const SHORT_STEPS = 16;
+const LARGE_RESULTS_MAX = 4;
 
 /** Unlike `WorkBudget.run`, it does not wait for other long jobs. It is for steps that hold no large buffer. */
 export async function inSlices<Result>(budget: WorkBudget, steps: Steps<Result>): Promise<Result> {
@@ -16,13 +18,24 @@ export async function inSlices<Result>(budget: WorkBudget, steps: Steps<Result>)
   }
 }
 
-/** {@link inSlices} for work that is usually short. Then it returns the result itself, and does not ask the budget. */
+/**
+ * {@link inSlices} for steps that hold a large result, which no memory limit counts yet. Clients take turns, so each would hold one
+ * at the same time. While a few do, the steps run at once instead.
+ */
+export function inSlicesIfFew<Result>(budget: WorkBudget, steps: Steps<Result>): Result | Promise<Result> {
+  const { group } = budget;
+  if (group.largeResults >= LARGE_RESULTS_MAX) return finish(steps);
+  group.largeResults += 1;
+  return inSlices(budget, steps).finally(() => (group.largeResults -= 1));
+}
+
+/** {@link inSlicesIfFew} for work that is usually short. Then it returns the result itself, and does not ask the budget. */
 export function inSlicesIfLong<Result>(budget: WorkBudget, steps: Steps<Result>): Result | Promise<Result> {
   for (let count = 0; count < SHORT_STEPS; count += 1) {
     const step = steps.next();
     if (step.done === true) return step.value;
   }
-  return inSlices(budget, steps);
+  return inSlicesIfFew(budget, steps);
 }
 
 /** Pass a collection that does not change, or one whose changes the result may show in part. */

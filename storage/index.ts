@@ -60,7 +60,7 @@ export { describeFailure, lastingFailure } from './log-failure.ts';
 export { failureOf, LogClosed, LogFailed, RangeDamaged } from './log/log-failed.ts';
 export * from './log-integrity.ts';
 export { forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
-export { eachRow, inSlices, inSlicesIfLong, mapRows, sortRows } from './in-slices.ts';
+export { eachRow, inSlices, inSlicesIfFew, inSlicesIfLong, mapRows, sortRows } from './in-slices.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';
 export { hold, ReceiveBuffers } from './receive-buffers.ts';

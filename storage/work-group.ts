@@ -20,6 +20,8 @@ export class WorkGroup<Budget extends { readonly position: number }> {
   /** Its CPU time divided by its share. The waiting group with the lowest position runs next. */
   position = 0;
   baseline = 0;
+  /** The jobs that `inSlicesIfFew` has in progress. */
+  largeResults = 0;
   readonly line = new FairLine<Budget>();
   /** Jobs of several steps run one at a time, because each may hold a whole decompressed batch. */
   readonly #longJobs = new FairLine<{ readonly budget: Budget; readonly start: () => void }>();

@@ -1,6 +1,6 @@
 /** Long lists are mapped and sorted in steps, with the results of the built-ins. */
 import { expect, it } from 'vitest';
-import { finish, inSlices, mapRows, Scheduler, sortRows } from '../../storage/index.ts';
+import { finish, inSlices, inSlicesIfLong, mapRows, Scheduler, sortRows } from '../../storage/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 
 const rowsOf = (length: number) => Array.from({ length }, (_, index) => ({ index, key: (index * 7919) % 101 }));
@@ -26,4 +26,20 @@ it('maps over several slices, and leaves out only undefined', async () => {
   expect(mapped).toBeLessThan(100);
   await clock.advance(100);
   expect(await result).toEqual(Array(100).fill([0, null]).flat());
+});
+
+it('keeps only four long results unfinished, however many clients ask', async () => {
+  const clock = new TestClock();
+  const scheduler = Object.assign(Scheduler.of(clock), { checksPerSlice: 2 });
+  const ask = () =>
+    inSlicesIfLong(
+      scheduler.client(),
+      mapRows(rowsOf(1000), ({ index }) => index),
+    );
+  for (let round = 0; round < 2; round += 1) {
+    const results = Array.from({ length: 20 }, ask);
+    expect(results.filter((result) => result instanceof Promise)).toHaveLength(4);
+    await clock.advance(100);
+    for (const result of results) expect(await result).toHaveLength(1000);
+  }
 });

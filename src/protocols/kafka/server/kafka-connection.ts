@@ -12,7 +12,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { present } from '../../../../raft/index.ts';
-import { hold, LatencyHistogram, ReceiveBuffers } from '../../../../storage/index.ts';
+import { hold, inSlicesIfFew, LatencyHistogram, ReceiveBuffers } from '../../../../storage/index.ts';
 import type { SharedBuffer, FileRegion, Sendable, Steps, WorkBudget } from '../../../../storage/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import {
@@ -431,19 +431,25 @@ export class KafkaConnection implements Session<Buffer> {
     correlationId: number,
     result: HandlerResult<unknown> & { body: unknown },
   ): Promise<void> {
+    const encoding = inSlicesIfFew(this.#budget, this.#encodeLarge(turn, correlationId, result.body));
+    if (encoding instanceof Promise) await encoding;
+    if (turn.frame !== undefined) this.#settle(turn, result);
+  }
+
+  /** Sets the turn's frame, unless the connection closes first. */
+  *#encodeLarge(turn: Turn, correlationId: number, plain: unknown): Steps<void> {
     const { handler, context, meter } = turn;
-    const body = meter === null ? result.body : meter.encode(result.body, (throttled) => throttled);
+    const body = meter === null ? plain : meter.encode(plain, (throttled) => throttled);
     const steps = responseFrameSteps(this.#options.codec, handler.api.schema, context.version, correlationId, body);
     try {
-      while (turn.frame === undefined && !this.#closed) {
-        if (this.#budget.exhausted()) await this.#budget.nextSlice();
+      while (!this.#closed) {
         const step = meter === null ? steps.next() : meter.account.timed(() => steps.next());
-        if (step.done === true) turn.frame = step.value;
+        if (step.done === true) return void (turn.frame = step.value);
+        yield;
       }
     } catch (error) {
       this.#refuseResponse(error);
     }
-    if (turn.frame !== undefined) this.#settle(turn, result);
   }
 
   /** Writes the responses of the finished turns at the front, as one write. */

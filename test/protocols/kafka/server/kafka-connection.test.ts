@@ -290,6 +290,23 @@ describe('a response with thousands of items', () => {
     expect(rig.answered()).toEqual([1, 2]);
   });
 
+  it('is encoded at once while four others are, so that unwritten responses do not add up', async () => {
+    const { clock } = serverRig();
+    const responses = Array.from({ length: 3000 }, () => ({ topic: 'topic', partitions: [] }));
+    const rigs = Array.from({ length: 20 }, () => serverRig({ unsentBytesMax: 1 << 20 }, [], { clock }));
+    for (const round of [0, 1]) {
+      Scheduler.of(clock).checksPerSlice = Infinity;
+      for (const rig of rigs) rig.send(fetchFrame(round));
+      await clock.advance(1);
+      Scheduler.of(clock).checksPerSlice = 5;
+      for (const rig of rigs) rig.fetches.answer(round, { kind: 'response', body: { responses } });
+      await new Promise(setImmediate);
+      expect(rigs.filter((rig) => rig.answered().length === round)).toHaveLength(4);
+      await clock.advance(1);
+      expect(rigs.filter((rig) => rig.answered().length === round)).toHaveLength(0);
+    }
+  });
+
   it('is dropped if its client leaves meanwhile', async () => {
     const rig = await sliced();
     gone(rig, 'local');
