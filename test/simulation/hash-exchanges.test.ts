@@ -76,6 +76,24 @@ it('hashes behind a delay, among the bindings whose filter matches, and reports 
     expect(await ok(client.publish('m', 'key'))).toBe('unroutable');
   }));
 
+it.each([1, 2])(
+  'reject-publish-dlx dead-letters to %i queues although others have filled the publish buffer',
+  (count) =>
+    routingStory({}, async ({ connect, ok, refused, rig }) => {
+      const client = connect(1);
+      const targets = ['dead', 'also-dead'].slice(0, count);
+      for (const name of targets) await client.bind('amq.fanout', await client.queue(name));
+      await ok(client.publish('', await client.queue('jobs', REFUSING), 'first'));
+      const second = client.publish('', 'jobs', 'second');
+      const [{ buffer }, share] = [rig.node(1).queues.publisher, { bytes: 0, isStalled: false }];
+      buffer.charge(share, null, 2 ** 30);
+      expect(await refused(second)).toContain('the queue is full');
+      expect(await refused(client.publish('', 'jobs', 'third'))).toContain('the publish buffer');
+      buffer.free(share, null, 2 ** 30);
+      for (const name of targets) expect(bodies(await client.take(name))).toEqual(['second']);
+    }),
+);
+
 it('reject-publish-dlx dead-letters what a queue on another node refuses, before the refusal, and ends a cycle', () =>
   routingStory({}, async ({ connect, ok, refused, routing }) => {
     const [owner, sender] = [connect(1), connect(2)];

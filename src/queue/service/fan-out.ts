@@ -10,7 +10,7 @@ export class FanOut {
   readonly bodyBytes: number;
   /** The sender's. It pays for encoding and appending the copies. */
   readonly budget: WorkBudget;
-  /** Set if the buffer is full. Then no copy may be sent. */
+  /** Set if the buffer is full. Then no copy of a new message may be sent. */
   readonly refusal: QueueError | null;
   /** When a copy was last stored. The others may be behind it at a slow disk, so their timeouts count from here. */
   storedAt = -Infinity;

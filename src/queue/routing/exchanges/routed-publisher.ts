@@ -201,8 +201,10 @@ export class RoutedPublisher {
     const sent: Sent[] = [];
     const plain = { key, value, headers: shared };
     const replicated = targets.reduce((count, { temporary }) => count + Number(temporary === null), 0);
-    const fanOut = replicated > 1 ? this.#context.queues.publisher.fanOut(plain, user) : null;
-    if (fanOut?.refusal) return Promise.resolve(fanOut.refusal);
+    // A dead letter takes the place of its refused message in the publish buffer, so it needs no admission.
+    const isAdmitted = refusedEarlier !== undefined;
+    const fanOut = replicated > 1 || isAdmitted ? this.#context.queues.publisher.fanOut(plain, user) : null;
+    if (fanOut?.refusal && !isAdmitted) return Promise.resolve(fanOut.refusal);
     const parcels = new Map<NodeId | string, { node: NodeId; addresses: string[]; message: NewMessage }>();
     for (const target of targets) {
       const headers = withPriority(shared, priority, target);
