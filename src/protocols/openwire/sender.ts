@@ -93,31 +93,26 @@ export class Sender {
     });
   }
 
-  /** A send that may have to create its queue runs alone, so that no later one overtakes it. */
   send(message: Message): Step {
     const { node, queues, client } = this.#context;
     const copies = this.prepare(message);
     if ('kind' in copies) return copies;
     const { topicsByName } = node.image();
-    let isNew = false;
+    let runsAlone = false;
     for (const { destination } of copies) {
       if (destination.kind !== 'queue') continue;
       const topic = topicsByName.get(queues.topicOf(destination.name));
-      if (topic === undefined) isNew = true;
-      else if (client.faultTolerant && queueMode(topic) === null) return unrepeatable(destination);
+      if (topic !== undefined && client.faultTolerant && queueMode(topic) === null) return unrepeatable(destination);
+      runsAlone ||= queues.holdsSends(destination.name);
     }
     const outcome = firstRefusal(copies.map((copy) => this.#publish(copy)));
-    return isNew ? outcome : overlapping(outcome);
+    return runsAlone ? outcome : overlapping(outcome);
   }
 
   async #publish(copy: Outgoing): Promise<Outcome> {
     const { session, queues, connection, node } = this.#context;
     const { destination, routingKey } = copy;
-    let result = await session.publish(copy);
-    if (destination.kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
-      const created = await queues.replicated(routingKey);
-      result = created.kind === 'error' ? created : await session.publish(copy);
-    }
+    const result = await (destination.kind === 'queue' ? queues.send(routingKey, copy) : session.publish(copy));
     if (result.kind === 'error') return result;
     if (result.value === 'unroutable' && destination.kind !== 'topic') {
       const exists = isTopic(destination) && node.image().routing.queues.has(queues.topicOf(routingKey));

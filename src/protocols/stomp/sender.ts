@@ -20,7 +20,7 @@ export interface Outgoing {
 
 export class Sender {
   readonly #context: SessionContext;
-  /** Sends to other queues run alone, because creating the queue must not reorder them. */
+  /** The first send to a queue runs alone, so that no later frame runs if the queue refuses it. */
   readonly #knownQueues = new Set<string>();
 
   constructor(context: SessionContext) {
@@ -64,8 +64,9 @@ export class Sender {
 
   send(outgoing: Outgoing): Step {
     const { kind, name } = outgoing.destination;
+    const runsAlone = kind === 'queue' && (!this.#knownQueues.has(name) || this.#context.creation.holdsSends(name));
     const outcome = this.#publish(outgoing);
-    return kind === 'queue' && !this.#knownQueues.has(name) ? outcome : overlapping(outcome);
+    return runsAlone ? outcome : overlapping(outcome);
   }
 
   #resolve(destination: Destination): Destination {
@@ -77,13 +78,7 @@ export class Sender {
   async #publish({ message, destination, hasGroup }: Outgoing): Promise<Outcome> {
     const { kind, name } = destination;
     const { session, creation, connection } = this.#context;
-    let result = await session.publish(message);
-    if (kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
-      this.#knownQueues.delete(name);
-      const created = await creation.replicated(name);
-      if (created.kind === 'error') return created;
-      result = await session.publish(message);
-    }
+    const result = await (kind === 'queue' ? creation.send(name, message) : session.publish(message));
     if (result.kind === 'error') return result;
     if (result.value === 'unroutable' && kind !== 'topic' && !isRabbitMq(destination))
       return refusal(`destination: the queue ${quoted(name)} was deleted`);

@@ -5,9 +5,18 @@ import { DEAD_LETTER_QUEUE, JMS_DIALECT } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Security } from '../../security/index.ts';
 import { topicOfQueue } from '../routing/index.ts';
-import type { BindingDeclaration, CommitResult, RoutedTransaction, RoutingResult, Session } from '../routing/index.ts';
+import type {
+  BindingDeclaration,
+  CommitResult,
+  RoutedMessage,
+  RoutedTransaction,
+  RoutingResult,
+  Session,
+} from '../routing/index.ts';
 import { ok } from '../service/index.ts';
 import { bindingKey, TOPIC_EXCHANGE, virtualTopicOf } from './names.ts';
+import { QueueSends } from './queue-sends.ts';
+import type { SendResult } from './queue-sends.ts';
 
 const FILTER = 'x-filter-sql';
 /** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */
@@ -43,6 +52,8 @@ export class ActiveMqQueues {
   readonly #node: Host;
   readonly #session: Session;
   readonly #vhost: string;
+  /** By queue, while any is in progress. */
+  readonly #sends = new Map<string, QueueSends>();
 
   constructor(node: Host, session: Session, vhost: string) {
     this.#node = node;
@@ -70,6 +81,30 @@ export class ActiveMqQueues {
         ...configs,
       },
     });
+  }
+
+  /** Publishes to the queue, and creates it if it is missing. */
+  send(name: string, message: RoutedMessage): Promise<SendResult> {
+    return (this.#sends.get(name) ?? this.#startSends(name)).send(message);
+  }
+
+  /** Whether a send would now wait for the queue's creation. The publish buffer does not count it meanwhile, so read nothing behind it. */
+  holdsSends(name: string): boolean {
+    const { topicsByName, routing } = this.#node.image();
+    const topic = this.topicOf(name);
+    return this.#sends.get(name)?.isHolding === true || !(topicsByName.has(topic) || routing.queues.has(topic));
+  }
+
+  #startSends(name: string): QueueSends {
+    const topic = this.topicOf(name);
+    const sends = new QueueSends({
+      session: this.#session,
+      topicId: () => this.#node.image().topicsByName.get(topic)?.id,
+      create: () => this.replicated(name),
+      onEmpty: () => void this.#sends.delete(name),
+    });
+    this.#sends.set(name, sends);
+    return sends;
   }
 
   /**

@@ -125,8 +125,9 @@ export interface Session {
    * `routed`: every target has committed it. An error is a refusal by the exchange (`not-found`, `denied`) or by at least one target
    * (`full`, `unavailable`, `too-large`, `invalid`). Each queue gets messages in call order, but promises may resolve out of order.
    * The message's buffers must not change afterwards.
+   * @param isWanted is asked each time the message is about to be routed. If it returns false, the result is `unroutable`.
    */
-  publish(message: RoutedMessage): Promise<RoutingResult<'routed' | 'unroutable'>>;
+  publish(message: RoutedMessage, isWanted?: () => boolean): Promise<RoutingResult<'routed' | 'unroutable'>>;
   /**
    * Applies all of it or nothing, and tells for each send whether it was routed. Temporary queues get their part after the decision.
    * After an error, the consumers still hold their deliveries.

@@ -49,11 +49,13 @@ export class SessionPublishes {
     this.#parts = parts;
   }
 
-  publish(message: RoutedMessage): Promise<Outcome> {
+  publish(message: RoutedMessage, isWanted?: () => boolean): Promise<Outcome> {
     const { publisher, access } = this.#parts;
-    if (publisher.mayRoute(this.#parts)) return this.#publish(message);
+    if (publisher.mayRoute(this.#parts)) return this.#publish(message, isWanted);
     this.#group.pending += 1;
-    return publisher.later(this.#parts, message, access.user, () => this.#publish(message)).then(this.#group.finish);
+    return publisher
+      .later(this.#parts, message, access.user, () => this.#publish(message, isWanted))
+      .then(this.#group.finish);
   }
 
   /** Null while the table may be out of date. */
@@ -84,10 +86,10 @@ export class SessionPublishes {
     return this.#flushed;
   }
 
-  #publish(message: RoutedMessage, isRepeat = false): Promise<Outcome> {
+  #publish(message: RoutedMessage, isWanted: (() => boolean) | undefined, isRepeat = false): Promise<Outcome> {
     const route = this.routeOf(message);
     if ('kind' in route) return isRepeat && route.code === 'not-found' ? UNROUTABLE : Promise.resolve(route);
-    if (route.targets.length === 0 && route.holders.length === 0) return UNROUTABLE;
+    if ((route.targets.length === 0 && route.holders.length === 0) || isWanted?.() === false) return UNROUTABLE;
     const group = this.#group;
     group.pending += 1;
     const { publisher, vhost, access } = this.#parts;
@@ -96,7 +98,7 @@ export class SessionPublishes {
       if (result.kind === 'ok') return group.finish(ROUTED);
       if (result.code !== 'not-found') return group.finish(this.withoutHiddenNames(route, result));
       // Its queues were deleted first, so it takes the route that is left: an alternate exchange, a new queue of that name, or none.
-      return (isRepeat ? UNROUTABLE : this.#publish(message, true)).then(group.finish);
+      return (isRepeat ? UNROUTABLE : this.#publish(message, isWanted, true)).then(group.finish);
     });
   }
 
