@@ -3,6 +3,7 @@ import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { OPENWIRE_PORT, OpenWireClient, STOMP_PORT, StompClient } from '../../chaos/wire/index.ts';
 import { AdminClient } from '../../src/client/index.ts';
+import { ActiveMqQueues } from '../../src/queue/activemq/index.ts';
 
 const cluster = new SimCluster({ seed: 1, nodes: 3, settings: ['protocols=openwire,stomp'] });
 const { network } = cluster.clientPorts('sender');
@@ -20,15 +21,19 @@ async function connect(client, node, port) {
   return wire;
 }
 
+async function stompSender(node, destinationOf) {
+  const wire = await connect(new StompClient(), node, STOMP_PORT);
+  return async (body) => {
+    const response = await wire.request('SEND', { destination: destinationOf(Number(body)) }, body);
+    return response.command === 'RECEIPT' ? null : response.body;
+  };
+}
+
 /** Each returns a function that sends, and resolves to null or to the error. */
 const SENDERS = {
-  async stomp(node, queue) {
-    const wire = await connect(new StompClient(), node, STOMP_PORT);
-    return async (body) => {
-      const response = await wire.request('SEND', { destination: `/queue/${queue}` }, body);
-      return response.command === 'RECEIPT' ? null : response.body;
-    };
-  },
+  stomp: (node, queue) => stompSender(node, () => `/queue/${queue}`),
+  'stomp with both names of a queue': (node, queue) =>
+    stompSender(node, (number) => `${number % 4 === 3 ? '/amq' : ''}/queue/${queue}`),
   async openwire(node, queue) {
     const wire = await connect(new OpenWireClient(queue), node, OPENWIRE_PORT);
     return (body) => wire.request(wire.message(queue, body));
@@ -91,4 +96,40 @@ describe.each(Object.keys(SENDERS))('%s', (protocol) => {
       cluster.heal();
     });
   });
+});
+
+it('starts a commit only after the earlier sends that wait for its queue', async () => {
+  const calls = [];
+  let create;
+  const session = {
+    async publish({ value }) {
+      if (!calls.includes('created')) return { kind: 'ok', value: 'unroutable' };
+      calls.push(value);
+      return { kind: 'ok', value: 'routed' };
+    },
+    declareQueue: () => new Promise((resolve) => (create = resolve)),
+    async commit() {
+      calls.push('commit');
+      return { kind: 'ok' };
+    },
+  };
+  const sends = new ActiveMqQueues(cluster.node(1).node, session, '/');
+  const done = ['a', 'b'].map((value) => sends.send('slow', { value }));
+  done.push(sends.commit({}, [{ destination: { kind: 'queue', name: 'slow' } }]));
+  await cluster.run(1);
+  calls.push('created');
+  create({ kind: 'ok' });
+  await cluster.wait(Promise.all(done));
+  expect(calls).toEqual(['created', 'a', 'b', 'commit']);
+});
+
+it('does not create a queue for a STOMP send to /amq/queue/', async () => {
+  const send = await stompSender(1, () => '/amq/queue/absent');
+  expect(await cluster.wait(Promise.all([send('1'), send('2')]))).toEqual([null, null]);
+  expect(cluster.node(1).node.image().topicsByName.has('absent')).toBe(false);
+});
+
+it('does not hold sends to a direct reply address, which no queue is created for', () => {
+  const queues = new ActiveMqQueues(cluster.node(1).node, null, '/');
+  expect([queues.holdsSends('amq.rabbitmq.reply-to.2.abc'), queues.holdsSends('missing')]).toEqual([false, true]);
 });

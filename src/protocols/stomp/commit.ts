@@ -1,7 +1,7 @@
 /** Commits the frames of a transaction. Missing queues are created first, and stay if the commit fails. */
 import type { RoutedTransaction } from '../../queue/routing/index.ts';
 import { commitFailure } from '../../server/index.ts';
-import { isRabbitMq } from './destination.ts';
+import { isRabbitMq, namesQueue } from './destination.ts';
 import { refusal } from './frame.ts';
 import type { Outgoing } from './sender.ts';
 import type { SessionContext } from './session-context.ts';
@@ -19,8 +19,7 @@ export async function commitFrames(
   const result = await creation.commit({ sends, settlements, mayBeSplit: true }, outgoing);
   if (result.kind === 'error') return refusal(commitFailure(result));
   for (const { destination, hasGroup } of outgoing) {
-    if (hasGroup && (destination.kind === 'queue' || destination.kind === 'amq/queue'))
-      creation.checkGroups(destination.name);
+    if (hasGroup && namesQueue(destination)) creation.checkGroups(destination.name);
     connection.countPublished();
   }
   return result;

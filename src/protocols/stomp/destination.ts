@@ -72,6 +72,10 @@ export function exchangeOf(destination: Destination): string {
   return destination.kind === 'topic' ? TOPIC_EXCHANGE : '';
 }
 
+export function namesQueue({ kind }: Destination): boolean {
+  return kind === 'queue' || kind === 'amq/queue';
+}
+
 export function isTemporary({ kind }: Destination): boolean {
   return kind === 'temp-queue' || kind === 'temp-topic';
 }

@@ -1,6 +1,14 @@
 /** SEND: finds the target of a frame, creates it if it is missing, and publishes. */
 import type { RoutedMessage } from '../../queue/routing/index.ts';
-import { exchangeOf, hasWildcard, isRabbitMq, isTemporary, parseDestination, storedReplyTo } from './destination.ts';
+import {
+  exchangeOf,
+  hasWildcard,
+  isRabbitMq,
+  isTemporary,
+  namesQueue,
+  parseDestination,
+  storedReplyTo,
+} from './destination.ts';
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
@@ -64,7 +72,8 @@ export class Sender {
 
   send(outgoing: Outgoing): Step {
     const { kind, name } = outgoing.destination;
-    const runsAlone = kind === 'queue' && (!this.#knownQueues.has(name) || this.#context.creation.holdsSends(name));
+    const isFirst = kind === 'queue' && !this.#knownQueues.has(name);
+    const runsAlone = isFirst || (namesQueue(outgoing.destination) && this.#context.creation.holdsSends(name));
     const outcome = this.#publish(outgoing);
     return runsAlone ? outcome : overlapping(outcome);
   }
@@ -78,13 +87,15 @@ export class Sender {
   async #publish({ message, destination, hasGroup }: Outgoing): Promise<Outcome> {
     const { kind, name } = destination;
     const { session, creation, connection } = this.#context;
-    const result = await (kind === 'queue' ? creation.send(name, message) : session.publish(message));
+    const result = await (namesQueue(destination)
+      ? creation.send(name, message, kind === 'queue')
+      : session.publish(message));
     if (result.kind === 'error') return result;
     if (result.value === 'unroutable' && kind !== 'topic' && !isRabbitMq(destination))
       return refusal(`destination: the queue ${quoted(name)} was deleted`);
     if (this.#knownQueues.size >= KNOWN_QUEUES_MAX) this.#knownQueues.clear();
     if (kind === 'queue') this.#knownQueues.add(name);
-    if (hasGroup && (kind === 'queue' || kind === 'amq/queue')) creation.checkGroups(name);
+    if (hasGroup && namesQueue(destination)) creation.checkGroups(name);
     connection.countPublished();
     return result;
   }

@@ -18,6 +18,7 @@ export interface QueueSendsPorts {
 interface Held {
   readonly sequence: number;
   readonly message: RoutedMessage;
+  readonly mayCreate: boolean;
   readonly resolve: (result: SendResult) => void;
 }
 
@@ -28,6 +29,8 @@ export class QueueSends {
   #sequence = 0;
   #inFlight = 0;
   readonly #held: Held[] = [];
+  /** The result of the latest send. */
+  latest: Promise<SendResult> | undefined;
 
   constructor(ports: QueueSendsPorts) {
     this.#ports = ports;
@@ -38,16 +41,18 @@ export class QueueSends {
     return this.#held.length > 0;
   }
 
-  /** `unroutable` only if the new queue was deleted too. */
-  send(message: RoutedMessage): Promise<SendResult> {
+  /** With `mayCreate`, the result is `unroutable` only if the new queue was deleted too. */
+  send(message: RoutedMessage, mayCreate: boolean): Promise<SendResult> {
     const sequence = (this.#sequence += 1);
-    return new Promise((resolve) => {
-      if (this.isHolding) return void this.#held.push({ sequence, message, resolve });
+    this.latest = new Promise((resolve) => {
+      const send: Held = { sequence, message, mayCreate, resolve };
+      if (this.isHolding) return void this.#held.push(send);
       this.#publish(message, (result) => {
-        if (result.kind === 'ok' && result.value === 'unroutable') this.#held.push({ sequence, message, resolve });
+        if (result.kind === 'ok' && result.value === 'unroutable') this.#held.push(send);
         else resolve(result);
       });
     });
+    return this.latest;
   }
 
   readonly #isSameQueue = (): boolean => this.#ports.topicId() === this.#topicId;
@@ -66,7 +71,8 @@ export class QueueSends {
   async #release(): Promise<void> {
     const { topicId, create, onEmpty } = this.#ports;
     // Sending to a queue that somebody else has recreated needs no right to create it.
-    const created = topicId() === undefined || this.#isSameQueue() ? await create() : null;
+    const isMissing = topicId() === undefined || this.#isSameQueue();
+    const created = isMissing && this.#held.some((send) => send.mayCreate) ? await create() : null;
     const held = this.#held.splice(0).sort((a, b) => a.sequence - b.sequence);
     if (created?.kind === 'error') {
       for (const { resolve } of held) resolve(created);

@@ -83,16 +83,18 @@ export class ActiveMqQueues {
     });
   }
 
-  /** Publishes to the queue, and creates it if it is missing. */
-  send(name: string, message: RoutedMessage): Promise<SendResult> {
-    return (this.#sends.get(name) ?? this.#startSends(name)).send(message);
+  /** Publishes to the queue, and by default creates it if it is missing. */
+  send(name: string, message: RoutedMessage, mayCreate = true): Promise<SendResult> {
+    return (this.#sends.get(name) ?? this.#startSends(name)).send(message, mayCreate);
   }
 
   /** Whether a send would now wait for the queue's creation. The publish buffer does not count it meanwhile, so read nothing behind it. */
   holdsSends(name: string): boolean {
     const { topicsByName, routing } = this.#node.image();
     const topic = this.topicOf(name);
-    return this.#sends.get(name)?.isHolding === true || !(topicsByName.has(topic) || routing.queues.has(topic));
+    const exists = topicsByName.has(topic) || routing.queues.has(topic);
+    // Names such as a direct reply address are not in the image, and no send can create them.
+    return !(exists || name.startsWith('amq.')) || this.#sends.get(name)?.isHolding === true;
   }
 
   #startSends(name: string): QueueSends {
@@ -115,6 +117,9 @@ export class ActiveMqQueues {
     transaction: RoutedTransaction,
     sent: readonly { readonly destination: { readonly kind: string; readonly name: string } }[],
   ): Promise<CommitResult<unknown>> {
+    // The session orders a commit behind its publishes, but does not know of the sends that are held.
+    const earlier = sent.flatMap(({ destination }) => this.#sends.get(destination.name)?.latest ?? []);
+    if (earlier.length > 0) await Promise.all(new Set(earlier));
     const result = await this.#session.commit(transaction);
     if (result.kind === 'ok' || result.unroutable === undefined) return result;
     const missing = result.unroutable.flatMap((index) => sent[index]?.destination ?? []);
