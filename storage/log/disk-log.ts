@@ -197,6 +197,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.#cuts + this.#moves.turns + this.holes.version;
   }
 
+  get moveFailure(): LogFailure | null {
+    return this.#moves.failure;
+  }
+
   get moving(): Promise<void> | null {
     return this.#moves.moving;
   }

@@ -101,3 +101,27 @@ describe('a log that is cut in a gap', () => {
     expect(run.positions.map(({ base }) => base)).toEqual([3]);
   });
 });
+
+describe('a pass whose files cannot be renamed', () => {
+  it.each(['full', 'io'])('makes no read skip the old segments: %s', async (error) => {
+    const rig = new StoreRig(`rename ${error}`);
+    const { store, log } = await filled(rig);
+    for (const pair of ['b=2', 'm=1', 'n=1', 'o=1', 'p=1'])
+      await rig.persist(log, { append: [keyed(log.logEnd, pair)] });
+    await rig.run(store.checkpoint());
+    await rig.run(log.compact(5000, log.logEnd, []));
+    for (const pair of ['c=2', 'q=1', 'r=1', 's=1', 't=1'])
+      await rig.persist(log, { append: [keyed(log.logEnd, pair)] });
+    await rig.run(store.checkpoint());
+    const limit = { end: log.logEnd, bytesMax: byteCount(1e6), atLeastOne: true };
+    const read = async () => (await log.read(offset(0), limit)).positions[0]?.base;
+    const reads = [];
+    const attempt = () => reads.push(read().catch((failed) => failed.constructor.name));
+    rig.machine.disk.watch = (operation, phase) => void (operation === 'rename' && phase === 'start' && attempt());
+    rig.machine.disk.inject({ operation: 'rename', path: '.cleaned', error });
+    void log.compact(5000, log.logEnd, []);
+    await rig.world.run(() => log.failure !== null);
+    attempt();
+    expect(new Set(await rig.run(Promise.all(reads)))).toEqual(new Set(['LogFailed']));
+  });
+});

@@ -8,6 +8,8 @@
  * take it for damage. Reads wait while a file is moved: the old place in the new file is nonsense. So they do while the end of one is
  * cut off, which would pass for damage.
  */
+import { failureOf } from '../log-failed.ts';
+import type { LogFailure } from '../../replica-log.ts';
 import type { SegmentSummary } from '../../segment/segment.ts';
 
 /** Neighbours that one file takes the place of. */
@@ -34,6 +36,7 @@ export class FileMoves {
   #moved: FileMove[] = [];
   #moving: Promise<void> | null = null;
   #turns = 0;
+  #failure: LogFailure | null = null;
 
   /** Rises before and after each move and cut: reads that began before it must begin anew. */
   get turns(): number {
@@ -43,6 +46,11 @@ export class FileMoves {
   /** Not null while a file is moved or cut; never rejects. */
   get moving(): Promise<void> | null {
     return this.#moving;
+  }
+
+  /** Why the last move or cut stopped halfway. On a full disk it is repeated when there is space. */
+  get failure(): LogFailure | null {
+    return this.#failure;
   }
 
   note(move: FileMove): void {
@@ -66,6 +74,10 @@ export class FileMoves {
     this.#moving = new Promise((resolve) => (release = resolve));
     try {
       await action();
+      this.#failure = null;
+    } catch (error) {
+      this.#failure = failureOf(error);
+      throw error;
     } finally {
       this.#moving = null;
       this.#turns += 1;

@@ -7,7 +7,7 @@
  */
 import { byteCount, offset } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
-import type { BatchPlace, BatchRun, ReadLimit, TimestampedOffset } from '../../replica-log.ts';
+import type { BatchPlace, BatchRun, LogFailure, ReadLimit, TimestampedOffset } from '../../replica-log.ts';
 import { readSegments, segmentFor } from '../../segment/segment-read.ts';
 import type { LogHoles } from '../../repair/log-holes.ts';
 import type { KnownTerms } from '../../segment/batch-place.ts';
@@ -38,6 +38,8 @@ export interface ReadView {
   readonly cuts: number;
   /** Not null while files are moved: wait for it before reading any. Never rejects. */
   readonly moving: Promise<void> | null;
+  /** Not null after a move has stopped halfway. */
+  readonly moveFailure: LogFailure | null;
 }
 
 /** One per log. */
@@ -96,7 +98,7 @@ export class LogReader {
       run.release();
       return part;
     }
-    if (moving !== null) return null;
+    if (moving !== null || this.#halfMoved(place.base) !== null) return null;
     const cached = readCachedPart(this.#set, place, from, length);
     if (cached !== null) return cached;
     return this.#set.ports.files.inTurn(() =>
@@ -109,6 +111,7 @@ export class LogReader {
     const { cuts, moving, logStart, logEnd } = this.#view;
     const end = offset(Math.min(limit.end, this.#view.holes.next(from)?.base ?? logEnd, this.#tail.begin));
     if (from >= end || from < logStart || moving !== null || whyOffline() !== null) return null;
+    if (this.#halfMoved(from) !== null) return null;
     const hint = cuts === this.#hintCuts ? this.#hints.find((each) => each.offset === from) : undefined;
     return findRegion(this.#set, from, { ...limit, end }, hint ?? null, async (start, exact) => {
       const loss = whyOffline();
@@ -145,6 +148,8 @@ export class LogReader {
   async steadily<T>(search: () => Promise<T>): Promise<T> {
     for (;;) {
       while (this.#view.moving !== null) await this.#view.moving;
+      const failed = this.#halfMoved();
+      if (failed !== null) throw failed;
       const { cuts } = this.#view;
       try {
         const found = await search();
@@ -173,6 +178,8 @@ export class LogReader {
       await this.#view.moving;
       return this.read(start, limit);
     }
+    const failed = this.#halfMoved(start);
+    if (failed !== null) throw failed;
     const { cuts } = this.#view;
     if (cuts !== this.#hintCuts) {
       this.#hints = [];
@@ -197,6 +204,15 @@ export class LogReader {
       if (cuts === this.#view.cuts) await this.onError(error, start);
     }
     return this.read(start, limit);
+  }
+
+  /** The error for a read at `from`, or anywhere, of segments that a failed move has given up. They must not pass for a gap. */
+  #halfMoved(from?: number): LogFailed | null {
+    const { moveFailure } = this.#view;
+    if (moveFailure === null) return null;
+    const { segments } = this.#set;
+    const needed = from === undefined ? segments : [segmentFor(segments, from)];
+    return needed.some((segment) => segment?.removed === true) ? new LogFailed(moveFailure) : null;
   }
 
   #readInTurn(start: Offset, bounded: ReadLimit, hint: ReadHint | null, cuts: number): Promise<SegmentRun> {
