@@ -115,7 +115,7 @@ describe('a pass whose files cannot be renamed', () => {
     await rig.run(store.checkpoint());
     const limit = { end: log.logEnd, bytesMax: byteCount(1e6), atLeastOne: true };
     const read = async () => (await log.read(offset(0), limit)).positions[0]?.base;
-    const reads = [];
+    const reads: Promise<unknown>[] = [];
     const attempt = () => reads.push(read().catch((failed) => failed.constructor.name));
     rig.machine.disk.watch = (operation, phase) => void (operation === 'rename' && phase === 'start' && attempt());
     rig.machine.disk.inject({ operation: 'rename', path: '.cleaned', error });
