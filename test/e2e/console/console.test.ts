@@ -24,7 +24,9 @@ async function open(url, options = {}) {
 }
 
 const visit = (place) => page.evaluate((hash) => void (location.hash = hash), `#/${place}`);
-const see = (text, within = page) => within.getByText(text).first().waitFor();
+/** Playwright ignores the case of a string, so "Subscribed" would match "No group has subscribed yet". */
+const withCase = (text) => (typeof text === 'string' ? new RegExp(text.replace(/[^\w ]/g, '\\$&')) : text);
+const see = (text, within = page) => within.getByText(withCase(text)).first().waitFor();
 const click = (name, within = page) => within.getByRole('button', { name, exact: true }).first().click();
 const row = (text) => page.getByRole('row').filter({ hasText: text });
 const stat = (label) => page.getByRole('group', { name: label, exact: true }).locator('strong');
