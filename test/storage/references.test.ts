@@ -1,5 +1,6 @@
 /** Large batches are synced in their segment, and the journal only refers to them. */
 import { describe, expect, it } from 'vitest';
+import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
 import { LatencyHistogram } from '../../storage/latency-histogram.ts';
 import { ReferencePolicy } from '../../storage/log/write/reference-policy.ts';
 import { SegmentReferences } from '../../storage/log/write/segment-references.ts';
@@ -197,6 +198,25 @@ describe('damage to referenced batches', () => {
     rig.kill();
     disk.flipBit(segment(5), 4500 * 8);
     await expectAfterRestart(rig);
+  });
+
+  it.each([
+    ['large', [2000, 2000, 2000, 2000, 2000], [1]],
+    ['large, between two damaged ones', [2000, 2000, 2000, 2000, 2000], [0, 2, 4]],
+    ['small, before a large one', [2000, 100, 100, 100, 100, 2000], [1, 3]],
+  ])('that zeroes a header hides no intact batch after it: %s', async (name, sizes, zeroed) => {
+    const { rig, log, disk } = await opened(name);
+    // The journal also has batches that were truncated.
+    await rig.persist(log, { append: [makeBatch(0, 1, { bytes: 3000 }), makeBatch(1, 1, { bytes: 200 })] });
+    await rig.persist(log, { truncateTo: 0 });
+    const written = sizes.map((bytes, index) => makeBatch(index, 2, { bytes }));
+    for (const batch of written) await rig.persist(log, { append: [batch] });
+    rig.kill();
+    const startOf = (index) => sizes.slice(0, index).reduce((sum, bytes) => sum + bytes, 0);
+    for (const index of zeroed) overwriteAtRest(disk, segment(0), startOf(index), Buffer.alloc(sizes[index]));
+    const reopened = await rig.openLog(await rig.tryOpen({}, { isRepairable: () => true }), SMALL);
+    expect([reopened.failure, reopened.logEnd]).toEqual([null, sizes.length]);
+    expect(reopened.integrity.holes).toMatchObject(zeroed.map((base) => ({ base, end: base + 1 })));
   });
 
   it('that replaces a file becomes a hole in a rebuild, and that file is quarantined', async () => {

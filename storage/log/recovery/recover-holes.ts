@@ -1,5 +1,6 @@
 /** Recovery of a log whose damage can be repaired later: it becomes holes, as long as their offsets and terms are known. */
 import type { Offset } from '../../../raft/index.ts';
+import type { Boundary } from '../../segment/batch-boundaries.ts';
 import type { BatchHeader } from '../../segment/batch-header.ts';
 import type { KnownTerms } from '../../segment/batch-place.ts';
 import { DamageError } from '../../segment/damage.ts';
@@ -29,6 +30,7 @@ export async function extendOverHoles(
   endMax: Offset,
   terms: KnownTerms | null,
   accept: (header: BatchHeader, hole: SegmentHole | null) => boolean,
+  anchors: readonly Boundary[] = [],
 ): Promise<string | null> {
   if (segment.isDoubted) throw new DamageError(segment.path, 0, 'the file differs from the one that was written');
   const bytes = await set.ports.files.sizeOf(segment.path);
@@ -38,6 +40,7 @@ export async function extendOverHoles(
   const { holes } = await surveySegment(set, file, {
     from: { position: segment.bytes, offset: segment.end },
     terms,
+    anchors,
     isRecovery: true,
     visit: (header, _position, hole) => {
       if (!accept(header, hole)) return false;

@@ -3,9 +3,13 @@
  */
 import type { Offset } from '../../../raft/index.ts';
 import { isHoleMark } from '../../batch/index.ts';
+import type { Boundary } from '../../segment/batch-boundaries.ts';
 import { BATCH_HEADER_BYTES } from '../../segment/batch-header.ts';
+import type { BatchHeader } from '../../segment/batch-header.ts';
 import { misnamed } from '../../segment/batch-place.ts';
 import { DamageError } from '../../segment/damage.ts';
+import { FileWindow } from '../../segment/file-window.ts';
+import { headerAt } from '../../segment/header-search.ts';
 import { segmentFileName } from '../../segment/segment-name.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import { walkBatches } from '../../segment/segment-walk.ts';
@@ -62,15 +66,40 @@ async function extendTo(
   if (!set.isRepairable()) return extend(set, segment, referenced, facts);
   if (segment.end >= end) return;
   const start = segment.bytes;
-  const damage = await extendOverHoles(set, segment, end, facts, (header) => {
+  const accept = (header: BatchHeader): boolean => {
     if ((referenced.crcs.get(header.end) ?? header.crc) === header.crc) return true;
     throw new DamageError(segment.path, start, `batch ${header.base} is not the one that the journal refers to`);
-  });
+  };
+  // Only damage is worth another scan of the journal.
+  await extendOverHoles(set, segment, end, facts, (header, hole) => hole === null && accept(header));
+  if (segment.end >= end) return;
+  const anchors = await journaledBoundaries(set, segment, end, referenced);
+  const damage = await extendOverHoles(set, segment, end, facts, accept, anchors);
   if (segment.end >= end) return;
   const from = segment.bytes;
   // It reaches beyond the file, so that it outlasts a repair of these bytes: the next file may be missing too.
   const to = Math.max(await set.ports.files.sizeOf(segment.path), from) + BATCH_HEADER_BYTES;
   segment.noteHole({ kind: 'bytes', from, to, base: segment.end, end, reason: damage ?? incomplete(set, end).reason });
+}
+
+/** Where the journal's batch sizes place the headers that the file still has. A lost header then hides no later batch. */
+async function journaledBoundaries(
+  set: SegmentSet,
+  segment: Segment,
+  end: Offset,
+  referenced: Referenced,
+): Promise<readonly Boundary[]> {
+  const batches = (await referenced.positions()).filter((batch) => batch.base >= segment.end && batch.end <= end);
+  const file = await FileWindow.open(set.ports, segment.path);
+  return file.use(async () => {
+    const boundaries: Boundary[] = [];
+    let position = segment.bytes;
+    for (const { base, bytes } of batches) {
+      if ((await headerAt(file, position))?.base === base) boundaries.push({ position, offset: base });
+      position += bytes;
+    }
+    return boundaries;
+  });
 }
 
 async function extend(set: SegmentSet, segment: Segment, { end, crcs }: Referenced, facts: LogFacts): Promise<void> {

@@ -10,7 +10,7 @@
  * A journal record names the log end before it: one that does not fit is a gap, and is refused.
  */
 import { offset } from '../../../raft/index.ts';
-import type { Offset, TermStart } from '../../../raft/index.ts';
+import type { BatchPosition, Offset, TermStart } from '../../../raft/index.ts';
 import type { PlacedRecord } from '../../journal/journal-replay.ts';
 import type { LogRecords } from '../../journal/record-scan.ts';
 import type { StoredBatch } from '../../replica-log.ts';
@@ -35,6 +35,8 @@ export interface Referenced {
   readonly end: Offset;
   /** The CRC of each referenced batch, by its end offset. */
   readonly crcs: ReadonlyMap<number, number>;
+  /** All batches since the checkpoint, in order. The first call scans the journal again. */
+  readonly positions: () => Promise<readonly BatchPosition[]>;
 }
 
 export interface RecoveryPlan {
@@ -126,9 +128,25 @@ async function planJournaled(record: GroupRecord, records: LogRecords): Promise<
   await records.scan((chunk) => chunk.forEach(add));
   const batches = survivingBatches(records, runs, facts.logStart);
   const trusted = keep ?? wiped;
-  const referenced = syncedEnd > Math.max(trusted, facts.logStart) ? { end: syncedEnd, crcs } : null;
+  let scanned: Promise<readonly BatchPosition[]> | undefined;
+  const positions = (): Promise<readonly BatchPosition[]> => (scanned ??= appendedPositions(records));
+  const referenced = syncedEnd > Math.max(trusted, facts.logStart) ? { end: syncedEnd, crcs, positions } : null;
   const from = referenced === null ? offset(Math.max(trusted, syncedEnd)) : trusted;
   return { facts, keep, from, referenced, batches, scan: null, unsynced: false, touchesFiles };
+}
+
+/** An append replaces the earlier ones that end above its base. */
+async function appendedPositions(records: LogRecords): Promise<readonly BatchPosition[]> {
+  const positions: BatchPosition[] = [];
+  await records.scan((chunk) => {
+    for (const { record } of chunk) {
+      if (record.operation.kind !== 'append') continue;
+      const { position } = record.operation;
+      while ((positions.at(-1)?.end ?? 0) > position.base) positions.pop();
+      positions.push(position);
+    }
+  });
+  return positions;
 }
 
 function truncateRuns(runs: readonly AppendRun[], to: Offset): AppendRun[] {
