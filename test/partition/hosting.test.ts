@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { groupId, millis, nodeId, offset, present, term } from '../../raft/index.ts';
 import type { GroupId, RecoveredLog } from '../../raft/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import type { ReplicaLog, Store } from '../../storage/index.ts';
 import { applyRecords, emptyImage } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../src/cluster/metadata/index.ts';
@@ -214,12 +215,20 @@ describe('assignments of idle replicas', () => {
     expect(termsOf(rig)).toEqual(rig.image.topicsByName.get('orders')?.partitions.map(({ leaderTerm }) => leaderTerm));
   });
 
-  it('continue in smaller slices on a saturated node', async () => {
+  it('take turns with a busy client', async () => {
     const rig = await slicedRig(2);
-    Object.assign(rig.clock, { utilization: () => 1 });
+    const scheduler = Object.assign(Scheduler.of(rig.clock), { checksPerSlice: 1 });
     rig.apply(...elected(1, 2));
-    await rig.clock.advance(25);
-    expect(termsOf(rig)).toEqual([2, 2, 1, 1, 1]);
+    const client = scheduler.client();
+    const seen = new Set();
+    const work = () => {
+      seen.add(rig.hosting.deferred);
+      if (!client.exhausted() && !seen.has(3)) client.later(work);
+    };
+    rig.clock.setTimer(millis(10), () => client.later(work));
+    await rig.clock.advance(50);
+    expect([...seen]).toEqual(expect.arrayContaining([4, 3]));
+    expect(termsOf(rig)).toEqual([2, 2, 2, 2, 2]);
   });
 
   it('wait at most three seconds, however often the brokers change', async () => {

@@ -7,20 +7,21 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
+import { Scheduler } from '../../../storage/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { UncheckedLogs } from './unchecked-logs.ts';
 
 /** Deferring fewer gains little, and a restarted cluster would be reported unhealthy for longer. */
 export const AT_ONCE_MAX = 1000;
+/** However idle the event loop is, the disk and the peers get no more than this after each pause. */
 const SLICE_REPLICAS = 100;
 const SLICE_PAUSE = millis(10);
 /** How long background slices wait after a change to the brokers, while clients find their new leaders. */
 const HEAD_START_MS = 1000;
 /** Further changes extend the wait to at most this. A flapping broker must not postpone the slices for ever. */
 const WAIT_MS_MAX = 3000;
-/** Most of a slice's cost comes later, with syncs and replies. Full slices on a saturated node would pile that up before requests. */
-const BUSY_UTILIZATION = 0.75;
-const BUSY_SLICE_SHARE = 1 / 20;
+/** Most of an assignment's cost comes later, with its sync and replies. The background budget pays this estimate at once. */
+const LATER_COST_MS = 0.15;
 
 export interface DeferralOptions {
   readonly clock: Clock;
@@ -76,23 +77,31 @@ export class DeferredAssignments {
   }
 
   #schedule(): void {
-    this.#timer ??= this.#options.clock.setTimer(SLICE_PAUSE, () => {
-      if (this.#options.clock.now() >= Math.min(this.#notBefore, this.#waitingSince + WAIT_MS_MAX)) this.#runSlice();
-      this.#timer = null;
-      if (this.#groups.size > 0) this.#schedule();
+    const { clock, sliceReplicas = SLICE_REPLICAS } = this.#options;
+    this.#timer ??= clock.setTimer(SLICE_PAUSE, () => {
+      if (clock.now() < Math.min(this.#notBefore, this.#waitingSince + WAIT_MS_MAX)) return this.#endSlice();
+      if (this.#unchecked.size === 0) return this.#runSlice(sliceReplicas);
+      // Moves and rebuilds may be waiting for the checks.
+      this.#unchecked.checkAll();
+      this.#endSlice();
     });
   }
 
-  #runSlice(): void {
-    // Moves and rebuilds may be waiting for the checks.
-    if (this.#unchecked.size > 0) return void this.#unchecked.checkAll();
-    const { clock, sliceReplicas = SLICE_REPLICAS } = this.#options;
-    const isBusy = (clock.utilization?.() ?? 0) > BUSY_UTILIZATION;
-    let left = Math.ceil(sliceReplicas * (isBusy ? BUSY_SLICE_SHARE : 1));
+  #runSlice(replicas: number): void {
+    const scheduler = Scheduler.of(this.#options.clock);
+    let left = replicas;
     for (const group of this.#groups) {
+      if (scheduler.background.exhausted()) return scheduler.background.later(() => this.#runSlice(left));
+      scheduler.prepay(LATER_COST_MS);
       this.#assign(group);
       left -= 1;
-      if (left === 0) return;
+      if (left === 0) break;
     }
+    this.#endSlice();
+  }
+
+  #endSlice(): void {
+    this.#timer = null;
+    if (this.#groups.size > 0) this.#schedule();
   }
 }
