@@ -10,6 +10,7 @@ import { connectLogOn, openClient } from '../../src/log/remote/index.ts';
 import type { ConnectOptions, RemoteLog } from '../../src/log/remote/index.ts';
 import { OPEN_SESSION, SUBMIT } from '../../src/log/remote/methods.ts';
 import { sleep } from '../../src/platform/ports/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import { at, bytes, contents, rejection, SimNodes, text } from './harness.ts';
 
 type Counter = StateMachine<{ total: number }, number, number>;
@@ -166,6 +167,45 @@ describe('a client of a machine', () => {
     expect(new Set(await rig.run(changes))).toEqual(new Set([7]));
     await at(watches, 1).return();
     expect((await rig.run(client.watch('total').next())).value).toBe(7);
+  });
+
+  test('sees changes although only one call may be pending', async () => {
+    const rig = new Rig('one call', 1);
+    const member = at(await rig.counters({ maxPendingCalls: 1 }), 1);
+    const watch = (await rig.connect()).watch('total');
+    await rig.run(watch.next());
+    const change = watch.next();
+    await rig.run(member.submit(7));
+    expect((await rig.run(change)).value).toBe(7);
+  });
+
+  test('runs its watches in slices, also after a slow command', async () => {
+    const rig = new Rig('sliced watches', 1);
+    const ports = rig.ports(1);
+    Scheduler.of(ports.clock).checksPerSlice = 100;
+    const turns: number[] = [];
+    let runs = 0;
+    const total = (state) => {
+      if (runs++ === 0) ports.clock.defer(() => (turns.push(runs), (runs = 0)));
+      return state.total;
+    };
+    const apply = async (state, add) => (await sleep(ports.clock, 50), (state.total += add));
+    const slow = { ...machine, apply, queries: { total } };
+    const member = await rig.run(openLogOn(ports, { ...rig.options(1), machine: slow }));
+    const watches = count(500).map(() => member.watch('total'));
+    await rig.run(Promise.all(watches.map((watch) => watch.next())));
+    await rig.pass(1);
+    turns.length = 0;
+    const ends = watches.map(async (watch) => {
+      while ((await watch.next()).value !== 3);
+    });
+    for (const _ of count(3)) {
+      ends.push(member.submit(1));
+      await rig.pass(10);
+    }
+    await rig.run(Promise.all(ends));
+    expect(turns.reduce((sum, each) => sum + each)).toBeGreaterThan(400);
+    expect(Math.max(...turns)).toBeLessThanOrEqual(100);
   });
 
   test("cannot write a malformed batch, a control entry, or into a member's session", async () => {

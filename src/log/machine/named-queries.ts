@@ -3,6 +3,8 @@
  * and the state has moved, so a slow consumer skips values and nothing is buffered for it.
  */
 import { millis } from '../../../raft/index.ts';
+import { Scheduler } from '../../../storage/index.ts';
+import type { WorkBudget } from '../../../storage/index.ts';
 import type { CallOptions, Group } from '../contract.ts';
 import { LogError, untilClosed } from '../errors.ts';
 import { cancellable } from '../iteration.ts';
@@ -19,13 +21,13 @@ import { isThenable } from './replicated-state.ts';
 
 const NAME_LENGTH_MAX = 256;
 const WATCHES_MAX = 10_000;
-/** Watches take turns, so that many of them delay each other and not the commands. */
-const WAKES_PER_TURN = 100;
-const TURN = millis(5);
+/** Between two rounds of the watches. The commands of this time share one run of each query. */
+const ROUND_PAUSE = millis(5);
 
-interface Waiter extends Call<void> {
+interface Waiter extends Call<Promise<Buffer>> {
   /** The applied offset at its last run. */
   readonly seen: number;
+  readonly run: () => Promise<Buffer>;
 }
 
 export function checkQueryName(name: unknown): string {
@@ -42,16 +44,19 @@ export class NamedQueries<State> {
   readonly #encoder = new InputEncoder();
   readonly #waiters: PendingCalls<Waiter>;
   readonly #outage: OutageWarning;
+  /** Many watches delay each other, and not the commands. */
+  readonly #budget: WorkBudget;
   #applied = 0;
   #version = 0;
   #watches = 0;
-  #isTurnTaken = false;
+  #isInRound = false;
 
   constructor(group: Group, machine: Machine<State, unknown, unknown>, queries: Queries<State>) {
     this.#group = group;
     this.#machine = machine;
     this.#queries = queries;
     this.#outage = new OutageWarning(group);
+    this.#budget = Scheduler.of(group.host.ports.clock).background;
     this.#waiters = new PendingCalls({ clock: group.host.ports.clock, timeout: null });
   }
 
@@ -59,7 +64,7 @@ export class NamedQueries<State> {
   onApplied(applied: number, version: number): void {
     this.#applied = applied;
     this.#version = version;
-    if (this.#waiters.size > 0) this.#wake();
+    if (this.#waiters.size > 0) this.#startRound();
   }
 
   stop(error: LogError): void {
@@ -92,6 +97,7 @@ export class NamedQueries<State> {
       seen = this.#applied;
       return reader(state);
     };
+    const run = (): Promise<Buffer> => this.#queries.query(read, { signal, stale: true });
     this.#watches += 1;
     this.#outage.addReader();
     try {
@@ -99,12 +105,12 @@ export class NamedQueries<State> {
       yield last;
       for (;;) {
         const before = seen;
-        await this.#changed(seen, signal);
-        const value = (await this.#queries.query(read, { signal, stale: true }).then(undefined, (error: Error) => {
-          // A watch outlasts a long restore and a burst of calls.
-          const isBusy = error instanceof LogError && (error.code === 'timeout' || error.code === 'overloaded');
-          return isBusy && seen === before ? null : Promise.reject(error);
-        })) as Buffer | null;
+        const value = await this.#afterChange(seen, signal, run).then(undefined, (error: Error) => {
+          // A watch outlasts a burst of calls.
+          return error instanceof LogError && error.code === 'overloaded' && seen === before
+            ? null
+            : Promise.reject(error);
+        });
         if (value !== null && !value.equals(last)) yield (last = value);
       }
     } finally {
@@ -113,29 +119,35 @@ export class NamedQueries<State> {
     }
   }
 
-  #changed(seen: number, signal: AbortSignal | undefined): Promise<void> {
+  #afterChange(seen: number, signal: AbortSignal | undefined, run: Waiter['run']): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#group.stopped !== null) throw this.#group.stopped;
       if (signal?.aborted === true) throw abortError(signal);
-      this.#waiters.add({ resolve, reject, signal, deadline: 0, seen });
-      if (seen < this.#applied) this.#wake();
+      this.#waiters.add({ resolve, reject, signal, deadline: 0, seen, run });
+      if (seen < this.#applied) this.#startRound();
     });
   }
 
-  #wake(): void {
-    if (this.#isTurnTaken) return;
-    let count = 0;
-    for (const waiter of this.#waiters) {
-      if (waiter.seen >= this.#applied) continue;
-      this.#waiters.resolve(waiter, undefined);
-      if ((count += 1) === WAKES_PER_TURN) break;
-    }
-    if (count === 0) return;
-    this.#isTurnTaken = true;
-    this.#group.host.ports.clock.setTimer(TURN, () => {
-      this.#isTurnTaken = false;
-      this.#wake();
-    });
+  #startRound(): void {
+    if (this.#isInRound) return;
+    const due = [...this.#waiters].filter(({ seen }) => seen < this.#applied).reverse();
+    this.#isInRound = due.length > 0;
+    if (this.#isInRound) this.#continueRound(due);
+  }
+
+  /** Each slice starts when the state is readable. The queries would otherwise pile up behind a command, and then all run at once. */
+  #continueRound(due: Waiter[]): void {
+    const runSlice = (): void => {
+      for (let next = due.pop(); next !== undefined; next = due.pop()) {
+        if (this.#waiters.has(next)) this.#waiters.resolve(next, next.run());
+        if (due.length > 0 && this.#budget.exhausted()) return this.#continueRound(due);
+      }
+      this.#group.host.ports.clock.setTimer(ROUND_PAUSE, () => {
+        this.#isInRound = false;
+        this.#startRound();
+      });
+    };
+    this.#budget.later(() => this.#queries.whenReadable(runSlice));
   }
 
   /** `machine.queries` is checked here and not at the start, because a released machine may use that name for a helper. */

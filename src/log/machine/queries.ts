@@ -47,6 +47,7 @@ export class Queries<State> {
   /** Those for which no barrier has been requested yet. */
   #unconfirmed = new Set<Query<State>>();
   readonly #waiting = new Set<Query<State>>();
+  readonly #onReadable: (() => void)[] = [];
   /** Asynchronous queries that are reading the state. */
   readonly #running = new Set<Promise<void>>();
 
@@ -90,6 +91,12 @@ export class Queries<State> {
     });
   }
 
+  /** Calls back as soon as a stale query would run at once. It is no pending call, and has no timeout. */
+  whenReadable(callback: () => void): void {
+    if (this.#view !== null && !this.#isHeld) callback();
+    else this.#onReadable.push(callback);
+  }
+
   /** Holds new queries back. The state may change once the running ones have ended. */
   lock(): Promise<unknown> | null {
     this.#view = null;
@@ -108,6 +115,7 @@ export class Queries<State> {
     if (this.#isHeld) return;
     for (const query of this.#waiting)
       if (query.barrier <= applied && this.#waiting.delete(query)) this.#run(query, state);
+    if (this.#onReadable.length > 0) for (const callback of this.#onReadable.splice(0)) callback();
   }
 
   readonly #drop = (query: Query<State>): void => {
