@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { RemotingClient } from '../../chaos/wire/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
+import { Scheduler } from '../../storage/index.ts';
 import { group, shown, story, topic } from './rocketmq-grpc-rig.ts';
 
 it('a lease survives its leader, and its handle works on any node', () =>
@@ -20,6 +21,23 @@ it('a lease survives its leader, and its handle works on any node', () =>
     one.connection.destroy();
     expect(shown(await two.receive({ longPollingTimeout: timeOf(20_000) }))).toEqual(['c#2']);
     expect(await two.settle('AckMessage', b)).toBe('OK');
+  }));
+
+it('an overloaded node refuses a send before its deadline, but no acknowledgement and no patient send', () =>
+  story({}, async ({ stage, connect, node }) => {
+    await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+    const client = await connect();
+    await client.send('first');
+    const [first] = await client.receive();
+    const scheduler = Scheduler.of(node.options.ports.clock);
+    Object.assign(scheduler, { checksPerSlice: 1, msPerWait: 2500 });
+    client.connection.headers = { 'grpc-timeout': '3S' };
+    expect(await client.send('refused')).toMatchObject({ code: 'TOO_MANY_REQUESTS' });
+    expect(await client.settle('AckMessage', first)).toBe('OK');
+    client.connection.headers = { 'grpc-timeout': '1H' };
+    expect((await client.send('patient')).code).toBe('OK');
+    expect(shown(await client.receive())).toEqual(['patient#1']);
+    expect(scheduler.stats.refused).toBe(1);
   }));
 
 it("a push consumer's messages are retried, dead-lettered, and released when it goes silent", () =>

@@ -33,6 +33,8 @@ export function failureOf({ entries = [], status }: GrpcResult, index = 0): stri
 export function produceOverGrpc(context: ScenarioContext, user: User, plan: SendPlan): Promise<void> {
   const round = async (client: GrpcClient): Promise<void> => {
     const batch = Array.from({ length: user.pick(1, 2, 4) }, () => compose(context, user, plan));
+    // The node refuses a send that has waited for most of this time.
+    client.headers = { ...client.headers, 'grpc-timeout': user.pick('300m', '3S') };
     const result = client.call('SendMessage', { messages: batch.map((each) => messageOf(user, plan.topic, each)) });
     const failure = async (index: number): Promise<string | null> => failureOf(await result, index);
     await Promise.all(batch.map((each, index) => track([each], failure(index))));

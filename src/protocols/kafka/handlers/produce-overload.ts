@@ -9,7 +9,8 @@ import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../../storage/batch/in
 import { Scheduler } from '../../../../storage/index.ts';
 import type { Steps } from '../../../../storage/index.ts';
 import type { PartitionRefusal } from '../../../partition/index.ts';
-import { SEND_WAIT_MS_MIN, waitedMs } from '../server/index.ts';
+import { schedulerWaitMsMax } from '../../../server/index.ts';
+import { waitedMs } from '../server/index.ts';
 import type { RequestContext } from '../server/index.ts';
 import type { BrokerView } from './broker-view.ts';
 
@@ -19,9 +20,6 @@ interface Send {
   /** How long the request may take; Infinity if it wants no acknowledgement. */
   readonly timeoutMs: number;
 }
-
-/** The rest of a request's time is needed to replicate it and to respond. */
-const WAIT_SHARE = 3 / 4;
 
 const STOPPED: PartitionRefusal = {
   kind: 'overloaded',
@@ -33,10 +31,6 @@ function isSequenced(batch: Buffer): boolean {
   if (batch.length < BATCH_HEADER_SIZE) return false;
   const { producerId, baseSequence } = readBatchHeader(batch);
   return producerId >= 0 && baseSequence >= 0;
-}
-
-export function schedulerWaitMsMax(timeoutMs: number): number {
-  return Math.max(SEND_WAIT_MS_MIN, timeoutMs * WAIT_SHARE);
 }
 
 /** Once true, it stays true. */

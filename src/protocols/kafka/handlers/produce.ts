@@ -20,6 +20,7 @@ import type {
   Partition,
   ProduceOutcome,
 } from '../../../partition/index.ts';
+import { schedulerWaitMsMax } from '../../../server/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
@@ -30,7 +31,7 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
-import { isRefused, refuseOverload, schedulerWaitMsMax, unlessOverloaded } from './produce-overload.ts';
+import { isRefused, refuseOverload, unlessOverloaded } from './produce-overload.ts';
 import { ProduceVerification } from './produce-verification.ts';
 import { refusalCode, refusalMessage, refusedRecords } from './refusal-code.ts';
 import { NO_COORDINATOR, retriableWhileImpaired } from './transaction-verifier.ts';

@@ -2,4 +2,4 @@
 export { apiHandler, respond } from './api-handler.ts';
 export type { ApiHandler, HandlerResult, RequestContext } from './api-handler.ts';
 export { KafkaServer } from './kafka-server.ts';
-export { SEND_WAIT_MS_MIN, waitedMs } from './overdue-sends.ts';
+export { waitedMs } from './overdue-sends.ts';

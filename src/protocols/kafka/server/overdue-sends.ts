@@ -5,10 +5,8 @@
 import { millis } from '../../../../raft/index.ts';
 import { WireError } from '../../../kafka-wire/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
+import { SEND_WAIT_MS_MIN } from '../../../server/index.ts';
 import type { ApiHandler, RequestContext, SendBacklog } from './api-handler.ts';
-
-/** A shorter wait is no overload, whatever the request's timeout. */
-export const SEND_WAIT_MS_MIN = 250;
 
 interface QueuedRequest {
   readonly handler: ApiHandler;

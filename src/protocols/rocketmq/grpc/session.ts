@@ -5,10 +5,11 @@
  * each call then takes its steps through the connection's read loop.
  */
 import { millis, present } from '../../../../raft/index.ts';
+import { Scheduler } from '../../../../storage/index.ts';
 import type { ConnectionHandler, Http2Stream, Timer } from '../../../platform/ports/index.ts';
 import { CLOSED_BY_BROKER } from '../../../queue/service/index.ts';
 import type { AccessKeys, AuthResult } from '../../../security/index.ts';
-import { isForced } from '../../../server/index.ts';
+import { isForced, schedulerWaitMsMax } from '../../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { RequestLogin } from '../request-login.ts';
 import { IDLE_MS } from '../server.ts';
@@ -55,6 +56,8 @@ const OVERLOADED = fault(
 interface Incoming {
   readonly call: Call;
   readonly method: Method;
+  /** The budget's `waitedMs` when the call arrived. */
+  readonly waitedMsBefore: number;
   isAuthenticated: boolean;
   messages: number;
   hasEnded: boolean;
@@ -84,7 +87,9 @@ export class GrpcSession implements Session<Step> {
   /** The calls that may have a step to take, in order of arrival. */
   readonly #ready = new Set<Incoming>();
   /** Input that waits for the work budget. */
-  readonly #unparsed: Buffer[] = [];
+  readonly #unparsed: { readonly chunk: Buffer; readonly waitedMsBefore: number }[] = [];
+  /** Of the input that was parsed last. */
+  #waitedMsBefore = 0;
   #services: Services | null = null;
   /** Undecoded input, and the calls that are not authenticated yet. */
   #partialBytes = 0;
@@ -107,7 +112,7 @@ export class GrpcSession implements Session<Step> {
 
   onData(chunk: Buffer): void {
     this.#partialBytes += chunk.length;
-    if (this.#unparsed.push(chunk) === 1) this.#parse();
+    if (this.#unparsed.push({ chunk, waitedMsBefore: this.#connection.budget.waitedMs }) === 1) this.#parse();
   }
 
   onDrain(): void {
@@ -189,7 +194,8 @@ export class GrpcSession implements Session<Step> {
     if (settling !== null) return void settling.then(resume);
     while (this.#unparsed.length > 0 && !this.#connection.isClosed) {
       if (budget.exhausted()) return budget.later(resume);
-      const chunk = present(this.#unparsed.shift(), 'a waiting chunk');
+      const { chunk, waitedMsBefore } = present(this.#unparsed.shift(), 'a waiting chunk');
+      this.#waitedMsBefore = waitedMsBefore;
       this.#partialBytes -= chunk.length;
       this.#http2.onData(chunk);
     }
@@ -203,7 +209,8 @@ export class GrpcSession implements Session<Step> {
     if (method === undefined || call.header('content-type')?.startsWith('application/grpc') !== true)
       return call.fail(UNKNOWN);
     if (this.#services === null && this.#calls.size >= LOGIN_CALLS_MAX) return call.fail(OVERLOADED);
-    const incoming: Incoming = { call, method, isAuthenticated: false, messages: 0, hasEnded: false };
+    const waitedMsBefore = this.#waitedMsBefore;
+    const incoming: Incoming = { call, method, waitedMsBefore, isAuthenticated: false, messages: 0, hasEnded: false };
     const onInput = (chunk: Buffer | null): void => {
       if (call.isOver) return;
       if (chunk === null) incoming.hasEnded = true;
@@ -261,6 +268,7 @@ export class GrpcSession implements Session<Step> {
     // Waiting would stop the reading of the window updates that let the responses out.
     const isStuck = connection.unsentBytes > 0 && this.#server.node.clients.responses.full;
     if ((incoming.messages += 1) > 1 && !method.isStream) call.fail(NOT_ONE);
+    if (method.traffic === 'publish') this.#refuseIfOverdue(incoming);
     if (call.isOver) return true;
     if (isStuck || (isPoll && !connection.retain(bytes))) call.fail(OVERLOADED);
     else {
@@ -270,6 +278,14 @@ export class GrpcSession implements Session<Step> {
         .then(() => (isPoll ? connection.unretain(bytes) : connection.release(bytes)));
     }
     return true;
+  }
+
+  #refuseIfOverdue({ call, waitedMsBefore }: Incoming): void {
+    const waitedMs = this.#connection.budget.waitedMs - waitedMsBefore;
+    if (call.isOver || waitedMs <= schedulerWaitMsMax(call.timeoutMs)) return;
+    Scheduler.of(this.#server.clock).stats.refused += 1;
+    const reason = `the node is overloaded: the send waited ${Math.round(waitedMs)} ms; retry`;
+    endWithStatus(call, refusal(Code.TOO_MANY_REQUESTS, reason));
   }
 
   /** A client whose process hangs may still answer HTTP/2's pings, so only calls count as activity. */
