@@ -12,8 +12,9 @@ import { MARK_TERM, UNKNOWN_CRC } from '../batch-list/list-entries.ts';
 import { emptyBatch, holeMark } from '../batch/index.ts';
 import { DiskError } from '../disk.ts';
 import type { OffsetRange } from '../log-integrity.ts';
-import { openCleaned, removeRest, saveCleanedList, swap } from '../log/compaction/compaction.ts';
+import { openCleaned, saveCleanedList } from '../log/compaction/compaction.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
+import { removeRest, swapSegments } from '../log/compaction/segment-swap.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced, termBefore } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -176,23 +177,22 @@ async function replaceFile(
   }
   next.writtenAt = segment.writtenAt;
   const { compactedEnd, changedFrom } = effects();
-  let isDecided = false;
-  await files.exclusively(async () => {
-    const isRecorded = files
-      .record()
-      .segments.some(({ base, bytes }) => base === segment.base && bytes === segment.bytes);
-    // On a full disk this runs again, and must then finish the swap.
-    isDecided ||= isRecorded && !files.isCut() && !segment.removed && next.end === segment.end;
-    if (!isDecided) return removeRest(set, next);
-    await files.whileMoving(async () => {
-      if (changedFrom !== null) target.dropStates(changedFrom);
-      await swap({ log: files, end: compactedEnd }, [segment], next);
-      if (changedFrom !== null) target.dropStates(changedFrom);
+  const isRecorded = (): boolean =>
+    files.record().segments.some(({ base, bytes }) => base === segment.base && bytes === segment.bytes);
+  const dropStates = (): void => (changedFrom === null ? undefined : target.dropStates(changedFrom));
+  const isSwapped = await swapSegments(files, {
+    group: [segment],
+    cleaned: next,
+    end: compactedEnd,
+    mayStart: () => isRecorded() && !files.isCut() && !segment.removed && next.end === segment.end,
+    before: dropStates,
+    after: () => {
+      dropStates();
       holes.update();
-    });
+    },
   });
   holes.requireUsable();
-  if (!isDecided) throw new RepairAbandoned('the log was truncated or trimmed');
+  if (!isSwapped) throw new RepairAbandoned('the log was truncated or trimmed');
   environment.changed(log);
   if (changedFrom !== null) environment.rewritten(log, changedFrom);
 }

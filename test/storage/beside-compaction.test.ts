@@ -125,3 +125,47 @@ describe('a pass whose files cannot be renamed', () => {
     expect(new Set(await rig.run(Promise.all(reads)))).toEqual(new Set(['LogFailed']));
   });
 });
+
+describe('a swap that a full disk interrupts', () => {
+  const steps = [
+    ['the rename of the segment', 'rename', '.log.cleaned'],
+    ['the rename of its list', 'rename', '.batches.cleaned'],
+    ['the removal of a merged neighbour', 'removeFile', '.log'],
+    ['the sync of the directory', 'syncDirectory', 'topic'],
+  ];
+
+  it.each(steps.flatMap((step) => [false, true].map((isTruncated) => [step[0], isTruncated, ...step.slice(1)])))(
+    'is finished when there is space: %s; truncated meanwhile: %s',
+    async (name, isTruncated, operation, path) => {
+      const rig = new StoreRig(name);
+      const store = await rig.open({ tailBytesPerLogMax: 0 });
+      await rig.run(store.setFeatureLevel(6));
+      const log = await rig.openLog(store, COMPACTED);
+      const append = async (keys, value) => {
+        for (const key of keys) await rig.persist(log, { append: [keyed(log.logEnd, `${key}=${value}`)] });
+        await rig.run(store.checkpoint());
+      };
+      // The first pass leaves small neighbours, which the second merges.
+      await append(KEYS, 1);
+      await append('bcdfghjklmnop', 2);
+      await rig.run(log.compact(5000, log.logEnd, []));
+      await append('qrstuvwxyz', 3);
+      const expected = (await records(rig, log)).slice(0, isTruncated ? -1 : undefined);
+      const { disk } = rig.machine;
+      let makeSpace;
+      const fill = () => disk.inject({ operation, path, error: 'full', times: Infinity });
+      if (operation === 'rename') makeSpace = fill();
+      else disk.watch = (each) => void (each === 'rename' && (makeSpace ??= fill()));
+      const pass = log.compact(5000, offset(log.logEnd - 1), []);
+      await rig.world.run(() => log.failure !== null);
+      expect(log.failure).toMatchObject({ kind: 'full' });
+      if (isTruncated) log.persist(change({ truncateTo: log.logEnd - 1 }), () => undefined);
+      makeSpace();
+      await rig.run(pass);
+      expect(await records(rig, log)).toEqual(expected);
+      await rig.run(store.checkpoint());
+      rig.kill();
+      expect(await records(rig, await rig.openLog(await rig.open(), COMPACTED))).toEqual(expected);
+    },
+  );
+});

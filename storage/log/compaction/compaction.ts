@@ -20,8 +20,7 @@ import { DiskError } from '../../disk.ts';
 import type { DiskFile } from '../../disk.ts';
 import { CompactionNeedsSpace } from '../../replica-log.ts';
 import type { AbortedRange, CompactionLimits, CompactionNeed, LogLife } from '../../replica-log.ts';
-import { removeIfThere } from '../../segment/remove-file.ts';
-import { proveEnd, proveEndAgain, removeIndex } from '../../segment/segment-index.ts';
+import { proveEnd, proveEndAgain } from '../../segment/segment-index.ts';
 import { CLEANED_SUFFIX } from '../../segment/segment-name.ts';
 import { unlessRemoved } from '../../segment/segment-set.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
@@ -37,10 +36,8 @@ import { SpaceRefused } from '../../space-account.ts';
 import type { SpaceAccount, TakeSpace } from '../../space-account.ts';
 import type { Steps } from '../../steps.ts';
 import type { WorkBudget } from '../../work-budget.ts';
-import { moveCleanedList } from './cleaned-files.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { cleanBatch, seeKeys } from './cleaning.ts';
-import { moved } from './file-moves.ts';
 import type { FileMove } from './file-moves.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { KeyOffsets } from './key-offsets.ts';
@@ -48,6 +45,8 @@ import { LeftoverTracker } from './leftovers.ts';
 import type { ExpiryMoment } from './leftovers.ts';
 import { compactionNeed } from '../log-life.ts';
 import { segmentGroups } from './segment-groups.ts';
+import { removeRest, swapSegments } from './segment-swap.ts';
+import type { Group } from './segment-swap.ts';
 
 const WRITE_BYTES = 1024 * 1024;
 /** Of a file that is written at once are never more bytes unsynced: a large sync would hold up the journal's. */
@@ -218,9 +217,6 @@ async function seeSegment(pass: Pass, segment: Segment): Promise<boolean> {
   return fits;
 }
 
-/** Neighbours, at least one. */
-type Group = readonly [Segment, ...Segment[]];
-
 async function cleanIfItFits(pass: Pass, group: Group): Promise<number | null | CompactionNeedsSpace> {
   const bytes = group.reduce((sum, segment) => sum + segment.bytes, 0);
   try {
@@ -254,15 +250,10 @@ async function cleanGroup(pass: Pass, group: Group, take: TakeSpace): Promise<nu
   }
   const cleaned = await writeCleaned(pass, group, clean, take);
   if (cleaned === null) return null;
-  let freed: number | null = null;
-  await log.exclusively(async () => {
-    // Else the file that was written is a rest.
-    const isThere = group.every((segment) => set.segments.includes(segment) && set.segments.at(-1) !== segment);
-    if (!isThere || log.isCut() || group.at(-1)?.end !== cleaned.end) return removeRest(set, cleaned);
-    await log.whileMoving(() => swap(pass, group, cleaned));
-    freed = group.reduce((sum, segment) => sum + segment.bytes, -cleaned.bytes);
-  });
-  return freed;
+  const isThere = (segment: Segment): boolean => set.segments.includes(segment) && set.segments.at(-1) !== segment;
+  const mayStart = (): boolean => group.every(isThere) && !log.isCut() && group.at(-1)?.end === cleaned.end;
+  if (!(await swapSegments(log, { group, cleaned, end: pass.end, mayStart }))) return null;
+  return group.reduce((sum, segment) => sum + segment.bytes, -cleaned.bytes);
 }
 
 /** Whether anything in `segment` is to change, as far as it is there. */
@@ -275,12 +266,6 @@ async function changes(pass: Pass, segment: Segment, clean: (batch: Buffer) => S
   return isChanged;
 }
 
-/** Removes the files of a replacement that is not used. */
-export async function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
-  await removeIfThere(set.ports.disk, `${cleaned.path}${CLEANED_SUFFIX}`);
-  await set.removeLists(cleaned, CLEANED_SUFFIX);
-}
-
 export function openCleaned(log: Compactable, cleaned: Segment): Promise<DiskFile> {
   return log.whileOpen(() => log.set.ports.disk.open(`${cleaned.path}${CLEANED_SUFFIX}`, 'create'));
 }
@@ -289,35 +274,6 @@ export async function saveCleanedList(log: Compactable, { list, checksums }: Seg
   await log.whileOpen(
     async () => list?.save(CLEANED_SUFFIX) ?? checksums.save(log.set.ports.disk, log.formatVersion, CLEANED_SUFFIX),
   );
-}
-
-/**
- * The order: 1. the file is whole, synced, and its name durable; 2. the record says that it is to take the place of the group;
- * 3. it does; 4. the record says that nothing is to be moved any more. Only then may another file of that name be written. What
- * a crash leaves of the group's other files is in no record, and goes at the next start.
- */
-export async function swap({ log, end }: Pick<Pass, 'log' | 'end'>, group: Group, cleaned: Segment): Promise<void> {
-  const { set } = log;
-  const { disk, files } = set.ports;
-  const move = { before: group.map((segment) => segment.summary()), after: cleaned.summary() };
-  const record = log.record();
-  const compactedEnd = offset(Math.max(record.compactedEnd, end));
-  await log.store({ ...record, segments: moved(record.segments, move), moving: [cleaned.base], compactedEnd }, move);
-  for (const segment of group) {
-    segment.removed = true;
-    files.forget(segment.path);
-    await removeIndex(disk, segment);
-  }
-  await group[0].list?.settled();
-  await moveCleanedList(disk, set.directory, move.after);
-  await disk.rename(`${cleaned.path}${CLEANED_SUFFIX}`, cleaned.path);
-  for (const segment of group.slice(1)) {
-    await set.removeLists(segment);
-    await removeIfThere(disk, segment.path);
-  }
-  await disk.syncDirectory(set.directory);
-  set.replace(group, cleaned);
-  await log.store({ ...log.record(), moving: [] });
 }
 
 /**
