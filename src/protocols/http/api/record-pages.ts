@@ -6,6 +6,8 @@
  */
 import { Buffer } from 'node:buffer';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
+import { eachRow, inSlicesIfLong, Scheduler } from '../../../../storage/index.ts';
+import type { Steps } from '../../../../storage/index.ts';
 import { Consumer } from '../../../client/index.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Isolation, OffsetRange } from '../../../operations/index.ts';
@@ -117,35 +119,37 @@ class PageReader {
       until: high,
     }));
     const consumer = new Consumer(this.#kafka, { assignments, isolation, maxWaitMs: 100, ...READ_LIMITS });
+    const { background } = Scheduler.of(this.#kafka.ports.clock);
     while (windows.size > 0 && this.#hasBudget()) {
       for (const { partition, records } of await consumer.poll()) {
         const window = windows.get(partition);
-        for (const record of records) {
+        const take = (record: LogRecord): void => {
           this.#bytes += sizeOf(record);
           if (window !== undefined && record.offset >= window.low && record.offset < window.high)
             window.records.push(record);
-        }
+        };
+        await inSlicesIfLong(background, eachRow(records, take));
       }
       for (const [partition, { scan, low, high, records }] of windows) {
         if ((consumer.position(scan.range.topic, partition) ?? low) < high) continue;
         windows.delete(partition);
         scan.range = newestFirst ? { ...scan.range, end: low } : { ...scan.range, start: high };
-        this.#accept(scan, newestFirst ? records.reverse() : records);
+        await inSlicesIfLong(background, this.#accept(scan, newestFirst ? records.reverse() : records));
       }
     }
   }
 
-  #accept(scan: Scan, records: readonly LogRecord[]): void {
+  #accept(scan: Scan, records: readonly LogRecord[]): Steps<void> {
     const { contains, key } = this.#request;
     const holds = (part: Uint8Array): boolean =>
       Buffer.from(part.buffer, part.byteOffset, part.length).includes(contains);
     scan.started = true;
     this.#scanned += records.length;
-    for (const record of records) {
+    return eachRow(records, (record) => {
       const hasKey = key === null || (record.key !== null && key.equals(record.key));
       if (hasKey && (contains.length === 0 || partsOf(record).some(holds))) scan.matches.push(record);
       scan.reached = this.#rank(record);
-    }
+    });
   }
 
   /** Takes the page's records out of the scans. */
