@@ -15,6 +15,7 @@ const SMALLEST = {
   reusedBuffer: 32,
   peerFrame: 256,
   peerQueue: 65_536,
+  relayedItem: 64,
   connectionRequests: 1024,
   connectionResponses: 1024,
   workSlice: 4,

@@ -20,6 +20,8 @@ export interface Thresholds {
   readonly peerFrame: number;
   /** Batches queued for one peer. At least `peerFrame`. */
   readonly peerQueue: number;
+  /** A larger response to another node takes turns, even if the link has room for it. */
+  readonly relayedItem: number;
   /** A client connection is paused above this size of requests in progress, or of unsent responses. */
   readonly connectionRequests: number;
   readonly connectionResponses: number;

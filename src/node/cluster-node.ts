@@ -287,6 +287,7 @@ export class ClusterNode implements NodeServices {
       transport: this.transport,
       mayFragment,
       allowanceMs: linkAllowance(config.timing),
+      largeItemBytes: config.thresholds?.relayedItem,
     });
     rpc.serve(DISCOVER_VOTERS, () => describeVoters(this.image()));
     return rpc;

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { watchDisruptions } from '../../chaos/regions/index.ts';
 import { Producer } from '../../src/client/index.ts';
 import { flip, UNCACHED } from './gap-rig.ts';
+import { startRig } from './steps/rig.ts';
 import { tell } from './story.ts';
 
 function narrow({ cluster }, mbit: number): string[] {
@@ -147,3 +148,47 @@ it('a repair does not delay other streams between the same nodes', () =>
     expect(times.length).toBeGreaterThan(5);
     expect(Math.max(...times)).toBeLessThan(600);
   }));
+
+it.each([
+  [0, 100_000],
+  [10, 100_000],
+  [0, 900_000],
+])(
+  "a consumer with a prefetch of %i that drains messages of %i bytes through a follower does not delay that node's other clients",
+  async (prefetch, bytes) => {
+    const rig = await startRig();
+    const { cluster } = rig;
+    const queues = await rig.declare(6);
+    const leader = Number(cluster.leader(queues[0], 0));
+    const [bulk, quiet] = queues.filter((queue) => cluster.leader(queue, 0) === leader);
+    const follower = 1 + (leader % 3);
+    const filler = await rig.connect(leader, 'confirm.select');
+    for (let sent = 0; sent < 16e6; sent += bytes) await cluster.wait(filler.confirmed(bulk, Buffer.alloc(bytes)));
+    const [sender, worker, drainer] = [
+      await rig.connect(follower, 'confirm.select'),
+      await rig.connect(follower),
+      await rig.connect(follower),
+    ];
+    let [jobs, drained] = [0, 0];
+    worker.onDelivery = (tag) => (worker.ack(tag), (jobs += 1));
+    drainer.onDelivery = (tag) => (drainer.ack(tag), (drained += bytes));
+    await rig.consume(worker, quiet);
+    const disruptions = narrow(rig, 20);
+    await cluster.run(5000);
+    await rig.consume(drainer, bulk, prefetch);
+    await cluster.run(1000);
+    const [began, before] = [cluster.world.now(), drained];
+    let slowest = 0;
+    for (let sent = 1; cluster.world.now() < began + 4000; sent += 1) {
+      const sentAt = cluster.world.now();
+      await cluster.wait(sender.confirmed(quiet));
+      while (jobs < sent && cluster.world.now() < sentAt + 10_000) await cluster.run(5);
+      slowest = Math.max(slowest, cluster.world.now() - sentAt);
+      await cluster.run(100);
+    }
+    // The append, the confirm, the acquisition and the delivery each cross the full link.
+    expect(slowest).toBeLessThan(4 * 100);
+    expect((drained - before) / (cluster.world.now() - began)).toBeGreaterThan(0.8 * 2500);
+    expect(disruptions).toEqual([]);
+  },
+);

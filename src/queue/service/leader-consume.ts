@@ -24,6 +24,8 @@ export const CONSUME: LeaderMethod<ConsumeRequest, ConsumeCommand, ConsumeEvent>
   name: 'consume',
   isRequest: hasFields({ holder: (holder) => typeof holder === 'string', reclaim: Array.isArray }),
 };
+/** On a full link, consumers take turns by event. */
+const EVENT_BYTES = 256 << 10;
 /** After a `take` that got nothing although a message is ready. */
 const ANNOUNCE_AGAIN = millis(1000);
 
@@ -307,7 +309,7 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
     for (const delivery of all) {
       deliveries.push(this.#relayed(delivery));
       bytes += payloadBytes(delivery.record);
-      if (bytes < RESPONSE_BYTES_MAX) continue;
+      if (bytes < EVENT_BYTES) continue;
       this.#stream.send({ kind: 'deliveries', deliveries, isGrouped, acksMayWait });
       deliveries = [];
       bytes = 0;

@@ -29,8 +29,6 @@ export const COPY_CHANNEL = 2;
 
 /** Upper bound of what a part takes besides its bytes and the name of its group. */
 const PART_HEADER_BYTES = 32;
-/** Of the lane's bound, for each channel. */
-const POSTS_SHARE = 1 / 16;
 /** The period of the figures in {@link LinkUse}. */
 const USE_PERIOD_MS = 1000;
 const NO_BYTES = new Uint8Array(0);
@@ -84,13 +82,13 @@ export class DataLane {
     const waiting = this.#queue.bytes;
     const free = queueBytesMax - this.queuedBytes;
     const flowBytesMax = 2 * this.#window.stepBytes;
-    // An append commits as a whole, so it stays short even if a full link has emptied the queue for a moment.
+    // An append commits as a whole, so it stays short even if a full link has emptied the queue for a moment. Nothing can overtake a post.
     if (waiting === 0 && free > 0)
-      return this.#isFull ? Math.min(free, Math.max(0, this.#freeBytes) + flowBytesMax) : free;
+      return this.#isFull || typeof flow === 'number'
+        ? Math.min(free, Math.max(0, this.#freeBytes) + flowBytesMax)
+        : free;
     const hasRoom = isLight ? waiting > 0 && free + slackBytes / 2 > 0 : free > 0 && waiting < queueBytesMax / 2;
-    // Posts are in memory anyway, and a session without room stops the deliveries to its consumers.
-    const flowLimit = typeof flow === 'number' ? Math.max(flowBytesMax, POSTS_SHARE * queueBytesMax) : flowBytesMax;
-    if (hasRoom && (this.#queue.get(flow)?.bytes ?? 0) < flowLimit) return flowBytesMax;
+    if (hasRoom && (this.#queue.get(flow)?.bytes ?? 0) < flowBytesMax) return flowBytesMax;
     this.#lackedRoom = true;
     this.#waited.add(flow);
     return 0;

@@ -10,10 +10,13 @@
  *   in the other direction does not count.
  *
  * The window is what the path holds without a queue, plus what the link carries in one least round trip (within `QUEUE_MS`).
+ * It shrinks while it is not used, as in RFC 7661, because the link may have become narrower meanwhile.
  * A full link hides a change of the least delay, so it is left to run empty now and then.
  */
 const KIB = 1024;
 const WINDOW_MIN = 64 * KIB;
+/** An unused window halves in this time, down to this size. */
+const UNUSED = { halfLifeMs: 500, bytes: 1024 * KIB } as const;
 const QUEUE_BYTES_MIN = 32 * KIB;
 const QUEUE_MS = { min: 40, max: 100 } as const;
 /** The bytes between two probes, an eighth of the window if that lies within these. */
@@ -74,6 +77,8 @@ export class LinkWindow {
   readonly #capacities: number[] = [];
   readonly #roundTrips: number[] = [];
   #pathBytes = 0;
+  /** The most bytes in flight, fading with time. */
+  #used = { bytes: 0, at: 0 };
   /** The least one-way delay, including the offset between the clocks. */
   #baseDelay = Infinity;
   #baseAt = -Infinity;
@@ -161,7 +166,10 @@ export class LinkWindow {
     // Without a queue, the lane may just have had little to send.
     this.#pathBytes = queuedMs < queueMs ? Math.max(this.#pathBytes, pathBytes) : pathBytes;
     const queueBytes = Math.max(QUEUE_BYTES_MIN, (quantile(this.#capacities, CAPACITY_QUANTILE) ?? 0) * queueMs);
-    this.#size = Math.max(WINDOW_MIN, Math.floor(this.#pathBytes + queueBytes));
+    const fadedBytes = this.#used.bytes * 2 ** ((this.#used.at - now) / UNUSED.halfLifeMs);
+    this.#used = { bytes: Math.max(probe.inFlight, fadedBytes), at: now };
+    const sizeMax = Math.max(UNUSED.bytes, 2 * this.#used.bytes);
+    this.#size = Math.max(WINDOW_MIN, Math.floor(Math.min(this.#pathBytes + queueBytes, sizeMax)));
 
     if (this.#drainTo !== null && probe.position >= this.#drainTo) [this.#drainTo, this.#isDrained] = [null, true];
     else if (isFull && this.#drainTo === null && this.#probes.length > 0 && this.#isBaseOld(queueMs, now))

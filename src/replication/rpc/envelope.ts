@@ -16,7 +16,7 @@ export type Item =
   /** From the server. */
   | { readonly kind: 'end'; readonly stream: number; readonly result: StreamResult };
 
-/** A piece of the encoding of an item that no frame can hold. It is alone in its envelope. Needs feature level 3. */
+/** A piece of the encoding of a large item. It is alone in its envelope. Needs feature level 3. */
 export interface Fragment {
   readonly kind: 'fragment';
   readonly bytes: Uint8Array;

@@ -1,6 +1,8 @@
 /**
  * One side of all streams that one node has opened to another: ordered items on the peer transport's data lane.
  *
+ * Requests keep their order across streams, because a close must not overtake a settlement. Responses keep it only within a stream.
+ *
  * The transport drops what it cannot send, so envelopes carry the session's id and a sequence number. Any loss ends the session on both
  * sides. The end is reported again after the next reconnect, because the other side may not have noticed.
  */
@@ -16,6 +18,7 @@ import type { EnvelopeHeader, Fragment, Item, Role, WireItem } from './envelope.
 import { decoded } from './method.ts';
 import { rpcError } from './result.ts';
 import type { CallerListener, ServerListener, StreamError, StreamResult } from './stream.ts';
+import { StreamTurns } from './stream-turns.ts';
 import { decodeValue, encodeValue, ValueWriter } from './value-codec.ts';
 
 const ENVELOPE_BYTES = 1 << 20;
@@ -31,6 +34,8 @@ export interface SessionContext {
   readonly turn: EndOfTurn;
   /** Its sessions carry transfers, and share a full link as copies do. */
   readonly isCopy: boolean;
+  /** A larger response takes turns even if the link has room for it. For the simulator. */
+  readonly largeItemBytes: number;
   /** Receives the envelopes for the own node, which are not encoded. */
   readonly loopback: (header: EnvelopeHeader, items: readonly WireItem[]) => void;
   /** Whether every node can assemble fragments. */
@@ -53,11 +58,13 @@ export class Session {
   readonly id: string;
   /** The open streams. A server's has no listener while its handler runs, or if that only returns a result. */
   readonly streams = new Map<number, CallerListener | ServerListener | null>();
-  /** The transport had no room for all items. */
-  isClogged = false;
   readonly #context: SessionContext;
-  #afterSent: (() => void)[] = [];
+  /** The transport had no room for the whole outbox. */
+  #isClogged = false;
+  readonly #afterSent: { readonly stream: number; readonly callback: () => void }[] = [];
   #outbox: WireItem[] = [];
+  readonly #turns = new StreamTurns();
+  #wasFragmentLast = false;
   #fragments: Uint8Array[] = [];
   #sent = 0;
   #received = 0;
@@ -73,6 +80,7 @@ export class Session {
   /** An unawaited item waits for the next frame to the node. Any other takes it along, so the order is kept. */
   send(item: Item, isUnawaited = false): void {
     if (this.#closed) return;
+    if (this.#turns.has(item.stream)) return this.#turns.add(item);
     const count = this.#outbox.push(item);
     if (!isUnawaited || count >= LATE_ITEMS_MAX || this.node === this.#context.self) this.resume();
     else if (count === 1) this.#context.transport.sendLater(this.node, this.#flush);
@@ -83,10 +91,14 @@ export class Session {
     this.#context.turn.add(Phase.Wire, this.#flush);
   }
 
-  /** Calls back once the queued items have been given to the transport, or dropped. */
-  afterSent(callback: () => void): void {
-    if (this.#outbox.length === 0) callback();
-    else this.#afterSent.push(callback);
+  isClogged(stream: number): boolean {
+    return this.#isClogged || this.#turns.isWaiting(stream);
+  }
+
+  /** Calls back once the stream's queued items have been encoded for the transport, or dropped. */
+  afterSent(stream: number, callback: () => void): void {
+    if (this.#outbox.length === 0) this.#turns.afterSent(stream, callback);
+    else this.#afterSent.push({ stream, callback });
   }
 
   /** The complete items of a received envelope; null if it is not the next one, or its fragments are malformed. */
@@ -118,54 +130,90 @@ export class Session {
   close(): void {
     this.#closed = true;
     this.#outbox = [];
+    this.#turns.clear();
     this.#onFlushed();
     const error = rpcError('unavailable', `lost the connection to node ${this.node}`);
     for (const stream of this.streams.keys()) this.finish(stream, error);
   }
 
   #onFlushed(): void {
-    this.isClogged = this.#outbox.length > 0;
-    if (!this.isClogged) for (const callback of this.#afterSent.splice(0)) callback();
+    this.#isClogged = this.#outbox.length > 0;
+    if (!this.#isClogged)
+      for (const { stream, callback } of this.#afterSent.splice(0)) this.#turns.afterSent(stream, callback);
+    this.#turns.callBack();
+  }
+
+  get #hasItems(): boolean {
+    return this.#outbox.length > 0 || !this.#turns.isEmpty;
+  }
+
+  /** A transfer's ping must follow its response, also that of a node before level 7. */
+  get #takesTurns(): boolean {
+    const { isCopy, transport } = this.#context;
+    return this.role === 'leader' && !isCopy && transport.featureLevel >= FeatureLevel.V7;
   }
 
   readonly #flush = (): void => {
     const { self, transport, loopback, onBroken } = this.#context;
-    if (this.#outbox.length === 0) return;
+    if (!this.#hasItems) return;
     if (this.node === self) {
       const items = this.#outbox.splice(0);
       const callbacks = this.#afterSent.splice(0);
-      loopback(this.#nextHeader(), items);
-      for (const callback of callbacks) callback();
+      this.#sent += 1;
+      loopback(headerOf(this.#context, this.role, this.id, this.#sent - 1), items);
+      for (const { callback } of callbacks) callback();
       return;
     }
     const channel = channelOf(this.#context, this.role);
-    while (this.#outbox.length > 0 && transport.room(this.node, channel, true) > 0)
-      if (!transport.post(this.node, this.#nextEnvelope(), channel)) return onBroken(this);
+    while (this.#hasItems) {
+      const room = transport.room(this.node, channel, true);
+      if (room <= 0) break;
+      const envelope = this.#nextEnvelope(room);
+      if (envelope !== null && !transport.post(this.node, envelope, channel)) return onBroken(this);
+    }
     this.#onFlushed();
-    if (this.#outbox.length > 0 && transport.status(this.node)?.connected !== true) onBroken(this);
+    if (this.#hasItems && transport.status(this.node)?.connected !== true) onBroken(this);
   };
 
-  #nextHeader(): EnvelopeHeader {
-    this.#sent += 1;
-    return headerOf(this.#context, this.role, this.id, this.#sent - 1);
-  }
-
-  #nextEnvelope(): Uint8Array {
-    const header = this.#nextHeader();
-    for (let countMax = this.#outbox[0]?.kind === 'fragment' ? 1 : Infinity; ;) {
+  /** The outbox and the fragments of large responses alternate. Null: the first item has left the outbox instead. */
+  #nextEnvelope(room: number): Uint8Array | null {
+    const bytesMax = this.#takesTurns ? Math.min(room, ENVELOPE_BYTES) : ENVELOPE_BYTES;
+    const fragment = this.#wasFragmentLast && this.#outbox.length > 0 ? null : this.#turns.next(bytesMax);
+    this.#wasFragmentLast = fragment !== null;
+    const items = fragment === null ? this.#outbox : [fragment];
+    const itemBytesMax =
+      this.#takesTurns && fragment === null ? Math.min(room, this.#context.largeItemBytes) : Infinity;
+    for (let countMax = items[0]?.kind === 'fragment' ? 1 : Infinity; ;) {
       const writer = new ValueWriter(this.#context.transport.featureLevel >= FeatureLevel.V6);
-      writer.write(header);
-      let count = 0;
-      for (; count < Math.min(this.#outbox.length, countMax) && writer.bytes < ENVELOPE_BYTES; count += 1)
-        writer.write(this.#outbox[count]);
-      if (writer.bytes <= ENVELOPE_BYTES_MAX) {
-        this.#outbox.splice(0, count);
+      writer.write(headerOf(this.#context, this.role, this.id, this.#sent));
+      let [count, lastFrom] = [0, 0];
+      for (; count < Math.min(items.length, countMax) && (count === 0 || writer.bytes < bytesMax); count += 1) {
+        lastFrom = writer.bytes;
+        writer.write(items[count]);
+      }
+      const isLarge = writer.bytes - lastFrom > itemBytesMax && items[0]?.kind !== 'fragment';
+      if (writer.bytes <= ENVELOPE_BYTES_MAX && !isLarge) {
+        items.splice(0, count);
+        this.#sent += 1;
         return writer.finish();
       }
       // The last item is the large one. Those before it leave first.
-      if (count === 1) this.#replaceOversized();
-      countMax = Math.max(count - 1, 1);
+      countMax = count - 1;
+      if (countMax > 0) continue;
+      if (this.#takesTurns) this.#moveToTurns();
+      else this.#replaceOversized();
+      return null;
     }
+  }
+
+  /** Moves the first item of the outbox, and the later ones of its stream. */
+  #moveToTurns(): void {
+    const { stream } = this.#outbox[0] as Item;
+    const others: WireItem[] = [];
+    for (const item of this.#outbox)
+      if (item.kind !== 'fragment' && item.stream === stream) this.#turns.add(item);
+      else others.push(item);
+    this.#outbox = others;
   }
 
   #replaceOversized(): void {

@@ -40,7 +40,7 @@ export interface ServerStream<Event = unknown, End = StreamResult> {
   end(result: End): void;
   /** Events wait for room on the link to the caller's node. */
   isClogged(): boolean;
-  /** Calls back once no event waits for the caller's node any more, which may be at once. */
+  /** Calls back once none of its events waits for the caller's node any more, which may be at once. */
   afterSent(callback: () => void): void;
   /** For what a handler throws in a later turn. It is treated as if it had been thrown at once. */
   readonly onThrow: (error: unknown) => void;

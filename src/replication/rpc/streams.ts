@@ -36,6 +36,8 @@ export interface RpcOptions {
   readonly mayFragment: () => boolean;
   /** Added to the timeouts of methods and of calls on streams: see `linkAllowance`. Default: 0. */
   readonly allowanceMs?: number;
+  /** See `SessionContext`. Default: no limit. */
+  readonly largeItemBytes?: number | undefined;
 }
 
 /** A request has the type that its method declares. */
@@ -81,6 +83,7 @@ export class Streams {
       mayFragment,
       turn: this.turn,
       isCopy: main !== undefined,
+      largeItemBytes: options.largeItemBytes ?? Infinity,
       loopback: (header, items) => this.#receive(self.node, header, items),
       onBroken: ({ node, role }) => this.#end(node, role),
     };
@@ -268,8 +271,8 @@ export class Streams {
         const isUnawaited = result.kind === 'ok' && handler?.isUnawaited(body);
         if (streams.delete(id)) session.send({ kind: 'end', stream: id, result }, isUnawaited);
       },
-      isClogged: () => session.isClogged,
-      afterSent: (callback) => session.afterSent(callback),
+      isClogged: () => session.isClogged(id),
+      afterSent: (callback) => session.afterSent(id, callback),
       onThrow: (error) => this.#onThrow(session, id, error),
     };
     streams.set(id, null);

@@ -89,6 +89,18 @@ describe('a full link', () => {
     expect(await slowestSend(rig, one, two, 10)).toBeLessThan(200);
   });
 
+  it('does not fill an old window after it has become narrower in a pause', async () => {
+    const { rig, one, two } = await pair({ roundTripMs: 40, mbit: 1000 });
+    for (let sent = 1; sent <= 40; sent += 8) {
+      for (let at = 0; at < 8; at += 1) one.transport.send(two.id, DATA_GROUP, appendOf(sent + at, MIB), [BYTES]);
+      await rig.until(() => two.attachments.length === sent + 7);
+    }
+    rig.world.network.shape([one.machine], [two.machine], { roundTripMs: 40, mbit: 20 });
+    await rig.runFor(5000);
+    flood(one, two, ['a']);
+    expect(await slowestSend(rig, one, two, 10)).toBeLessThan(600);
+  });
+
   it('offers a window of whole bytes just after it has run empty', async () => {
     const { rig, one, two } = await pair({ roundTripMs: 20, mbit: 10 });
     one.transport.send(two.id, DATA_GROUP, appendOf(0, MIB), [BYTES]);

@@ -1,4 +1,5 @@
 /** Streams between nodes: how they end, what malformed input does, and items that no frame can hold. */
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../raft/index.ts';
 import { DEFAULT_PEER_LIMITS } from '../../../src/replication/peer/index.ts';
@@ -191,4 +192,41 @@ describe('an item that no frame can hold', () => {
   it('ends only its own stream while older nodes may be present', async () => {
     expect(await exchange(false)).toEqual([['small', 'too-large'], ['small', 'end'], ['too-large']]);
   });
+});
+
+it('each stream keeps its order on a full link, whatever the sizes of its events and of the room', async () => {
+  const event = fc.record({ stream: fc.nat(3), bytes: fc.constantFrom(1, 50, 400, 5000) });
+  const round = fc.record({
+    events: fc.array(event, { maxLength: 6 }),
+    rooms: fc.array(fc.integer({ min: 1, max: 600 })),
+  });
+  await fc.assert(
+    fc.asyncProperty(fc.array(round, { minLength: 1 }), async (rounds) => {
+      const resumes = [];
+      let rooms = null;
+      const room = () => (rooms === null ? 600 : (rooms.shift() ?? 0));
+      const { one, two, run } = wiredNodes(true, { featureLevel: 7, room, onRoom: (resume) => resumes.push(resume) });
+      const servers = [];
+      two.streams.serve(METHOD, (_request, stream) => (servers.push(stream), { onAbort: () => undefined }));
+      const callers = [0, 1, 2, 3].map(() => open(one));
+      const sent = callers.map(() => []);
+      let unsent = 0;
+      const offer = (offered) => ((rooms = offered), resumes.forEach((resume) => resume(1)), run());
+      await run();
+      for (const { events, rooms: offered } of rounds) {
+        for (const { stream, bytes } of events) {
+          sent[stream].push(`${sent[stream].length}`.padEnd(bytes));
+          servers[stream].send(sent[stream].at(-1));
+          unsent += 1;
+          servers[stream].afterSent(() => (unsent -= 1));
+        }
+        await offer([...offered]);
+      }
+      for (const server of servers) server.end(OK);
+      await offer(null);
+      expect(callers.map(({ heard }) => heard)).toEqual(sent.map((events) => [...events, 'end']));
+      expect([unsent, servers.some((server) => server.isClogged())]).toEqual([0, false]);
+    }),
+    { seed: 1, numRuns: 100 },
+  );
 });

@@ -2,7 +2,7 @@
 import { DEFAULT_PEER_LIMITS } from '../../../src/replication/peer/index.ts';
 import { Rpc } from '../../../src/replication/rpc/index.ts';
 
-export function wiredNodes(mayFragment = true) {
+export function wiredNodes(mayFragment = true, link = {}) {
   const posts: { from: number; to: number; body: Uint8Array }[] = [];
   const items = [];
   const logged: string[] = [];
@@ -32,6 +32,7 @@ export function wiredNodes(mayFragment = true) {
       onRoom: () => undefined,
       status: () => ({ connected: true, identity: self }),
       together: (send) => send(),
+      ...link,
     };
     const log = { log: (_level, message) => logged.push(message) };
     return new Rpc({ self, ports: { clock, log }, transport, mayFragment: () => mayFragment });

@@ -44,8 +44,8 @@ export class Channel {
     this.#client.send(1, 'basic.publish', { routingKey: queue }, MESSAGE);
   }
 
-  confirmed(queue: string): Promise<void> {
-    return this.call('basic.publish', { routingKey: queue }, MESSAGE);
+  confirmed(queue: string, body = MESSAGE.body): Promise<void> {
+    return this.call('basic.publish', { routingKey: queue }, { ...MESSAGE, body });
   }
 }
 
