@@ -82,7 +82,7 @@ export class DeferredAssignments {
       if (clock.now() < Math.min(this.#notBefore, this.#waitingSince + WAIT_MS_MAX)) return this.#endSlice();
       if (this.#unchecked.size === 0) return this.#runSlice(sliceReplicas);
       // Moves and rebuilds may be waiting for the checks.
-      this.#unchecked.checkAll();
+      void this.#unchecked.checkAll();
       this.#endSlice();
     });
   }

@@ -63,7 +63,8 @@ export class Session {
   #isClogged = false;
   readonly #afterSent: { readonly stream: number; readonly callback: () => void }[] = [];
   #outbox: WireItem[] = [];
-  readonly #turns = new StreamTurns();
+  /** Null while no large response waits. */
+  #turns: StreamTurns | null = null;
   #wasFragmentLast = false;
   #fragments: Uint8Array[] = [];
   #sent = 0;
@@ -80,7 +81,7 @@ export class Session {
   /** An unawaited item waits for the next frame to the node. Any other takes it along, so the order is kept. */
   send(item: Item, isUnawaited = false): void {
     if (this.#closed) return;
-    if (this.#turns.has(item.stream)) return this.#turns.add(item);
+    if (this.#turns?.has(item.stream) === true) return this.#turns.add(item);
     const count = this.#outbox.push(item);
     if (!isUnawaited || count >= LATE_ITEMS_MAX || this.node === this.#context.self) this.resume();
     else if (count === 1) this.#context.transport.sendLater(this.node, this.#flush);
@@ -92,13 +93,14 @@ export class Session {
   }
 
   isClogged(stream: number): boolean {
-    return this.#isClogged || this.#turns.isWaiting(stream);
+    return this.#isClogged || this.#turns?.isWaiting(stream) === true;
   }
 
   /** Calls back once the stream's queued items have been encoded for the transport, or dropped. */
   afterSent(stream: number, callback: () => void): void {
-    if (this.#outbox.length === 0) this.#turns.afterSent(stream, callback);
-    else this.#afterSent.push({ stream, callback });
+    if (this.#outbox.length > 0) this.#afterSent.push({ stream, callback });
+    else if (this.#turns === null) callback();
+    else this.#turns.afterSent(stream, callback);
   }
 
   /** The complete items of a received envelope; null if it is not the next one, or its fragments are malformed. */
@@ -130,7 +132,7 @@ export class Session {
   close(): void {
     this.#closed = true;
     this.#outbox = [];
-    this.#turns.clear();
+    this.#turns?.clear();
     this.#onFlushed();
     const error = rpcError('unavailable', `lost the connection to node ${this.node}`);
     for (const stream of this.streams.keys()) this.finish(stream, error);
@@ -138,24 +140,18 @@ export class Session {
 
   #onFlushed(): void {
     this.#isClogged = this.#outbox.length > 0;
+    const turns = this.#turns;
+    if (turns?.isEmpty === true) this.#turns = null;
     if (!this.#isClogged)
-      for (const { stream, callback } of this.#afterSent.splice(0)) this.#turns.afterSent(stream, callback);
-    this.#turns.callBack();
-  }
-
-  get #hasItems(): boolean {
-    return this.#outbox.length > 0 || !this.#turns.isEmpty;
-  }
-
-  /** A transfer's ping must follow its response, also that of a node before level 7. */
-  get #takesTurns(): boolean {
-    const { isCopy, transport } = this.#context;
-    return this.role === 'leader' && !isCopy && transport.featureLevel >= FeatureLevel.V7;
+      for (const { stream, callback } of this.#afterSent.splice(0))
+        if (turns === null) callback();
+        else turns.afterSent(stream, callback);
+    turns?.callBack();
   }
 
   readonly #flush = (): void => {
     const { self, transport, loopback, onBroken } = this.#context;
-    if (!this.#hasItems) return;
+    if (this.#outbox.length === 0 && this.#turns === null) return;
     if (this.node === self) {
       const items = this.#outbox.splice(0);
       const callbacks = this.#afterSent.splice(0);
@@ -165,34 +161,41 @@ export class Session {
       return;
     }
     const channel = channelOf(this.#context, this.role);
-    while (this.#hasItems) {
+    while (this.#outbox.length > 0 || this.#turns?.isEmpty === false) {
       const room = transport.room(this.node, channel, true);
       if (room <= 0) break;
       const envelope = this.#nextEnvelope(room);
       if (envelope !== null && !transport.post(this.node, envelope, channel)) return onBroken(this);
     }
     this.#onFlushed();
-    if (this.#hasItems && transport.status(this.node)?.connected !== true) onBroken(this);
+    const isLeft = this.#outbox.length > 0 || this.#turns !== null;
+    if (isLeft && transport.status(this.node)?.connected !== true) onBroken(this);
   };
 
   /** The outbox and the fragments of large responses alternate. Null: the first item has left the outbox instead. */
   #nextEnvelope(room: number): Uint8Array | null {
-    const bytesMax = this.#takesTurns ? Math.min(room, ENVELOPE_BYTES) : ENVELOPE_BYTES;
-    const fragment = this.#wasFragmentLast && this.#outbox.length > 0 ? null : this.#turns.next(bytesMax);
+    const { featureLevel } = this.#context.transport;
+    // A transfer's ping must follow its response. Before level 7, transfers may share this session.
+    const takesTurns = this.role === 'leader' && !this.#context.isCopy && featureLevel >= FeatureLevel.V7;
+    const bytesMax = takesTurns ? Math.min(room, ENVELOPE_BYTES) : ENVELOPE_BYTES;
+    const fragment = this.#wasFragmentLast && this.#outbox.length > 0 ? null : (this.#turns?.next(bytesMax) ?? null);
     this.#wasFragmentLast = fragment !== null;
     const items = fragment === null ? this.#outbox : [fragment];
-    const itemBytesMax =
-      this.#takesTurns && fragment === null ? Math.min(room, this.#context.largeItemBytes) : Infinity;
+    const itemBytesMax = takesTurns && fragment === null ? Math.min(room, this.#context.largeItemBytes) : Infinity;
     for (let countMax = items[0]?.kind === 'fragment' ? 1 : Infinity; ;) {
-      const writer = new ValueWriter(this.#context.transport.featureLevel >= FeatureLevel.V6);
+      const writer = new ValueWriter(featureLevel >= FeatureLevel.V6);
       writer.write(headerOf(this.#context, this.role, this.id, this.#sent));
-      let [count, lastFrom] = [0, 0];
-      for (; count < Math.min(items.length, countMax) && (count === 0 || writer.bytes < bytesMax); count += 1) {
-        lastFrom = writer.bytes;
+      let count = 0;
+      let lastFrom: number;
+      let { bytes } = writer;
+      do {
         writer.write(items[count]);
-      }
-      const isLarge = writer.bytes - lastFrom > itemBytesMax && items[0]?.kind !== 'fragment';
-      if (writer.bytes <= ENVELOPE_BYTES_MAX && !isLarge) {
+        lastFrom = bytes;
+        bytes = writer.bytes;
+        count += 1;
+      } while (count < Math.min(items.length, countMax) && bytes < bytesMax);
+      const isLarge = bytes - lastFrom > itemBytesMax && items[0]?.kind !== 'fragment';
+      if (bytes <= ENVELOPE_BYTES_MAX && !isLarge) {
         items.splice(0, count);
         this.#sent += 1;
         return writer.finish();
@@ -200,7 +203,7 @@ export class Session {
       // The last item is the large one. Those before it leave first.
       countMax = count - 1;
       if (countMax > 0) continue;
-      if (this.#takesTurns) this.#moveToTurns();
+      if (takesTurns) this.#moveToTurns();
       else this.#replaceOversized();
       return null;
     }
@@ -209,9 +212,10 @@ export class Session {
   /** Moves the first item of the outbox, and the later ones of its stream. */
   #moveToTurns(): void {
     const { stream } = this.#outbox[0] as Item;
+    const turns = (this.#turns ??= new StreamTurns());
     const others: WireItem[] = [];
     for (const item of this.#outbox)
-      if (item.kind !== 'fragment' && item.stream === stream) this.#turns.add(item);
+      if (item.kind !== 'fragment' && item.stream === stream) turns.add(item);
       else others.push(item);
     this.#outbox = others;
   }
