@@ -24,7 +24,8 @@ const OVERRUN_MS = 50;
 /** Charged for each wake-up, so that work which takes no measurable time still takes turns. */
 const WAKE_MS = 0.005;
 
-const SCHEDULERS = new WeakMap<Clock, Scheduler>();
+/** A property of the clock. A table in this module would not do: each of a node's bundles has its own copy of it. */
+const SCHEDULER = Symbol.for('flotilla.scheduler');
 const RESOLVED = Promise.resolve();
 
 /** One per event loop; see {@link Scheduler.of}. */
@@ -67,9 +68,8 @@ export class Scheduler {
 
   /** The scheduler of the event loop that `clock` stands for. All parts of a node share it. */
   static of(clock: Clock): Scheduler {
-    const scheduler = SCHEDULERS.get(clock) ?? new Scheduler(clock);
-    SCHEDULERS.set(clock, scheduler);
-    return scheduler;
+    if (!Object.hasOwn(clock, SCHEDULER)) Object.defineProperty(clock, SCHEDULER, { value: new Scheduler(clock) });
+    return (clock as Clock & { readonly [SCHEDULER]: Scheduler })[SCHEDULER];
   }
 
   private constructor(clock: Clock) {

@@ -192,3 +192,32 @@ it.each([
     expect(disruptions).toEqual([]);
   },
 );
+
+it('a full link collects no deliveries for each of many consumers, and a quiet queue is still served', async () => {
+  const rig = await startRig();
+  const { cluster } = rig;
+  const queues = await rig.declare(6);
+  const leader = Number(cluster.leader(queues[0], 0));
+  const [bulk, quiet] = queues.filter((queue) => cluster.leader(queue, 0) === leader);
+  const follower = 1 + (leader % 3);
+  const sender = await rig.connect(leader, 'confirm.select');
+  for (let sent = 0; sent < 60; sent += 1) await cluster.wait(sender.confirmed(bulk, Buffer.alloc(900_000)));
+  const worker = await rig.connect(follower);
+  let jobs = 0;
+  worker.onDelivery = (tag) => (worker.ack(tag), (jobs += 1));
+  await rig.consume(worker, quiet);
+  narrow(rig, 20);
+  await cluster.run(5000);
+  let received = 0;
+  for (let count = 0; count < 20; count += 1) {
+    const drainer = await rig.connect(follower);
+    drainer.onDelivery = () => (received += 1);
+    await rig.consume(drainer, bulk, 3);
+  }
+  await cluster.run(3000);
+  await cluster.wait(sender.confirmed(quiet));
+  await cluster.run(400);
+  expect(jobs).toBe(1);
+  expect(cluster.node(leader).node.clients.responses.reserved).toBeLessThan(16 << 20);
+  await cluster.until(() => received === 60, 30_000, 'every consumer has its messages');
+});

@@ -26,6 +26,8 @@ export const CONSUME: LeaderMethod<ConsumeRequest, ConsumeCommand, ConsumeEvent>
 };
 /** On a full link, consumers take turns by event. */
 const EVENT_BYTES = 256 << 10;
+/** So small a backlog is delivered although other consumers' large events wait for the link. */
+const SMALL_BACKLOG_BYTES = 64 << 10;
 /** After a `take` that got nothing although a message is ready. */
 const ANNOUNCE_AGAIN = millis(1000);
 
@@ -145,7 +147,8 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
   readonly #consumer: engine.Consumer;
   #unwatch: (() => void) | null = null;
   #hasAnnouncedSuspect = false;
-  #awaitsLink = false;
+  /** By the size of the backlog. */
+  readonly #awaitsLink = { small: false, large: false };
   #takes = 0;
   #closed = false;
 
@@ -164,7 +167,7 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
       ...request,
       ...selectorOf(request),
       mayPush: () => this.#mayPush(),
-      afterSent: (callback) => stream.afterSent(callback),
+      afterSent: (callback) => stream.afterSent(callback, true),
       onSuspect: () => {
         if (!this.#hasAnnouncedSuspect) this.#hasAnnouncedSuspect = this.#announce();
       },
@@ -221,13 +224,20 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
   /** A slow link must not collect messages that other consumers could take. */
   #mayPush(): boolean {
     if (!this.#stream.isClogged()) return true;
-    if (this.#awaitsLink) return false;
-    this.#awaitsLink = true;
+    const isSmall = this.#hasSmallBacklog();
+    if (!this.#stream.isClogged(isSmall)) return true;
+    const size = isSmall ? 'small' : 'large';
+    if (this.#awaitsLink[size]) return false;
+    this.#awaitsLink[size] = true;
     this.#stream.afterSent(() => {
-      this.#awaitsLink = false;
+      this.#awaitsLink[size] = false;
       if (!this.#closed) this.#consumer.addCredit(0);
-    });
+    }, isSmall);
     return false;
+  }
+
+  #hasSmallBacklog(): boolean {
+    return this.#subscription.readyBytes() <= SMALL_BACKLOG_BYTES;
   }
 
   #adopt(receipt: engine.Receipt): void {
@@ -256,7 +266,8 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
   async #take(count: number, acceptsSuspect = false): Promise<void> {
     const drained = this.#consumer.drainCredit();
     const number = (this.#takes += 1);
-    if (count > 0 && this.#stream.isClogged()) await new Promise<void>((resolve) => this.#stream.afterSent(resolve));
+    if (count > 0 && this.#stream.isClogged())
+      await new Promise<void>((resolve) => this.#stream.afterSent(resolve, this.#hasSmallBacklog()));
     const isWanted = count > 0 && number === this.#takes && !this.#closed;
     const taken = !isWanted ? [] : await this.#consumer.take(count, RESPONSE_BYTES_MAX, acceptsSuspect);
     if (taken === null || this.#closed) return this.#fail();

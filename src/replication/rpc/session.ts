@@ -52,6 +52,11 @@ export function headerOf({ isCopy }: SessionContext, from: Role, session: string
   return isCopy ? { from, session, sequence, isCopy } : { from, session, sequence };
 }
 
+interface Waiter {
+  readonly stream: number | null;
+  readonly callback: () => void;
+}
+
 export class Session {
   readonly node: NodeId;
   readonly role: Role;
@@ -61,7 +66,9 @@ export class Session {
   readonly #context: SessionContext;
   /** The transport had no room for the whole outbox. */
   #isClogged = false;
-  readonly #afterSent: { readonly stream: number; readonly callback: () => void }[] = [];
+  readonly #afterOutbox: Waiter[] = [];
+  /** Until no large item waits. */
+  readonly #afterTurns: Waiter[] = [];
   #outbox: WireItem[] = [];
   /** Null while no large response waits. */
   #turns: StreamTurns | null = null;
@@ -92,15 +99,16 @@ export class Session {
     this.#context.turn.add(Phase.Wire, this.#flush);
   }
 
-  isClogged(stream: number): boolean {
+  /** @param stream counts the large items of only this stream; null: of all */
+  isClogged(stream: number | null): boolean {
     return this.#isClogged || this.#turns?.isWaiting(stream) === true;
   }
 
-  /** Calls back once the stream's queued items have been encoded for the transport, or dropped. */
-  afterSent(stream: number, callback: () => void): void {
-    if (this.#outbox.length > 0) this.#afterSent.push({ stream, callback });
-    else if (this.#turns === null) callback();
-    else this.#turns.afterSent(stream, callback);
+  /** Calls back once the queued items have been encoded for the transport, or dropped. `stream` is as in {@link isClogged}. */
+  afterSent(stream: number | null, callback: () => void): void {
+    if (this.#outbox.length > 0) this.#afterOutbox.push({ stream, callback });
+    else if (this.#turns?.isWaiting(stream) === true) this.#afterTurns.push({ stream, callback });
+    else callback();
   }
 
   /** The complete items of a received envelope; null if it is not the next one, or its fragments are malformed. */
@@ -132,7 +140,7 @@ export class Session {
   close(): void {
     this.#closed = true;
     this.#outbox = [];
-    this.#turns?.clear();
+    this.#turns = null;
     this.#onFlushed();
     const error = rpcError('unavailable', `lost the connection to node ${this.node}`);
     for (const stream of this.streams.keys()) this.finish(stream, error);
@@ -140,13 +148,12 @@ export class Session {
 
   #onFlushed(): void {
     this.#isClogged = this.#outbox.length > 0;
-    const turns = this.#turns;
-    if (turns?.isEmpty === true) this.#turns = null;
-    if (!this.#isClogged)
-      for (const { stream, callback } of this.#afterSent.splice(0))
-        if (turns === null) callback();
-        else turns.afterSent(stream, callback);
-    turns?.callBack();
+    if (this.#turns?.isEmpty === true) this.#turns = null;
+    if (this.#isClogged) return;
+    const due = this.#turns?.isWaiting(null) === true ? [] : this.#afterTurns.splice(0);
+    for (const { stream, callback } of due.concat(this.#afterOutbox.splice(0)))
+      if (this.#turns?.isWaiting(stream) === true) this.#afterTurns.push({ stream, callback });
+      else callback();
   }
 
   readonly #flush = (): void => {
@@ -154,7 +161,7 @@ export class Session {
     if (this.#outbox.length === 0 && this.#turns === null) return;
     if (this.node === self) {
       const items = this.#outbox.splice(0);
-      const callbacks = this.#afterSent.splice(0);
+      const callbacks = this.#afterOutbox.splice(0);
       this.#sent += 1;
       loopback(headerOf(this.#context, this.role, this.id, this.#sent - 1), items);
       for (const { callback } of callbacks) callback();

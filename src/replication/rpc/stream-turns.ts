@@ -6,16 +6,10 @@
 import type { Fragment, Item } from './envelope.ts';
 import { encodeValue } from './value-codec.ts';
 
-interface Waiting {
-  readonly items: Item[];
-  readonly afterSent: (() => void)[];
-}
-
 export class StreamTurns {
-  /** By stream, in the order of their turns. */
-  readonly #waiting = new Map<number, Waiting>();
+  /** The items that have not started, by stream, in the order of the turns. No list is empty. */
+  readonly #waiting = new Map<number, Item[]>();
   #current: { readonly stream: number; rest: Uint8Array } | null = null;
-  #due: (() => void)[] = [];
 
   get isEmpty(): boolean {
     return this.#current === null && this.#waiting.size === 0;
@@ -26,22 +20,15 @@ export class StreamTurns {
     return this.#current?.stream === stream || this.#waiting.has(stream);
   }
 
-  /** It has an item that has not started. The one in progress keeps the link busy while the stream prepares more. */
-  isWaiting(stream: number): boolean {
-    return this.#waiting.has(stream);
+  /** Whether this stream, or with null any, has an item that has not started. The one in progress keeps the link busy meanwhile. */
+  isWaiting(stream: number | null): boolean {
+    return stream === null ? this.#waiting.size > 0 : this.#waiting.has(stream);
   }
 
   add(item: Item): void {
-    const waiting = this.#waiting.get(item.stream);
-    if (waiting === undefined) this.#waiting.set(item.stream, { items: [item], afterSent: [] });
-    else waiting.items.push(item);
-  }
-
-  /** Calls back at once, or from {@link callBack} once the stream is not waiting. */
-  afterSent(stream: number, callback: () => void): void {
-    const waiting = this.#waiting.get(stream);
-    if (waiting === undefined) callback();
-    else waiting.afterSent.push(callback);
+    const items = this.#waiting.get(item.stream);
+    if (items === undefined) this.#waiting.set(item.stream, [item]);
+    else items.push(item);
   }
 
   /** Null if it is empty. */
@@ -54,24 +41,12 @@ export class StreamTurns {
     return { kind: 'fragment', bytes, isLast: this.#current === null };
   }
 
-  callBack(): void {
-    if (this.#due.length > 0) for (const callback of this.#due.splice(0)) callback();
-  }
-
-  /** Drops all items. Their callbacks become due. */
-  clear(): void {
-    this.#due = [...this.#due, ...[...this.#waiting.values()].flatMap(({ afterSent }) => afterSent)];
-    this.#waiting.clear();
-    this.#current = null;
-  }
-
   #start(): { readonly stream: number; rest: Uint8Array } | null {
-    for (const [stream, waiting] of this.#waiting) {
-      const item = waiting.items.shift();
+    for (const [stream, items] of this.#waiting) {
+      const rest = encodeValue(items.shift());
       this.#waiting.delete(stream);
-      if (waiting.items.length > 0) this.#waiting.set(stream, waiting);
-      else for (const callback of waiting.afterSent) this.#due.push(callback);
-      return { stream, rest: encodeValue(item) };
+      if (items.length > 0) this.#waiting.set(stream, items);
+      return { stream, rest };
     }
     return null;
   }

@@ -38,10 +38,10 @@ export interface CallerListener<Event = unknown, End = StreamResult> {
 export interface ServerStream<Event = unknown, End = StreamResult> {
   send(event: Event): void;
   end(result: End): void;
-  /** Events wait for room on the link to the caller's node. */
-  isClogged(): boolean;
-  /** Calls back once none of its events waits for the caller's node any more, which may be at once. */
-  afterSent(callback: () => void): void;
+  /** Events wait for room on the link to the caller's node. With `isSmall`, other streams' large events do not count. */
+  isClogged(isSmall?: boolean): boolean;
+  /** Calls back once no such event waits any more, which may be at once. */
+  afterSent(callback: () => void, isSmall?: boolean): void;
   /** For what a handler throws in a later turn. It is treated as if it had been thrown at once. */
   readonly onThrow: (error: unknown) => void;
 }

@@ -271,8 +271,8 @@ export class Streams {
         const isUnawaited = result.kind === 'ok' && handler?.isUnawaited(body);
         if (streams.delete(id)) session.send({ kind: 'end', stream: id, result }, isUnawaited);
       },
-      isClogged: () => session.isClogged(id),
-      afterSent: (callback) => session.afterSent(id, callback),
+      isClogged: (isSmall) => session.isClogged(isSmall === true ? id : null),
+      afterSent: (callback, isSmall) => session.afterSent(isSmall === true ? id : null, callback),
       onThrow: (error) => this.#onThrow(session, id, error),
     };
     streams.set(id, null);

@@ -218,7 +218,7 @@ it('each stream keeps its order on a full link, whatever the sizes of its events
           sent[stream].push(`${sent[stream].length}`.padEnd(bytes));
           servers[stream].send(sent[stream].at(-1));
           unsent += 1;
-          servers[stream].afterSent(() => (unsent -= 1));
+          servers[stream].afterSent(() => (unsent -= 1), stream < 2);
         }
         await offer([...offered]);
       }

@@ -169,6 +169,8 @@ export interface Subscription {
   info(offset: number): MessageInfo | null;
   /** Its share of its batch; 0 if it is finished. */
   storedBytes(offset: number): number;
+  /** The same for all ready messages. */
+  readyBytes(): number;
   /** In the order in which they leave that state: by priority, due time, time of burial, or offset. */
   next(state: MessageState, count: number): readonly MessageInfo[];
   /** By offset, from `from`. Null lists all states. */

@@ -365,6 +365,9 @@ export class LedSubscription implements Subscription {
   storedBytes(offset: number): number {
     return this.#run(({ state }) => state.at(offset)?.size ?? 0);
   }
+  readyBytes(): number {
+    return this.#machine.state.bytes(['ready']);
+  }
   next(state: MessageState, count: number): readonly MessageInfo[] {
     return this.#run((machine) => machine.next(state, count));
   }
