@@ -5,14 +5,15 @@ import { readLayout } from '../../src/cli/placement/layout.ts';
 import { planFor } from '../../src/cli/placement/plans.ts';
 import { AdminClient, ReassignmentAdmin } from '../../src/client/index.ts';
 import { rackProblems } from '../../src/protocols/http/inspection/rack-checks.ts';
+import { on, settle } from './autopilot-rig.ts';
 import { tell } from './story.ts';
 
 const KEY = 'leader.preferred.racks';
 const CLUSTER = { kind: 'broker', node: null };
 
 /** Nodes 1 and 2 are in rack a, 3 in b and 4 in c. */
-async function inRacks() {
-  const stage = new Stage({ seed: 1, nodes: 4, voters: 3 });
+async function inRacks(options = {}) {
+  const stage = new Stage({ seed: 1, nodes: 4, voters: 3, ...options });
   for (const [at, rack] of [...'aabc'].entries()) stage.cluster.configure(at + 1, [`rack=${rack}`]);
   return stage.open();
 }
@@ -132,6 +133,15 @@ it('`cluster rebalance` evens out the leaders within the preferred racks', async
   const layout = await stage.wait(readLayout(access));
   const { steps } = planFor({ ...layout, nodes: layout.nodes.slice(0, 3) }, { goals: ['balance'] });
   expect(steps.map(({ target }) => target.join())).toEqual(['2,3,1', '2,3,1']);
+});
+
+it('Autopilot spreads the leaders of a topic that was created under a preference, once that is removed', async () => {
+  const stage = await inRacks(on('balance'));
+  await prefer(stage, 'c');
+  await stage.topic('t', { partitions: 8, replicationFactor: 3 });
+  expect(leadersOf(stage, 't').join('')).toBe('44444444');
+  await prefer(stage, null);
+  await settle(stage.cluster, 'even leaders', () => leadersOf(stage, 't').join('') === '11223344');
 });
 
 it('needs feature level 7', () =>
