@@ -39,7 +39,7 @@ import { RollbackCheck } from './rollback-check.ts';
 import type { Session } from './sessions.ts';
 import { SnapshotReader } from './snapshot-stream.ts';
 import { Snapshotter } from './snapshotter.ts';
-import { checkState, restoreState, saveState, versionOf } from './state-codec.ts';
+import { checkState, checkSupported, restoreState, saveState, versionOf } from './state-codec.ts';
 import { Submitter } from './submitter.ts';
 import { UserCalls } from './user-calls.ts';
 import { isVersionContested, outvotedError, versionAgreed } from './version-gate.ts';
@@ -356,6 +356,9 @@ export class MachineRunner<State> {
     const reader = new SnapshotReader(stored.chunks);
     try {
       const header = await reader.header();
+      // Also without `minVersion`: the same as if it had met the upgrade in the log.
+      if (header.upgraded !== undefined && header.version > versionOf(this.#machine))
+        checkSupported(this.#machine, header.version, 'the snapshot');
       const state = await restoreState(
         this.#machine,
         reader.chunks(this.#environment.budget),

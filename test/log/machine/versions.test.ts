@@ -41,6 +41,15 @@ describe('the version in the log', () => {
     expect(await nodes.totals()).toEqual([203, 203, 203]);
   });
 
+  it("stops older code without minVersion in the same way when it meets an upgraded group's snapshot", async () => {
+    const nodes = await new SimMachines('older code').startAll(counter);
+    for (const id of nodes.ids) await nodes.deploy(id, versioned(3));
+    await nodes.run(nodes.logs[1].upgrade());
+    await nodes.submit(1, 1);
+    await nodes.run(nodes.logs[1].snapshot());
+    await expect(nodes.deploy(1, counter)).rejects.toMatchObject({ code: 'unsupported-version' });
+  });
+
   it('stops code that has dropped the version of the commands, also on an empty directory', async () => {
     const nodes = await new SimMachines('dropped').startAll(versioned(1));
     await nodes.submit(1, 1);
