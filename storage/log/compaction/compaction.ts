@@ -38,7 +38,6 @@ import type { Steps } from '../../steps.ts';
 import type { WorkBudget } from '../../work-budget.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { cleanBatch, seeKeys } from './cleaning.ts';
-import type { FileMove } from './file-moves.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { KeyOffsets } from './key-offsets.ts';
 import { LeftoverTracker } from './leftovers.ts';
@@ -46,32 +45,23 @@ import type { ExpiryMoment } from './leftovers.ts';
 import { compactionNeed } from '../log-life.ts';
 import { segmentGroups } from './segment-groups.ts';
 import { removeRest, swapSegments } from './segment-swap.ts';
-import type { Group } from './segment-swap.ts';
+import type { Group, SwappedLog } from './segment-swap.ts';
 
 const WRITE_BYTES = 1024 * 1024;
 /** Of a file that is written at once are never more bytes unsynced: a large sync would hold up the journal's. */
 const UNSYNCED_BYTES = 4 * WRITE_BYTES;
 
-export interface Compactable {
-  readonly set: SegmentSet;
+export interface Compactable extends SwappedLog {
   readonly formatVersion: number;
   readonly space: SpaceAccount;
   readonly budget: WorkBudget;
   /** Resolves when all that the log has taken on is in the files; to null when it ended before. */
   settled(): Promise<unknown>;
   terms(): KnownTerms;
-  /** As last given to the store. */
-  record(): GroupRecord;
-  /** Gives it to the store; resolves when it is durable there. `move`: how its segments differ from those before. */
-  store(record: GroupRecord, move?: FileMove): Promise<void>;
   /** Something was cut off since the pass began: a key may have been newest in what is gone. */
   isCut(): boolean;
-  /** Runs `action` when nothing else touches the files; false when the log ended before. */
-  exclusively(action: () => Promise<void>): Promise<boolean>;
   /** For a step that names a file outside `exclusively`. Closing the log waits for it, and it rejects afterwards. */
   whileOpen<T>(step: () => Promise<T>): Promise<T>;
-  /** Reads wait until `action` is done; those that run begin anew. */
-  whileMoving(action: () => Promise<void>): Promise<void>;
 }
 
 export interface CompactionOptions extends CompactionLimits, ExpiryMoment {

@@ -14,9 +14,22 @@ import { removeIndex } from '../../segment/segment-index.ts';
 import { CLEANED_SUFFIX } from '../../segment/segment-name.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import type { Segment } from '../../segment/segment.ts';
+import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { moveCleanedList } from './cleaned-files.ts';
-import type { Compactable } from './compaction.ts';
 import { moved } from './file-moves.ts';
+import type { FileMove } from './file-moves.ts';
+
+export interface SwappedLog {
+  readonly set: SegmentSet;
+  /** As last given to the store. */
+  record(): GroupRecord;
+  /** Gives it to the store; resolves when it is durable there. `move`: how its segments differ from those before. */
+  store(record: GroupRecord, move?: FileMove): Promise<void>;
+  /** Runs `action` when nothing else touches the files; false when the log ended before. */
+  exclusively(action: () => Promise<void>): Promise<boolean>;
+  /** Reads wait until `action` is done; those that run begin anew. */
+  whileMoving(action: () => Promise<void>): Promise<void>;
+}
 
 /** Neighbours, at least one. */
 export type Group = readonly [Segment, ...Segment[]];
@@ -42,7 +55,7 @@ export async function removeRest(set: SegmentSet, cleaned: Segment): Promise<voi
 }
 
 /** False: it could not start, or the log has stopped. */
-export async function swapSegments(log: Compactable, swap: Swap): Promise<boolean> {
+export async function swapSegments(log: SwappedLog, swap: Swap): Promise<boolean> {
   const steps = stepsOf(log, swap);
   let mayStart: boolean | undefined;
   await log.exclusively(async () => {
@@ -56,7 +69,7 @@ export async function swapSegments(log: Compactable, swap: Swap): Promise<boolea
 }
 
 /** A step that fails can be repeated. */
-function stepsOf(log: Compactable, { group, cleaned, end, before, after }: Swap): Step[] {
+function stepsOf(log: SwappedLog, { group, cleaned, end, before, after }: Swap): Step[] {
   const { set } = log;
   const { disk, files } = set.ports;
   return [
