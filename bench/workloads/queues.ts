@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../src/client/api/client-types.ts';
-import type { Queue } from '../../src/client/api/queue-types.ts';
+import type { Queue } from '../../src/client/api/jobs/queue-types.ts';
 import { connect } from '../../src/client/connect.ts';
 import { until } from '../../test/e2e/deadline.ts';
 import { leaderOf, startBenchCluster } from '../bench-cluster.ts';

@@ -5,7 +5,7 @@
 import type * as Api from '@opentelemetry/api';
 import { textHeader } from '../message/index.ts';
 import { VERSION } from '../version.ts';
-import type { FindTracer, Tracer } from './api/tracing.ts';
+import type { FindTracer, Tracer } from './api/jobs/tracing.ts';
 
 export interface OpenTelemetrySource {
   /** Undefined until an SDK has registered one. */

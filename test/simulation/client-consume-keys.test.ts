@@ -1,6 +1,6 @@
 /** `consume` with `concurrency`: parallel, and in order for each key. */
 import { expect, it, vi } from 'vitest';
-import { KeyedRunner } from '../../src/client/api/keyed-runner.ts';
+import { KeyedRunner } from '../../src/client/api/topics/keyed-runner.ts';
 import { byText, startConsumerRig, upTo } from './consumer-rig.ts';
 
 /** A handler that waits, and notes the order of each key and the most calls at once. */

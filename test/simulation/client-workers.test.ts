@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
-import { BulkSendError } from '../../src/client/api/bulk-send-error.ts';
+import { BulkSendError } from '../../src/client/api/jobs/bulk-send-error.ts';
 import { openClient } from '../../src/client/index.ts';
 
 const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };

@@ -2,7 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { Pacer } from '../../src/client/api/pacer.ts';
-import { QueueWorker } from '../../src/client/api/worker.ts';
+import { QueueWorker } from '../../src/client/api/jobs/worker.ts';
 import { receiveMessages } from '../../src/client/index.ts';
 import { SessionMemory } from '../../src/server/session-memory.ts';
 import { ACCEPT, RELEASE, ShareMember } from './share-member.ts';

@@ -1,5 +1,5 @@
 /** What the scenarios of `consume` share: keyed records on two topics, and members of a group that pause, stop and crash. */
-import type { ConsumerRunner, Topics } from '../../../src/client/api/topic-types.ts';
+import type { ConsumerRunner, Topics } from '../../../src/client/api/topics/topic-types.ts';
 import { ClientError } from '../../../src/client/index.ts';
 import type { KafkaClient } from '../../../src/client/index.ts';
 import { connectNatively, insist, orClientError } from '../native/clients.ts';

@@ -3,8 +3,8 @@
  *
  *   J2  of the messages with one id exactly one is delivered, and every send names it; the last debounced message is delivered
  */
-import type { Receiver, Sender, SendOptions } from '../../../src/client/api/queue-types.ts';
-import type { Sent } from '../../../src/client/api/topic-types.ts';
+import type { Receiver, Sender, SendOptions } from '../../../src/client/api/jobs/queue-types.ts';
+import type { Sent } from '../../../src/client/api/topics/topic-types.ts';
 import { AdminClient, ClientError } from '../../../src/client/index.ts';
 import type { Client, QueueMessage } from '../../../src/client/index.ts';
 import { checked } from '../../activity.ts';

@@ -3,7 +3,7 @@
  *
  *   J5  a finished message comes back with its content, once and to its own group; a waiting or erased one never does
  */
-import type { Receiver, Sender } from '../../../src/client/api/queue-types.ts';
+import type { Receiver, Sender } from '../../../src/client/api/jobs/queue-types.ts';
 import { ClientError } from '../../../src/client/index.ts';
 import type { Client, Message } from '../../../src/client/index.ts';
 import { REPLAY_HEADER } from '../../../src/message/index.ts';

@@ -4,7 +4,7 @@
  *   J7  a job id names at most one unfinished job, and is free once that job has ended
  *   J8  a postponed job waits for its delay, and uses no attempt
  */
-import type { Queue } from '../../../src/client/api/queue-types.ts';
+import type { Queue } from '../../../src/client/api/jobs/queue-types.ts';
 import { AdminClient, ClientError, JobError } from '../../../src/client/index.ts';
 import type { QueueMessage } from '../../../src/client/index.ts';
 import { checked } from '../../activity.ts';

@@ -2,8 +2,8 @@
  * J3: schedules that run every second, on a queue that is full at times, and on a topic with subscriptions.
  * Their owner sets them again, as an application does at each start. Another client creates and deletes short-lived ones.
  */
-import type { Receiver, ScheduleOptions } from '../../../src/client/api/queue-types.ts';
-import type { Scheduling } from '../../../src/client/api/schedule-types.ts';
+import type { Receiver, ScheduleOptions } from '../../../src/client/api/jobs/queue-types.ts';
+import type { Scheduling } from '../../../src/client/api/jobs/schedule-types.ts';
 import type { Client, QueueMessage } from '../../../src/client/index.ts';
 import { checked } from '../../activity.ts';
 import { connectNatively, insist, orClientError } from '../native/clients.ts';

@@ -1,5 +1,5 @@
 /** The producer and the worker that use `flotilla/client` in adapter scenarios. */
-import type { Receiver, Sender } from '../../../src/client/api/queue-types.ts';
+import type { Receiver, Sender } from '../../../src/client/api/jobs/queue-types.ts';
 import { ClientError, KafkaClient, openClient, parseAddress } from '../../../src/client/index.ts';
 import type { Client, QueueMessage } from '../../../src/client/index.ts';
 import type { TrackedConsumer } from '../ledger/index.ts';

@@ -2,7 +2,7 @@
  * Topics with subscriptions. One group has another filter on each of two topics, a second group unsubscribes and subscribes again with
  * other filters, and one topic gains partitions.
  */
-import type { SubscribeOptions } from '../../../src/client/api/queue-types.ts';
+import type { SubscribeOptions } from '../../../src/client/api/jobs/queue-types.ts';
 import { AdminClient, ClientError, QueueAdmin } from '../../../src/client/index.ts';
 import type { Client } from '../../../src/client/index.ts';
 import { produceOverHttp } from '../http/clients.ts';

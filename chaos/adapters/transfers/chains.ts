@@ -4,7 +4,7 @@
  *   J7   a commit's ack frees the job id for its send, and a lookup after the commit finds the new job
  *   A11  a commit that is repeated takes effect once
  */
-import type { Queue } from '../../../src/client/api/queue-types.ts';
+import type { Queue } from '../../../src/client/api/jobs/queue-types.ts';
 import { ClientError } from '../../../src/client/index.ts';
 import type { Client } from '../../../src/client/index.ts';
 import { CommitError } from '../../../src/client/queue/commit-error.ts';

@@ -1,7 +1,7 @@
 /** Transfers with `client.atomically`: in a worker that now and then stops or crashes, and under short locks that may have expired. */
 import { CommitError } from '../../../src/client/queue/commit-error.ts';
 import type { Client, QueueMessage } from '../../../src/client/index.ts';
-import type { Queue } from '../../../src/client/api/queue-types.ts';
+import type { Queue } from '../../../src/client/api/jobs/queue-types.ts';
 import type { TrackedConsumer } from '../ledger/index.ts';
 import { connectNatively, insist, orClientError } from '../native/clients.ts';
 import { optionHeadersOf } from '../programs/index.ts';

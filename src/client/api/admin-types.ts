@@ -1,5 +1,5 @@
 /** The public types of `flotilla/client` for listing, describing and deleting, and for the state of groups and of the cluster. */
-import type { QueueCounts } from './queue-types.ts';
+import type { QueueCounts } from './jobs/queue-types.ts';
 
 export interface TopicListing {
   readonly name: string;

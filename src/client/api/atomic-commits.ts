@@ -11,10 +11,10 @@ import { AtomicDraft } from './atomic-draft.ts';
 import type { DraftContent, DraftSend } from './atomic-draft.ts';
 import { withoutHeldIds, withoutRepeatedIds } from './atomic-duplicates.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
-import type { Enlistment } from './held-message.ts';
+import type { Enlistment } from './jobs/held-message.ts';
 import { messageId } from './message.ts';
-import type { QueueContext } from './queue-handles.ts';
-import type { Sent } from './topic-types.ts';
+import type { QueueContext } from './jobs/queue-handles.ts';
+import type { Sent } from './topics/topic-types.ts';
 
 const RENEW_MS_MAX = 1000;
 

@@ -4,15 +4,15 @@ import type { OutgoingRecord } from '../producer.ts';
 import { checkOptions, invalid } from './arguments.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
 import { ATTEMPT } from './attempt.ts';
-import { ConsumedMessage } from './handler-call.ts';
-import type { PositionAck } from './handler-call.ts';
-import { HeldMessage } from './held-message.ts';
-import type { Enlistment } from './held-message.ts';
+import { ConsumedMessage } from './topics/handler-call.ts';
+import type { PositionAck } from './topics/handler-call.ts';
+import { HeldMessage } from './jobs/held-message.ts';
+import type { Enlistment } from './jobs/held-message.ts';
 import { topicRecord } from './message.ts';
-import { queueRecord } from './queue-handles.ts';
-import type { QueueContext } from './queue-handles.ts';
-import type { Sender, SendOptions } from './queue-types.ts';
-import type { Message, ProduceOptions } from './topic-types.ts';
+import { queueRecord } from './jobs/queue-handles.ts';
+import type { QueueContext } from './jobs/queue-handles.ts';
+import type { Sender, SendOptions } from './jobs/queue-types.ts';
+import type { Message, ProduceOptions } from './topics/topic-types.ts';
 
 /** Well below the default `socket.request.max.bytes`, at which a node would close the connection. */
 const BYTES_MAX = 32 << 20;

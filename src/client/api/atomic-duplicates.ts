@@ -5,7 +5,7 @@ import type { KafkaClient } from '../kafka-client.ts';
 import type { CommitAck } from '../queue/commit-call.ts';
 import { queueOperation } from '../queue/queue-operation.ts';
 import type { DraftSend } from './atomic-draft.ts';
-import { jobHolding } from './dedupe-sender.ts';
+import { jobHolding } from './jobs/dedupe-sender.ts';
 import { messageId } from './message.ts';
 
 const LOOKUPS_MAX = 256;

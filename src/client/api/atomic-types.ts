@@ -1,6 +1,6 @@
 /** The public types of `flotilla/client` for `atomically`. */
-import type { QueueMessage, Sender, SendOptions } from './queue-types.ts';
-import type { Message, ProduceOptions } from './topic-types.ts';
+import type { QueueMessage, Sender, SendOptions } from './jobs/queue-types.ts';
+import type { Message, ProduceOptions } from './topics/topic-types.ts';
 
 /** Collects what `atomically` commits. Its calls check their arguments at once, and send nothing. */
 export interface AtomicTransaction {

@@ -5,7 +5,7 @@ import type { KafkaClient } from '../kafka-client.ts';
 import { describeError } from '../queue/thrown-error.ts';
 import { checkFunction, checkOptions, milliseconds } from './arguments.ts';
 import type { Pacer } from './pacer.ts';
-import type { ErrorListener, Runner, StopOptions } from './topic-types.ts';
+import type { ErrorListener, Runner, StopOptions } from './topics/topic-types.ts';
 import type { ValueEncoder } from './value-encoder.ts';
 import { Wakeup } from './wakeup.ts';
 

@@ -1,7 +1,7 @@
 /** The public types of `flotilla/client` for connecting, and the client itself. */
 import type { Administration } from './admin-types.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
-import type { Fanout, Queue, QueueOptions } from './queue-types.ts';
+import type { Fanout, Queue, QueueOptions } from './jobs/queue-types.ts';
 import type {
   BatchConsumeOptions,
   BatchHandler,
@@ -16,8 +16,8 @@ import type {
   StopOptions,
   TopicOptions,
   Topics,
-} from './topic-types.ts';
-import type { TransactionOptions, Transactions } from './transaction-types.ts';
+} from './topics/topic-types.ts';
+import type { TransactionOptions, Transactions } from './jobs/transaction-types.ts';
 
 /** PEM contents, not paths. */
 export interface TlsOptions {

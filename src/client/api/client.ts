@@ -14,15 +14,15 @@ import type { AtomicTransaction } from './atomic-types.ts';
 import { stopTimeout } from './background-task.ts';
 import type { BackgroundTask } from './background-task.ts';
 import type { Client } from './client-types.ts';
-import { consumerPlan } from './consumer-plan.ts';
-import { DedupeSender } from './dedupe-sender.ts';
+import { consumerPlan } from './topics/consumer-plan.ts';
+import { DedupeSender } from './jobs/dedupe-sender.ts';
 import { HealthProbe } from './health-probe.ts';
 import { sendRecord, topicRecord } from './message.ts';
 import { Pacer } from './pacer.ts';
-import { FanoutHandle, QueueHandle } from './queue-handles.ts';
-import type { QueueContext } from './queue-handles.ts';
-import type { Fanout, Queue, QueueOptions } from './queue-types.ts';
-import { TopicConsumer } from './topic-consumer.ts';
+import { FanoutHandle, QueueHandle } from './jobs/queue-handles.ts';
+import type { QueueContext } from './jobs/queue-handles.ts';
+import type { Fanout, Queue, QueueOptions } from './jobs/queue-types.ts';
+import { TopicConsumer } from './topics/topic-consumer.ts';
 import type {
   BatchHandler,
   ConsumeOptions,
@@ -34,15 +34,15 @@ import type {
   StopOptions,
   TopicOptions,
   Topics,
-} from './topic-types.ts';
-import { NO_TRACER } from './tracing.ts';
-import type { FindTracer } from './tracing.ts';
-import type { TransactionOptions, Transactions } from './transaction-types.ts';
-import { senderPlan, TransactionalSender } from './transactional-sender.ts';
-import { UnreadMessages } from './unread-messages.ts';
+} from './topics/topic-types.ts';
+import { NO_TRACER } from './jobs/tracing.ts';
+import type { FindTracer } from './jobs/tracing.ts';
+import type { TransactionOptions, Transactions } from './jobs/transaction-types.ts';
+import { senderPlan, TransactionalSender } from './jobs/transactional-sender.ts';
+import { UnreadMessages } from './jobs/unread-messages.ts';
 import { ValueEncoder } from './value-encoder.ts';
 import { Wakeup } from './wakeup.ts';
-import { ABANDON_MS, RETURN_WAIT_MS } from './worker.ts';
+import { ABANDON_MS, RETURN_WAIT_MS } from './jobs/worker.ts';
 
 const INT32_MAX = 0x7fff_ffff;
 /** Large enough that a node writes a full batch once instead of journaling it, and below the default `max.message.bytes`. */

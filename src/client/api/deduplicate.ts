@@ -1,7 +1,7 @@
 /** Wraps a handler so that it skips messages that it has already processed. Delivery itself is at least once. */
 import { checkFunction, checkOptions, integer, text } from './arguments.ts';
 import { attemptOf } from './attempt.ts';
-import type { Handler, Message } from './topic-types.ts';
+import type { Handler, Message } from './topics/topic-types.ts';
 
 /** A `Set<string>` fits. A database table shares the ids between processes and keeps them across restarts. */
 export interface DeduplicationStore {

@@ -1,9 +1,9 @@
 /** Limits how long a handler may run: at the timeout its job fails and its signal is aborted. */
 import { millis } from '../../../raft/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
-import type { HeldMessage } from './held-message.ts';
+import type { HeldMessage } from './jobs/held-message.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
-import type { ErrorListener, Handler } from './topic-types.ts';
+import type { ErrorListener, Handler } from './topics/topic-types.ts';
 
 /** Node's own functions wrap the reason of a signal in an `AbortError`. */
 function isCausedBy(error: unknown, reason: JobAbortedError): boolean {

@@ -5,7 +5,7 @@ import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
 import { CODECS } from '../producer-codecs.ts';
 import { checkOptions, instant, integer, invalid, oneOf, text } from './arguments.ts';
-import type { Message, MessageHeaders, ProduceOptions, Sent } from './topic-types.ts';
+import type { Message, MessageHeaders, ProduceOptions, Sent } from './topics/topic-types.ts';
 import type { ValueEncoder } from './value-encoder.ts';
 
 const view = (bytes: ArrayBufferView): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

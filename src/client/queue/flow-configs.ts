@@ -1,7 +1,7 @@
 /** Turns the flow control options into configs and header values. Throws `TypeError` for a bad value. */
 import { BACKOFF_MAX_MS } from '../../message/index.ts';
 import { checkOptions, integer, invalid, milliseconds, oneOf } from '../api/arguments.ts';
-import type { Backoff, RateLimit } from '../api/flow-types.ts';
+import type { Backoff, RateLimit } from '../api/jobs/flow-types.ts';
 
 const PERIOD_MAX_MS = 365 * 86_400_000;
 

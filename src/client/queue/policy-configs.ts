@@ -1,7 +1,7 @@
 /** Turns the policy options of the client and the CLI into `queue.*` configs. Throws `TypeError` for a bad value. */
 import { flag, integer, invalid, milliseconds, oneOf, text } from '../api/arguments.ts';
-import type { Backoff } from '../api/flow-types.ts';
-import type { QueueOptions, SubscribeOptions } from '../api/queue-types.ts';
+import type { Backoff } from '../api/jobs/flow-types.ts';
+import type { QueueOptions, SubscribeOptions } from '../api/jobs/queue-types.ts';
 import { backoffText, rateConfigs } from './flow-configs.ts';
 
 type Options = Omit<QueueOptions & SubscribeOptions, 'partitions' | 'replicationFactor' | 'config' | 'from'>;

@@ -1,7 +1,7 @@
 /** One thread that runs a handler module, for one job at a time. The job's lock and settlements stay with the worker. */
 import { millis } from '../../../raft/index.ts';
 import type { Clock, StartThread, Thread, ThreadListener, Timer } from '../../platform/ports/index.ts';
-import type { HeldMessage } from '../api/held-message.ts';
+import type { HeldMessage } from '../api/jobs/held-message.ts';
 import type { JobAbortedError } from '../api/job-aborted-error.ts';
 import { errorFields, JOB_METHODS, jobFields, unpack } from './thread-messages.ts';
 import type { FromThread, JobCall, ToThread } from './thread-messages.ts';

@@ -1,7 +1,7 @@
 /** What a worker exchanges with `thread-script.ts`. Values travel as JSON, so `toJSON` has the same effect as without threads. */
 import { JsonCopy } from '../api/json-loss.ts';
 import type { Loss } from '../api/json-loss.ts';
-import type { QueueMessage } from '../api/queue-types.ts';
+import type { QueueMessage } from '../api/jobs/queue-types.ts';
 
 export const JOB_METHODS = ['ack', 'retry', 'postpone', 'reject', 'bury', 'renew', 'progress'] as const;
 export type JobMethod = (typeof JOB_METHODS)[number];

@@ -8,7 +8,7 @@ import type { HttpResponse } from '../../../chaos/wire/http-client.ts';
 import { OPENWIRE_PORT, OpenWireClient } from '../../../chaos/wire/openwire-client.ts';
 import { REMOTING_PORT, RemotingClient } from '../../../chaos/wire/remoting-client.ts';
 import { STOMP_PORT, StompClient } from '../../../chaos/wire/stomp-client.ts';
-import type { Queue } from '../../../src/client/api/queue-types.ts';
+import type { Queue } from '../../../src/client/api/jobs/queue-types.ts';
 import type { Ports } from '../../../src/platform/ports/index.ts';
 import { tableOf, textField } from '../../../src/protocols/amqp/codec/field-table.ts';
 import type { Method } from '../../../src/protocols/amqp/codec/methods.ts';

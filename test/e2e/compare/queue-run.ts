@@ -1,6 +1,6 @@
 /** Runs a queue program in virtual time: declares the queue, sends the jobs, and starts and stops the consumers. */
 import { seededRandom } from '../../../raft/index.ts';
-import type { QueueOptions } from '../../../src/client/api/queue-types.ts';
+import type { QueueOptions } from '../../../src/client/api/jobs/queue-types.ts';
 import { Consumer } from './consumer.ts';
 import type { Application } from './consumer.ts';
 import type { Observation } from './judge.ts';

@@ -1,0 +1,344 @@
+/** The messages of queues. One that this client has locked has a signal and the calls that settle it. */
+import {
+  DURATION_MAX_MS,
+  HEADERS,
+  headerText,
+  readDeadLetter,
+  readScheduledRun,
+  SPENT_JOB_ID,
+} from '../../../message/index.ts';
+import { ClientError } from '../../client-error.ts';
+import type { CommitAck } from '../../queue/commit-call.ts';
+import { CommitError } from '../../queue/commit-error.ts';
+import type { ReceivedMessage, SettleAction } from '../../queue/queue-requests.ts';
+import type { Report, SettleOutcome } from '../../queue/settler.ts';
+import { describeError } from '../../queue/thrown-error.ts';
+import { checkOptions, invalid, milliseconds } from '../arguments.ts';
+import { ATTEMPT } from '../attempt.ts';
+import type { Attempt } from '../attempt.ts';
+import { JobAbortedError } from '../job-aborted-error.ts';
+import { RecordMessage } from '../message.ts';
+import type { DeadLetter, QueueMessage } from './queue-types.ts';
+import type { ScheduledRun } from './schedule-types.ts';
+import type { Duration } from '../topics/topic-types.ts';
+import type { ValueEncoder } from '../value-encoder.ts';
+
+export type Settle = (
+  received: ReceivedMessage,
+  action: SettleAction,
+  durationMs: number | undefined,
+  done: (outcome: SettleOutcome) => void,
+  report?: Report,
+) => void;
+
+/** The worker or queue handle that a message came from. */
+export interface Holder {
+  /** Identifies the client. */
+  readonly host: { readonly values: ValueEncoder };
+  readonly settle: Settle;
+  /** Hears of a failed settlement, so one that nobody awaits need not end the process. */
+  readonly onFailure?: (error: ClientError, message: HeldMessage) => void;
+  /** Null if it has given the message back. */
+  ackOf(received: ReceivedMessage, result: Uint8Array | undefined): CommitAck | null;
+  onCommitted?(received: ReceivedMessage, ack: CommitAck, node: number): void;
+}
+
+/** A message's part in a transaction. It ends with `committed` or `failed`. */
+export interface Enlistment {
+  /** The commit is about to be sent. Throws if the message has been settled since. */
+  begin(): CommitAck;
+  readonly lockMs: number;
+  /** The commit reports a lost lock. */
+  renew(): Promise<SettleOutcome>;
+  committed(node: number): void;
+  failed(error: unknown): void;
+}
+
+export interface JobTransaction {
+  state: 'open' | 'committing' | 'committed' | 'failed';
+  error: unknown;
+  readonly ended: Promise<void>;
+}
+
+/** `messages.map(ack)` and `then(ack)` pass anything, so only an object with this field counts. */
+function optionOf(options: unknown, field: 'result' | 'error'): unknown {
+  return typeof options === 'object' && options !== null ? (options as Record<string, unknown>)[field] : undefined;
+}
+
+/** `catch((error) => job.reject(error))` passes the error itself. */
+function reportedError(options: unknown): Report | undefined {
+  const error = options instanceof Error ? options : optionOf(options, 'error');
+  return error === undefined ? undefined : describeError(error);
+}
+
+function settledMeanwhile(id: string): CommitError {
+  const message = `job ${id} was settled before the commit, or its handler had ended`;
+  return new CommitError('aborted', new ClientError('refused', message, { code: 'INVALID_RECORD_STATE' }));
+}
+
+export class QueuedMessage extends RecordMessage {
+  readonly attempts: number;
+  readonly priority: number;
+
+  constructor(topic: string, record: Omit<ReceivedMessage, 'token' | 'lockMs'>) {
+    super(topic, record.partition, record);
+    this.attempts = record.attempts;
+    this.priority = record.priority;
+  }
+
+  get tag(): string | null {
+    return headerText(this.rawHeaders, HEADERS.tag);
+  }
+
+  get jobId(): string | null {
+    return headerText(this.rawHeaders, SPENT_JOB_ID);
+  }
+
+  get deadLetter(): DeadLetter | null {
+    return readDeadLetter(this.rawHeaders);
+  }
+
+  get schedule(): ScheduledRun | null {
+    return readScheduledRun(this.rawHeaders);
+  }
+
+  protected override shownFields(): object {
+    const { attempts, priority, tag, deadLetter, schedule } = this;
+    return {
+      ...super.shownFields(),
+      attempts,
+      priority,
+      ...(tag !== null && { tag }),
+      ...(deadLetter && { deadLetter }),
+      ...(schedule && { schedule }),
+    };
+  }
+}
+
+export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt {
+  #isLockLost = false;
+  /** The handler has read a true `lockLost`, or got false from `renew` or `progress`. */
+  #sawLockLost = false;
+  #settledBy: SettleAction | null = null;
+  #abortListeners: ((reason: JobAbortedError) => void)[] | null = null;
+  readonly #received: ReceivedMessage;
+  readonly #holder: Holder;
+  #transaction: JobTransaction | null = null;
+  #reportedFailure: string | null = null;
+  #result: Promise<boolean> | null = null;
+  /** One report is sent at a time. The next takes the latest value. */
+  #progress: { report: Uint8Array; isSent: boolean; readonly stored: Promise<boolean> } | null = null;
+  /** Made on first use, since most handlers never ask for it. */
+  #controller: AbortController | null = null;
+  #abortReason: JobAbortedError | null = null;
+
+  constructor(topic: string, received: ReceivedMessage, holder: Holder) {
+    super(topic, received);
+    this.#received = received;
+    this.#holder = holder;
+  }
+
+  /** The latest one that acknowledges it. */
+  get transaction(): Readonly<JobTransaction> | null {
+    return this.#transaction;
+  }
+
+  belongsTo(host: object): boolean {
+    return this.#holder.host === host;
+  }
+
+  enlist(result: Uint8Array | undefined): Enlistment {
+    if (this.#result !== null) throw new TypeError(`job ${this.id} is settled already`);
+    if (this.#transaction !== null && this.#transaction.state !== 'failed')
+      throw new TypeError(`job ${this.id} is in a transaction already`);
+    let end: () => void;
+    let ack: CommitAck | null = null;
+    const transaction: JobTransaction = { state: 'open', error: null, ended: new Promise((done) => (end = done)) };
+    this.#transaction = transaction;
+    const { lockMs } = this.#received;
+    return {
+      lockMs,
+      renew: () => new Promise((done) => this.#holder.settle(this.#received, 'renew', lockMs, done)),
+      begin: () => {
+        ack = this.#result === null ? this.#holder.ackOf(this.#received, result) : null;
+        if (ack === null) throw settledMeanwhile(this.id);
+        transaction.state = 'committing';
+        return ack;
+      },
+      committed: (node) => {
+        transaction.state = 'committed';
+        this.#settledBy = 'ack';
+        this.#result ??= Promise.resolve(true);
+        if (ack !== null) this.#holder.onCommitted?.(this.#received, ack, node);
+        end();
+      },
+      failed: (error) => {
+        transaction.state = 'failed';
+        transaction.error = error;
+        end();
+      },
+    };
+  }
+
+  get signal(): AbortSignal {
+    // oxlint-disable-next-line no-restricted-globals -- handlers expect a signal; no real timer is involved
+    this.#controller ??= new AbortController();
+    if (this.#abortReason !== null) this.#controller.abort(this.#abortReason);
+    return this.#controller.signal;
+  }
+
+  get lockLost(): boolean {
+    this.#sawLockLost ||= this.#isLockLost;
+    return this.#isLockLost;
+  }
+
+  /** For the worker: a handler that has seen `lockLost` may have given up. */
+  get isLockLost(): boolean {
+    return this.#isLockLost;
+  }
+
+  get [ATTEMPT](): Attempt {
+    return this;
+  }
+
+  get isUnfinished(): boolean {
+    if (this.#settledBy !== null) return this.#settledBy !== 'ack';
+    return this.#transaction !== null || this.#sawLockLost || (this.usesSignal && this.#abortReason !== null);
+  }
+
+  onAbort(listener: (reason: JobAbortedError) => void): void {
+    (this.#abortListeners ??= []).push(listener);
+    if (this.#abortReason !== null) listener(this.#abortReason);
+  }
+
+  get usesSignal(): boolean {
+    return this.#controller !== null;
+  }
+
+  /** Its handler was told to give up through no fault of its own, so even a normal return may leave the work unfinished. */
+  get wasInterrupted(): boolean {
+    return this.#controller !== null && this.#abortReason !== null && this.#abortReason.kind !== 'timeout';
+  }
+
+  /** Whether its handler was ended with the reason of such an interruption, as a thread is. */
+  isInterruption(thrown: unknown): boolean {
+    return this.#abortReason !== null && thrown === this.#abortReason && this.#abortReason.kind !== 'timeout';
+  }
+
+  get isAborted(): boolean {
+    return this.#abortReason !== null;
+  }
+
+  /** The signal keeps the first reason. Listeners get each, since a timeout can follow a lost lock. */
+  abort(reason: JobAbortedError): void {
+    this.#abortReason ??= reason;
+    this.#controller?.abort(this.#abortReason);
+    for (const listener of this.#abortListeners ?? []) listener(reason);
+  }
+
+  /** Whether `onFailure` got this error. It compares texts, because a handler in a thread throws a copy. */
+  hasReported(error: unknown): boolean {
+    return this.#reportedFailure !== null && describeError(error).message === this.#reportedFailure;
+  }
+
+  loseLock(): void {
+    // Its own commit ends the lock too.
+    if (this.#isLockLost || this.#transaction?.state === 'committing') return;
+    this.#isLockLost = true;
+    this.abort(new JobAbortedError('lock-lost', 'the lock of the job expired, or the job was cancelled'));
+  }
+
+  ack(options?: { readonly result?: unknown }): Promise<boolean> {
+    const result = optionOf(options, 'result');
+    const report = result === undefined ? undefined : this.#holder.host.values.report(this.topic, 'result', result);
+    return this.#result ?? this.#settled(this.#send('ack', undefined, report));
+  }
+
+  retry(options: { readonly delay?: Duration; readonly error?: unknown } = {}): Promise<boolean> {
+    checkOptions('retry', options, ['delay', 'error']);
+    const delayMs = options.delay === undefined ? undefined : milliseconds('delay', options.delay);
+    return this.#result ?? this.#settled(this.#send('retry', delayMs, reportedError(options)));
+  }
+
+  postpone(delay: Duration): Promise<boolean> {
+    const delayMs = milliseconds('delay', delay);
+    if (delayMs > DURATION_MAX_MS) throw invalid('delay', `at most ${DURATION_MAX_MS} ms`, delay);
+    return (
+      this.#result ??
+      this.#settled(this.#send('postpone', delayMs).catch((error: unknown) => this.#retryInstead(delayMs, error)))
+    );
+  }
+
+  reject(options?: { readonly error?: unknown }): Promise<boolean> {
+    return this.#result ?? this.#settled(this.#send('reject', undefined, reportedError(options)));
+  }
+
+  bury(options?: { readonly error?: unknown }): Promise<boolean> {
+    return this.#result ?? this.#settled(this.#send('bury', undefined, reportedError(options)));
+  }
+
+  async renew(): Promise<boolean> {
+    const isRenewed = await this.#send('renew');
+    this.#sawLockLost ||= !isRenewed;
+    if (!isRenewed && this.#result === null) this.loseLock();
+    return isRenewed;
+  }
+
+  progress(value: unknown): Promise<boolean> {
+    const report = this.#holder.host.values.report(this.topic, 'progress', value);
+    const earlier = this.#progress;
+    if (earlier?.isSent === false) return Object.assign(earlier, { report }).stored;
+    const send = async (): Promise<boolean> => {
+      next.isSent = true;
+      if (this.#result !== null) return false;
+      // Callers often do not wait, and a node that is briefly away must not end their process.
+      const [sent] = await Promise.allSettled([this.#send('renew', undefined, next.report)]);
+      const error: unknown = sent.status === 'rejected' ? sent.reason : null;
+      if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') throw error;
+      const isStored = sent.status === 'fulfilled' && sent.value;
+      this.#sawLockLost ||= !isStored;
+      return isStored;
+    };
+    const next = { report, isSent: false, stored: (earlier?.stored ?? Promise.resolve()).then(send, send) };
+    this.#progress = next;
+    return next.stored;
+  }
+
+  /** An older cluster refuses `postpone`. Left unsettled, the job would occupy its worker's prefetch. */
+  async #retryInstead(delayMs: number, cause: unknown): Promise<never> {
+    const code = cause instanceof ClientError ? cause.code : null;
+    if (code !== 'UNSUPPORTED_VERSION' && code !== 'INVALID_REQUEST') throw cause;
+    const message =
+      'postpone needs feature level 4, so this attempt has failed: upgrade the nodes and run `flotilla cluster upgrade`';
+    const error = new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION', cause });
+    await this.#send('retry', delayMs, describeError(error));
+    throw error;
+  }
+
+  #settled(result: Promise<boolean>): Promise<boolean> {
+    const { onFailure } = this.#holder;
+    if (onFailure !== undefined)
+      result.catch((error: unknown) => {
+        this.#reportedFailure = describeError(error).message;
+        onFailure(error as ClientError, this);
+      });
+    return (this.#result = result);
+  }
+
+  #send(action: SettleAction, durationMs?: number, report?: Report): Promise<boolean> {
+    const transaction = this.#transaction;
+    // The commit came first, and only the first settlement counts.
+    if (transaction?.state === 'committing' && action !== 'renew')
+      return transaction.ended.then(() => transaction.state === 'committed' || this.#send(action, durationMs, report));
+    if (action !== 'renew') this.#settledBy ??= action;
+    return new Promise((resolve, reject) => {
+      this.#holder.settle(
+        this.#received,
+        action,
+        durationMs,
+        (outcome) => (outcome instanceof ClientError ? reject(outcome) : resolve(outcome === 'ok')),
+        report,
+      );
+    });
+  }
+}

@@ -1,0 +1,68 @@
+/** `queue.redrive`: moves dead letters back, whether it is called on their origin or on the queue that holds them. */
+import { HEADERS } from '../../../message/index.ts';
+import { ClientError } from '../../client-error.ts';
+import type { KafkaClient } from '../../kafka-client.ts';
+import { MessageAdmin } from '../../queue/message-admin.ts';
+import type { SubscriptionCounts } from '../../queue/queue-admin.ts';
+import { sourceName } from '../../queue/queue-requests.ts';
+import type { QueueSource } from '../../queue/queue-requests.ts';
+import { checkFunction, checkOptions, integer, text } from '../arguments.ts';
+import { peek } from './peek.ts';
+import type { RedriveOptions, RedriveResult } from './queue-types.ts';
+
+const STEP_MAX = 1000;
+const DEAD_LETTER_CAUSES = ['rejected', 'attempts', 'expired', 'overflow'];
+
+const quoted = (value: string): string => `'${value.replaceAll("'", "''")}'`;
+
+/** A dead-letter queue may be shared with other queues and groups. */
+function originFilter({ topic, group }: QueueSource): string {
+  const isOfGroup = group === undefined ? 'IS NULL' : `= ${quoted(group)}`;
+  return `"${HEADERS.originTopic}" = ${quoted(topic)} AND "${HEADERS.originGroup}" ${isOfGroup}`;
+}
+
+async function holdsDeadLetters(kafka: KafkaClient, source: QueueSource): Promise<boolean> {
+  if (source.group !== undefined) return false;
+  const [next] = await peek(kafka, source, { max: 1 });
+  return next !== undefined && next.deadLetter !== null;
+}
+
+function deadLetterQueuesOf(
+  source: QueueSource,
+  { deadLetterQueues, forwarded }: SubscriptionCounts,
+): readonly string[] {
+  if (deadLetterQueues.length > 0 || !DEAD_LETTER_CAUSES.some((cause) => cause in forwarded)) return deadLetterQueues;
+  const why = 'it was deleted, or the user has no permission on it';
+  throw new ClientError('refused', `the dead-letter queue of ${sourceName(source)} was not found: ${why}`, {
+    code: 'RESOURCE_NOT_FOUND',
+  });
+}
+
+export async function redrive(
+  kafka: KafkaClient,
+  source: QueueSource,
+  describe: () => Promise<SubscriptionCounts>,
+  options: RedriveOptions,
+): Promise<RedriveResult> {
+  checkOptions('redrive', options, ['max', 'where', 'onProgress']);
+  if (options.onProgress !== undefined) checkFunction('onProgress', options.onProgress);
+  const max = options.max === undefined ? Infinity : integer('max', options.max, 1, Number.MAX_SAFE_INTEGER);
+  const conditions = options.where === undefined ? [] : [`(${text('where', options.where)})`];
+  const isHolder = await holdsDeadLetters(kafka, source);
+  const queues = isHolder ? [source.topic] : deadLetterQueuesOf(source, await describe());
+  const filter = [...(isHolder ? [] : [originFilter(source)]), ...conditions].join(' AND ') || undefined;
+  const total = { redriven: 0, skipped: 0 };
+  const admin = new MessageAdmin(kafka);
+  for (const queue of queues) {
+    for (let cursor: string | null = null; total.redriven < max;) {
+      const step = { max: Math.min(STEP_MAX, max - total.redriven), filter, cursor };
+      const progress = await admin.redrive(queue, step);
+      total.redriven += progress.redriven;
+      total.skipped += progress.skipped;
+      cursor = progress.cursor;
+      options.onProgress?.({ ...total });
+      if (cursor === null) break;
+    }
+  }
+  return total;
+}

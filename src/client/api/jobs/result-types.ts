@@ -1,0 +1,69 @@
+/** The public types of `flotilla/client` for the errors, results and progress of jobs. */
+import type { Duration, Message, Sent } from '../topics/topic-types.ts';
+
+/** Why one attempt failed. Long text is truncated. */
+export interface AttemptError {
+  /** 1 for the first delivery. */
+  readonly attempt: number;
+  /** Milliseconds since 1970. */
+  readonly time: number;
+  /** `LockExpired`, `ConsumerLost` or `Released` if no error was reported. */
+  readonly name: string;
+  readonly message: string;
+  readonly stack: string | null;
+  /** The client id and address of the worker that reported it. */
+  readonly worker: string | null;
+}
+
+/** `failed`: dead-lettered. `removed`: cancelled, purged, filtered out or forwarded. */
+export type JobState =
+  | 'ready'
+  | 'delayed'
+  | 'acquired'
+  | 'buried'
+  | 'forwarding'
+  | 'uncommitted'
+  | 'completed'
+  | 'failed'
+  | 'removed';
+
+export interface Job<Data = unknown, Result = unknown> {
+  readonly id: string;
+  readonly state: JobState;
+  /** Why it entered this state, such as `released`, `acked`, `attempts` or `purged`. */
+  readonly cause: string;
+  /** Deliveries so far. */
+  readonly attempts: number;
+  /** Null once it is finished. */
+  readonly message: (Omit<Message, 'json'> & { json<T = Data>(): T }) | null;
+  /** Milliseconds since 1970, while it is delayed. */
+  readonly dueAt: number | null;
+  readonly finishedAt: number | null;
+  /** Of the last ten attempts, oldest first. */
+  readonly errors: readonly AttemptError[];
+  /** The last value that a worker passed to `progress`, until the job is finished. */
+  readonly progress: unknown;
+  /** What the handler returned, once it is completed. */
+  readonly result: Result | undefined;
+  /** Why `result` is missing, if the handler's value was too large or had no JSON form. */
+  readonly resultDropped: string | null;
+}
+
+/** What `send` resolved to, its `id`, or the `jobId` that it was given. An `id` that is null is refused with a `TypeError`. */
+export type JobRef = Sent | Sent['id'] | { readonly jobId: string };
+
+export interface ResultOptions {
+  /** Default: no limit. The job itself is not affected. */
+  readonly timeout?: Duration | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface Results<Data = unknown, Result = unknown> {
+  /**
+   * Waits for the job to finish, and resolves to what its handler returned. Rejects with a `JobError` if it is dead-lettered,
+   * buried or removed. Sets `keepResults` to one hour if the queue has no such option yet.
+   */
+  result(job: JobRef, options?: ResultOptions): Promise<Result>;
+  /** Null if there is no such job. A finished one is known for as long as `keepResults` says. */
+  get(job: JobRef): Promise<Job<Data, Result> | null>;
+}

@@ -1,0 +1,48 @@
+/** Handles the records of one partition in order: one message, or one batch, at a time. */
+import type { LogRecord } from '../../../../storage/batch/index.ts';
+import type { TopicPartition } from '../../leader-requests.ts';
+import { bytesOf } from '../../open-batches.ts';
+import { BUFFERED_BYTES_MAX, PartitionRunner } from './partition-runner.ts';
+import type { RunnerContext } from './partition-runner.ts';
+
+/** Of all partitions. Below it, a busy partition is fetched once ahead. */
+const READ_AHEAD_BYTES = 16 << 20;
+
+export class OrderedRunner extends PartitionRunner {
+  readonly #batchMax: number;
+  /** Fetches whose records are not all handled. */
+  readonly #fetched: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
+
+  constructor(context: RunnerContext, place: TopicPartition, batchMax: number) {
+    super(context, place);
+    this.#batchMax = batchMax;
+  }
+
+  get isIdle(): boolean {
+    return this.#fetched.length === 0;
+  }
+
+  get isFull(): boolean {
+    const bytesMax = this.isIdle ? BUFFERED_BYTES_MAX : READ_AHEAD_BYTES;
+    return this.#fetched.length > 1 || this.context.bufferedBytes >= bytesMax;
+  }
+
+  push(records: readonly LogRecord[]): void {
+    const bytes = records.reduce((sum, record) => sum + bytesOf(record), 0);
+    this.context.bufferedBytes += bytes;
+    if (this.#fetched.push({ records, bytes }) === 1) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    for (let next = this.#fetched[0]; next !== undefined; next = this.#fetched[0]) {
+      for (let at = 0; at < next.records.length; at += this.#batchMax) {
+        const records = next.records.slice(at, at + this.#batchMax);
+        if (!(await this.handle(records, this))) break;
+        this.handledTo = (records.at(-1)?.offset ?? 0) + 1;
+      }
+      this.#fetched.shift();
+      this.context.bufferedBytes -= next.bytes;
+      this.context.onDrained();
+    }
+  }
+}
