@@ -18,23 +18,23 @@ async function levelAt(cluster, node) {
     clientSoftwareName: 'a',
     clientSoftwareVersion: '1',
   });
-  expect(response.supportedFeatures).toContainEqual({ name: 'flotilla.version', minVersion: 1, maxVersion: 7 });
+  expect(response.supportedFeatures).toContainEqual({ name: 'flotilla.version', minVersion: 1, maxVersion: 8 });
   return response.finalizedFeatures.find(({ name }) => name === 'flotilla.version').maxVersionLevel;
 }
 
 it('a new cluster starts at the newest level', async () => {
-  expect(await levelAt(await start(), 1)).toBe(7);
+  expect(await levelAt(await start(), 1)).toBe(8);
 });
 
 it('a cluster of the last release keeps its level and format through restarts, until it is upgraded', async () => {
-  const cluster = await start({ 'feature.level.initial': 6 });
+  const cluster = await start({ 'feature.level.initial': 7 });
   const formats = () => [1, 2, 3].map((node) => cluster.simulation.node(node).store.identity.formatVersion);
   for (const node of [1, 2, 3]) cluster.powerLoss(node);
   await cluster.simulation.startAll();
-  expect([await levelAt(cluster, 1), formats()]).toEqual([6, [6, 6, 6]]);
-  await cluster.until(cluster.admin.raiseFeatureLevel(7));
-  await cluster.pass(1000);
   expect([await levelAt(cluster, 1), formats()]).toEqual([7, [7, 7, 7]]);
+  await cluster.until(cluster.admin.raiseFeatureLevel(8));
+  await cluster.pass(1000);
+  expect([await levelAt(cluster, 1), formats()]).toEqual([8, [8, 8, 8]]);
 });
 
 it('an upgrade needs every node and survives a power loss', async () => {
@@ -84,5 +84,5 @@ it('the upgrade profile starts at level 1 and ends at the newest', async () => {
     upgradeAt: 2000,
   };
   await passingCampaign({ seed: 1, profile: 'upgrade', nodes: 3, shape, onStage });
-  expect([...levels, cluster.image().featureLevel]).toEqual([1, 7]);
+  expect([...levels, cluster.image().featureLevel]).toEqual([1, 8]);
 });

@@ -79,7 +79,7 @@ describe('a data directory', () => {
     const value = Buffer.from(JSON.stringify({ ...found, formatVersion: 9 }));
     await rig.run(keyValue.apply([{ kind: 'put', key: 'identity', value }], { sync: true }));
     rig.kill();
-    expect(await rig.tryOpen()).toMatchObject({ kind: 'format', found: 9, supported: 7 });
+    expect(await rig.tryOpen()).toMatchObject({ kind: 'format', found: 9, supported: 8 });
   });
 
   it('is empty until a log holds something, also after a crash in between', async () => {

@@ -13,6 +13,7 @@ export const FeatureLevel = {
   V5: 5,
   V6: 6,
   V7: 7,
+  V8: 8,
 } as const;
 
 /** Name of the level in Kafka's ApiVersions and UpdateFeatures. */
@@ -28,7 +29,7 @@ export interface Software extends LevelRange {
   readonly version: string;
 }
 
-export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V7 };
+export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V8 };
 
 /** Assumed for a node that advertises nothing. */
 export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 /** The commit of each release, from feature level 1 on. */
-export const RELEASES = ['dc40bbc', '6705bef3', '54f21e00', '34b590d8', '5d3bb044', 'f2f963fc'];
+export const RELEASES = ['dc40bbc', '6705bef3', '54f21e00', '34b590d8', '5d3bb044', 'f2f963fc', 'b22b8abf'];
 export const CURRENT_BUILD = process.cwd();
 
 export const programOf = (build: string): string => join(build, 'dist/bin/flotilla.js');

@@ -116,7 +116,7 @@ async function upgradeGroup(release: string, root: string): Promise<void> {
   console.log(`${acknowledged.length} commands acknowledged; none lost, moved or applied twice`);
 }
 
-const [argument = 'f2f963fc', json = ''] = process.argv.slice(2);
+const [argument = 'b22b8abf', json = ''] = process.argv.slice(2);
 if (argument === '--node') await runNode(...(JSON.parse(json) as Parameters<typeof runNode>));
 else {
   const root = mkdtempSync(join(tmpdir(), 'flotilla-log-upgrade-'));
