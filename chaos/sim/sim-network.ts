@@ -55,6 +55,8 @@ export class SimNetwork {
   readonly #listening = new Map<string, Listening>();
   /** Who listened at an address last: that machine refuses when it no longer does. */
   readonly #owners = new Map<string, number>();
+  /** Outdated results of name resolution, by the machine that asks and the name. */
+  readonly #staleNames = new Map<string, string>();
   /** By index of the machine. */
   readonly #forgets = new Map<number, number>();
   #connections = new Set<SimConnection>();
@@ -110,15 +112,27 @@ export class SimNetwork {
     this.links.setBlocked(from.index, to.index, false);
   }
 
-  /** Every link is again as it was at the beginning, but for its shape. Connections that are broken stay so. */
+  /** From now on, what `from` dials as `host` leads to `to`, as when that machine has taken over the address. Connections stay. */
+  resolve(from: NetworkMachine, host: string, to: NetworkMachine): void {
+    if (to.name === host) this.#staleNames.delete(`${from.name} ${host}`);
+    else this.#staleNames.set(`${from.name} ${host}`, to.name);
+  }
+
+  /** The host that `from` reaches under that name. */
+  lookUp(from: NetworkMachine, host: string): string {
+    return this.#staleNames.get(`${from.name} ${host}`) ?? hostOf(host, from);
+  }
+
+  /** Every link and name is again as it was at the beginning, but for its shape. Connections that are broken stay so. */
   heal(): void {
     this.#isolated.clear();
+    this.#staleNames.clear();
     this.links.heal();
   }
 
   /** No link is blocked, slow or troubled. */
   get isHealed(): boolean {
-    return this.#isolated.size === 0 && this.links.isHealed;
+    return this.#isolated.size + this.#staleNames.size === 0 && this.links.isHealed;
   }
 
   /** What is wrong with what `from` sends to `to`; the rest stays as it is. */
@@ -345,7 +359,7 @@ class SimNetworkPort implements Network {
   ): { cancel(): void } {
     const life = this.#life;
     if (!life.alive) return { cancel: () => undefined };
-    const address = `${hostOf(host, this.#machine)}:${port}`;
+    const address = `${this.#network.lookUp(this.#machine, host)}:${port}`;
     life.note('net-connect', port, 0, address);
     let settled = false;
     const deadline = life.schedule('timer', CONNECT_TIMEOUT, () => settle(() => failed('timeout')));

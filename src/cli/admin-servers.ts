@@ -97,10 +97,19 @@ export class AdminServers {
     });
   }
 
-  /** Rejects with the first failure when all fail; null: there was nobody to ask. */
-  async first(addresses: readonly string[], path: string): Promise<AdminAnswer | null> {
+  /** Rejects with the first failure when all fail; null: there was nobody to ask. A response fails if `check` rejects. */
+  async first(
+    addresses: readonly string[],
+    path: string,
+    check?: (found: AdminAnswer) => Promise<void>,
+  ): Promise<AdminAnswer | null> {
     const order = this.#slow.last(addresses, (address) => address);
-    const hedged = await hedge(order, async (address) => ({ address, answer: await this.#ask(address, path) }), {
+    const ask = async (address: string): Promise<AdminAnswer> => {
+      const found = { address, answer: await this.#ask(address, path) };
+      await check?.(found);
+      return found;
+    };
+    const hedged = await hedge(order, ask, {
       clock: this.#clock,
       patienceMs: HEDGE_MS,
       isFinal: (error) => !(error instanceof CliError),

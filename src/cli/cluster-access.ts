@@ -9,13 +9,14 @@
 import {
   AdminClient,
   ClientError,
+  describeMove,
   DESCRIBE_NODE,
   formatAddress,
   GroupAdmin,
   KafkaClient,
   parseAddress,
 } from '../client/index.ts';
-import type { Address, ClientPorts, NodeDescription, SaslLogin } from '../client/index.ts';
+import type { Address, ClientPorts, ClusterBinding, NodeDescription, SaslLogin } from '../client/index.ts';
 import { API_TABLE } from '../kafka-wire/index.ts';
 import type { ClusterStatusView, QuorumView } from '../protocols/http/index.ts';
 import { nearest } from '../config/index.ts';
@@ -24,6 +25,8 @@ import type { AdminRequest, AskAdmin } from './admin-servers.ts';
 import { CliError, cliErrorOf, EXIT } from './exit-code.ts';
 import { MajorityWatch } from './majority.ts';
 import { adminReport, kafkaReport } from './node-report.ts';
+import { printable } from './output.ts';
+import { StatusCheck } from './status-check.ts';
 import { invalidTopicName, isServing } from '../cluster/metadata/index.ts';
 
 /** The broker config that tells a node's admin address. */
@@ -87,6 +90,7 @@ export class ClusterAccess {
   /** For one answer of a partition's leader, in milliseconds. */
   readonly leaderTimeoutMs: number;
   readonly #servers: AdminServers;
+  readonly #statusCheck: StatusCheck;
   readonly #options: AccessOptions;
   readonly #clients: KafkaClient[] = [];
   /** By address. */
@@ -103,6 +107,20 @@ export class ClusterAccess {
     this.admin = new AdminClient(this.kafka);
     this.groups = new GroupAdmin(this.kafka);
     this.#servers = new AdminServers(options.ask, options.ports.clock, options.timeoutMs);
+    this.#statusCheck = new StatusCheck(this.kafka, options.adminAddresses, options.ask);
+    for (const binding of this.#bindings) binding.mayMove = false;
+  }
+
+  /** A command stays with the first cluster that responds. One that runs until Ctrl-C calls this, to move as clients do. */
+  allowMoves(note: (line: string) => void): void {
+    for (const binding of this.#bindings) {
+      if (!binding.mayMove) binding.onMove((move) => note(`flotilla: ${printable(describeMove(move))}`));
+      binding.mayMove = true;
+    }
+  }
+
+  get #bindings(): readonly ClusterBinding[] {
+    return [this.kafka.binding, this.#statusCheck.binding].filter((binding) => binding !== null);
   }
 
   /** The Kafka addresses that the command started from. */
@@ -113,23 +131,27 @@ export class ClusterAccess {
   /** A client that closes with this object. */
   connect(clientId: string): KafkaClient {
     const { ports, sasl, timeoutMs } = this.#options;
-    const client = new KafkaClient(ports, {
+    const options = {
       bootstrap: this.#options.bootstrap.map(parseAddress).filter((address): address is Address => address !== null),
       clientId,
       sasl,
+      checksCluster: true,
       checksFirstNode: true,
       waitsForFirstNode: true,
-      onFirstNode: (address, found) => this.majority.observe(kafkaReport(address, found, this.#describeNode)),
+      onFirstNode: (address: Address, found: NodeDescription): void =>
+        this.majority.observe(kafkaReport(address, found, this.#describeNode)),
       requestTimeoutMs: timeoutMs,
       callTimeoutMs: timeoutMs,
       connectTimeoutMs: Math.min(timeoutMs, 3000),
-    });
+    };
+    const client = new KafkaClient(ports, options, this.#clients[0]?.binding);
     this.#clients.push(client);
     return client;
   }
 
   close(): void {
     this.majority.stop();
+    this.#statusCheck.binding?.close();
     for (const client of [...this.#clients, ...this.#probes.values()]) client.close();
     this.#options.ask.close?.();
   }
@@ -226,12 +248,15 @@ export class ClusterAccess {
     this.#learnedAddresses = [address, ...status.brokers.map(({ admin }) => admin)];
     const controller = status.brokers.find(({ node }) => node === status.controller);
     if (controller === undefined || controller.node === status.node) return status;
-    return ((await this.getOrNull(controller.admin, '/v1/status')) as ClusterStatusView | null) ?? status;
+    const current = (await this.getOrNull(controller.admin, '/v1/status')) as ClusterStatusView | null;
+    return current?.clusterId === status.clusterId ? current : status;
   }
 
   /** The first node that responds. If it is cut off or sidelined, one of its peers that is not. */
   async #servingNode(addresses: readonly string[]): Promise<NodeStatus> {
-    const first = await this.#servers.first(addresses, '/v1/status');
+    const first = await this.#servers.first(addresses, '/v1/status', ({ address, answer }) =>
+      this.#statusCheck.check(address, answer as ClusterStatusView),
+    );
     if (first === null) throw noAdminAddress();
     const own = { address: first.address, status: first.answer as ClusterStatusView };
     const { brokers, node: self, clusterId } = own.status;

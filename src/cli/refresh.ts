@@ -26,6 +26,7 @@ export async function refreshUntilInterrupted(
   nextFrame: () => Promise<string>,
 ): Promise<void> {
   const { access } = context;
+  access.allowMoves((line) => context.note(line));
   context.onInterrupt(() => access.close());
   while (!access.kafka.closed) {
     try {

@@ -38,8 +38,6 @@ export interface LinkOptions {
   readonly address: Address;
   readonly clientId: string;
   readonly sasl?: SaslLogin | undefined;
-  /** See `ClientOptions`. */
-  readonly clusterId?: string | undefined;
   readonly connectTimeoutMs: number;
   /** Asked whenever a timeout has passed. While the result is positive, the link waits up to that much longer. */
   readonly extraWaitMs?: () => number;
@@ -108,23 +106,7 @@ export class BrokerLink implements ConnectionHandler {
       answer.apiKeys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, [minVersion, maxVersion]]),
     );
     if (options.sasl !== undefined) await link.#logIn(options.sasl);
-    if (options.clusterId !== undefined) await link.#checkCluster(options.clusterId);
     return link;
-  }
-
-  async #checkCluster(expected: string): Promise<void> {
-    const body = { topics: [], allowAutoTopicCreation: false };
-    const { clusterId } = await this.request(API_TABLE.metadata.schema, body, this.#options.connectTimeoutMs);
-    if (clusterId === expected) return;
-    const found = clusterId === null ? 'has no cluster id' : `is now cluster ${clusterId}`;
-    const about = { addresses: [this.address] };
-    const error = new ClientError(
-      'unreachable',
-      `${this.address} ${found}, but cluster ${expected} is expected`,
-      about,
-    );
-    this.#fail(error);
-    throw error;
   }
 
   async #logIn(login: SaslLogin): Promise<void> {

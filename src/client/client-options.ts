@@ -24,7 +24,9 @@ export interface ClientOptions {
   readonly clientId: string;
   /** For SASL listeners. TLS is a property of the network port. */
   readonly sasl?: SaslLogin | undefined;
-  /** Each new connection asks for the cluster id. An address with another one counts as unreachable. */
+  /** Each new connection asks for the cluster id, and an address with another one counts as unreachable (`cluster-binding.ts`). */
+  readonly checksCluster?: boolean;
+  /** Implies `checksCluster`, and forbids any other cluster. */
   readonly clusterId?: string | undefined;
   /** Milliseconds for one answer of one node; default 10,000. */
   readonly requestTimeoutMs?: number;

@@ -1,7 +1,9 @@
 /** What a client knows of a cluster: brokers, topics, who leads what. A value; the client replaces it. */
 import { ERROR_CODES } from '../kafka-wire/index.ts';
 import type { Decoded, metadata } from '../kafka-wire/index.ts';
+import { formatAddress } from './address.ts';
 import type { Address } from './address.ts';
+import type { ClusterView } from './cluster-binding.ts';
 
 export interface KnownPartition {
   readonly index: number;
@@ -58,6 +60,10 @@ function newerOf(known: KnownTopic | undefined, told: KnownTopic): KnownTopic {
     return before !== undefined && before.term > partition.term ? before : partition;
   });
   return { ...told, partitions };
+}
+
+export function clusterViewOf({ clusterId, brokers }: Response): ClusterView {
+  return { clusterId, nodes: new Map(brokers.map((broker) => [broker.nodeId, formatAddress(broker)])) };
 }
 
 /** The node cannot tell whether the topic exists. */

@@ -48,7 +48,7 @@ const REQUEST_TIMEOUT_MS = 5000;
 
 /** Resolves once a node has answered. `bootstrap` is `host:port`, several of them separated by commas, or an array. */
 export async function connect(bootstrap: string | readonly string[], options: ConnectOptions = {}): Promise<Client> {
-  checkOptions('connect', options, ['clientId', 'tls', 'sasl', 'timeout', 'wait', 'onError', 'telemetry']);
+  checkOptions('connect', options, ['clientId', 'clusterId', 'tls', 'sasl', 'timeout', 'wait', 'onError', 'telemetry']);
   const { clientId = 'flotilla-client', tls = false, sasl, timeout = '30s', onError = printError } = options;
   checkFunction('onError', onError);
   const waitMs = milliseconds('wait', options.wait ?? 0);
@@ -70,6 +70,8 @@ export async function connect(bootstrap: string | readonly string[], options: Co
     {
       bootstrap: addresses(bootstrap),
       clientId: text('clientId', clientId),
+      checksCluster: true,
+      clusterId: options.clusterId === undefined ? undefined : text('clusterId', options.clusterId),
       sasl: sasl === undefined ? undefined : login(sasl, clock),
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       callTimeoutMs: milliseconds('timeout', timeout),

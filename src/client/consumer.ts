@@ -90,6 +90,8 @@ interface Reading {
   position: number | null;
   /** Term of the last batch handed out; -1: none. */
   lastTerm: number;
+  /** The client's moves when it was last fetched. A restored log has other terms. */
+  moves: number;
   /** Infinite before the first answer. */
   highWatermark: number;
   lastStableOffset: number;
@@ -165,6 +167,7 @@ export class Consumer {
       topicId: null,
       position: typeof from === 'object' && 'offset' in from ? from.offset : null,
       lastTerm: -1,
+      moves: this.#client.moves,
       highWatermark: Number.POSITIVE_INFINITY,
       lastStableOffset: Number.POSITIVE_INFINITY,
       fetching: false,
@@ -350,6 +353,7 @@ export class Consumer {
   async #read(node: number, readings: readonly Reading[]): Promise<boolean> {
     const { maxWaitMs, requestTimeoutMs, minBytes, bytesMax, partitionBytesMax, isolation } = this.#options;
     const topics = readings.map((reading) => {
+      if (reading.moves !== this.#client.moves) Object.assign(reading, { moves: this.#client.moves, lastTerm: -1 });
       const { topic, partition, position, lastTerm } = reading;
       reading.topicId ??= this.#client.metadata.topics.get(topic)?.id ?? null;
       const asked = {

@@ -12,6 +12,8 @@ export type {
   TopicDescription,
   TopicPartitionDescription,
 } from './admin-client.ts';
+export { ClusterBinding, describeMove, MOVE_AFTER_MS } from './cluster-binding.ts';
+export type { ClusterView } from './cluster-binding.ts';
 export { ClientError, refuseUnlessOk } from './client-error.ts';
 export type { ClientErrorKind } from './client-error.ts';
 export type { ClientOptions, ClientPorts } from './client-options.ts';

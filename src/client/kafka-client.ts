@@ -15,18 +15,21 @@
 import { API_TABLE, ERROR_CODES, WireCodec } from '../kafka-wire/index.ts';
 import type { ApiSchema, Decoded, Encodable } from '../kafka-wire/index.ts';
 import { sleep } from '../platform/ports/index.ts';
-import { formatAddress } from './address.ts';
+import { formatAddress, parseAddress } from './address.ts';
 import type { Address } from './address.ts';
-import { BrokerLink } from './broker-link.ts';
+import type { BrokerLink } from './broker-link.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS } from './client-options.ts';
 import type { ClientOptions, ClientPorts } from './client-options.ts';
+import { ClusterBinding } from './cluster-binding.ts';
+import type { ClusterMove, ClusterView } from './cluster-binding.ts';
 import { afterInput } from './deadlines.ts';
 import { checkNode } from './first-node.ts';
 import type { FirstNode } from './first-node.ts';
 import { hedge, HEDGE_MS } from './hedge.ts';
-import { isUndecided, metadataAfter, NO_METADATA } from './cluster-metadata.ts';
+import { clusterViewOf, isUndecided, metadataAfter, NO_METADATA } from './cluster-metadata.ts';
 import type { ClusterMetadata, KnownPartition, KnownTopic } from './cluster-metadata.ts';
+import { LinkPool } from './link-pool.ts';
 import { Silences } from './silences.ts';
 
 /**
@@ -61,18 +64,15 @@ export class KafkaClient {
   readonly callTimeoutMs: number;
   /** The call timeout with `strictTimeouts`, else `Infinity`. A timeout of 0 allows one whole attempt. */
   readonly strictTimeoutMs: number;
+  /** Null without `checksCluster` and `clusterId`. */
+  readonly binding: ClusterBinding | null;
   readonly #options: ClientOptions;
-  readonly #connectTimeoutMs: number;
   readonly #metadataMaxAgeMs: number;
-  readonly #codec = new WireCodec();
   /** Of addresses. */
   readonly #silences: Silences;
   /** By node id, where a queue request has failed lately. Such a node may still serve metadata. */
   readonly queueFailures: Silences;
-  /** By address, to which a dedicated connection adds its purpose. */
-  readonly #links = new Map<string, Promise<BrokerLink>>();
-  /** How to give up each link that is being opened. */
-  readonly #opening = new Map<string, () => void>();
+  readonly #links: LinkPool;
   readonly #closers = new Set<() => void>();
   readonly #forks = new Set<KafkaClient>();
   readonly #sleepers = new Set<() => void>();
@@ -91,7 +91,8 @@ export class KafkaClient {
   #waitsUntil: number | null = null;
   #closed = false;
 
-  constructor(ports: ClientPorts, options: ClientOptions) {
+  /** @param binding that of another client, which must be closed last. The two then move together. */
+  constructor(ports: ClientPorts, options: ClientOptions, binding: ClusterBinding | null = null) {
     this.ports = ports;
     this.#silences = new Silences(ports.clock);
     this.queueFailures = new Silences(ports.clock);
@@ -99,8 +100,34 @@ export class KafkaClient {
     this.requestTimeoutMs = options.requestTimeoutMs ?? DEFAULTS.requestTimeoutMs;
     this.callTimeoutMs = options.callTimeoutMs ?? DEFAULTS.callTimeoutMs;
     this.strictTimeoutMs = options.strictTimeouts === true && this.callTimeoutMs > 0 ? this.callTimeoutMs : Infinity;
-    this.#connectTimeoutMs = options.connectTimeoutMs ?? DEFAULTS.connectTimeoutMs;
     this.#metadataMaxAgeMs = options.metadataMaxAgeMs ?? DEFAULTS.metadataMaxAgeMs;
+    this.binding = binding ?? this.#newBinding();
+    this.#links = new LinkPool({
+      ports,
+      binding: this.binding,
+      codec: new WireCodec(),
+      clientId: options.clientId,
+      sasl: options.sasl,
+      connectTimeoutMs: options.connectTimeoutMs ?? DEFAULTS.connectTimeoutMs,
+      requestTimeoutMs: this.requestTimeoutMs,
+      extraWaitMs: () => (this.#waitsUntil ?? -Infinity) - ports.clock.now(),
+      ...(options.versionEnds === undefined ? {} : { versionEnds: options.versionEnds }),
+      onClosed: (address, why) => {
+        // An impaired node closes the connections that it cannot serve, but still names itself in its metadata.
+        if (why.kind === 'timeout' || why.kind === 'unreachable') this.#silences.note(address);
+      },
+    });
+    this.onMove((move) => this.#forgetCluster(move));
+  }
+
+  /** How often it has moved to another cluster. Producer ids, locks and terms are valid only until this changes. */
+  get moves(): number {
+    return this.binding?.moves ?? 0;
+  }
+
+  /** Calls `listener` at each move to another cluster, until the client is closed. */
+  onMove(listener: (move: ClusterMove) => void): void {
+    if (this.binding !== null && !this.#closed) this.onClose(this.binding.onMove(listener));
   }
 
   /** As last refreshed; empty before. */
@@ -120,7 +147,7 @@ export class KafkaClient {
 
   /** A client with its own connections, for requests that must not wait behind those of this one. It closes with this one. */
   fork(): KafkaClient {
-    const child = new KafkaClient(this.ports, this.#options);
+    const child = new KafkaClient(this.ports, this.#options, this.binding);
     child.#metadata = this.#metadata;
     child.#firstNode = this.#firstNode;
     child.#waitsUntil = this.#waitsUntil;
@@ -159,7 +186,7 @@ export class KafkaClient {
     const address = this.#metadata.brokers.get(node);
     if (address === undefined)
       return Promise.reject(new ClientError('unreachable', `node ${node} is not in the cluster's metadata`));
-    return this.#linkTo(address, purpose);
+    return this.#links.get(address, purpose);
   }
 
   /**
@@ -176,11 +203,11 @@ export class KafkaClient {
     if (!REPEATABLE.has(api.key)) return this.#one(api, body, timeoutMs, avoid);
     if (this.#mustCheckFirstNode) await this.#checkFirstNode(timeoutMs);
     const ask = async (address: Address): Promise<Decoded<Api['response']>> => {
-      const response = await (await this.#linkTo(address)).request(api, body, timeoutMs);
+      const response = await (await this.#links.get(address)).request(api, body, timeoutMs);
       this.#answeredBy = formatAddress(address);
       return response;
     };
-    return this.#first(this.#candidates(avoid), formatAddress, ask);
+    return this.#anyAddress(avoid, ask);
   }
 
   /**
@@ -234,6 +261,7 @@ export class KafkaClient {
     const response = await (body.allowAutoTopicCreation
       ? this.#one(api, body, this.requestTimeoutMs, avoid)
       : this.any(api, body, this.requestTimeoutMs, avoid));
+    this.#checkCluster(clusterViewOf(response));
     this.#metadata = metadataAfter(this.#metadata, response, topics === null);
     // A node that is cut off never learns of the new leader, so the next request goes to another.
     const lacksLeader = response.topics.some(({ partitions }) => partitions.some(({ leaderId }) => leaderId < 0));
@@ -312,7 +340,7 @@ export class KafkaClient {
   }
 
   timeoutError(timeoutMs = this.strictTimeoutMs): ClientError {
-    const addresses = [...new Set([...this.#links.keys()].map((key) => key.replace(/ .*/, '')))];
+    const { addresses } = this.#links;
     return new ClientError('timeout', `the cluster did not complete the call within ${timeoutMs} ms`, { addresses });
   }
 
@@ -333,14 +361,40 @@ export class KafkaClient {
     this.#closed = true;
     for (const closer of [...this.#closers]) closer();
     for (const wake of [...this.#sleepers]) wake();
-    for (const giveUp of [...this.#opening.values()]) giveUp();
-    for (const link of this.#links.values()) {
-      link.then(
-        (open) => open.close(),
-        () => undefined,
-      );
-    }
-    this.#links.clear();
+    this.#links.close();
+  }
+
+  #newBinding(): ClusterBinding | null {
+    const { bootstrap, checksCluster = false, clusterId } = this.#options;
+    if (!checksCluster && clusterId === undefined) return null;
+    const probe = async (text: string): Promise<ClusterView | null> => {
+      const address = parseAddress(text);
+      return address && this.#links.probe(address);
+    };
+    const { clock } = this.ports;
+    const binding = new ClusterBinding({ clock, bootstrap: bootstrap.map(formatAddress), clusterId, probe });
+    this.onClose(() => binding.close());
+    return binding;
+  }
+
+  /** Tells the binding of new nodes. A proxy may also have led an open connection to another cluster. */
+  #checkCluster(view: ClusterView): void {
+    const reason = this.binding?.check(null, view) ?? null;
+    if (reason === null) return;
+    const error = new ClientError('unreachable', reason);
+    this.#links.reset(error);
+    throw error;
+  }
+
+  #forgetCluster({ to, nodes }: ClusterMove): void {
+    const brokers = [...nodes].flatMap(([node, text]) => {
+      const address = parseAddress(text);
+      return address === null ? [] : [[node, address] as const];
+    });
+    this.#metadata = { ...NO_METADATA, clusterId: to, brokers: new Map(brokers) };
+    this.#firstNode = null;
+    this.#refreshing.clear();
+    this.#links.reset();
   }
 
   get #mustCheckFirstNode(): boolean {
@@ -349,8 +403,8 @@ export class KafkaClient {
 
   async #checkFirstNode(timeoutMs: number): Promise<void> {
     const ask = async (address: Address): Promise<FirstNode> =>
-      checkNode(await this.#linkTo(address), address, timeoutMs, this.#options.onFirstNode);
-    this.#firstNode = await this.#first(this.#candidates(null), formatAddress, ask);
+      checkNode(await this.#links.get(address), address, timeoutMs, this.#options.onFirstNode);
+    this.#firstNode = await this.#anyAddress(null, ask);
   }
 
   /** Sends it once: to the first that lets us connect. */
@@ -361,11 +415,23 @@ export class KafkaClient {
     avoid: Order,
   ): Promise<Decoded<Api['response']>> {
     if (this.#mustCheckFirstNode) await this.#checkFirstNode(timeoutMs);
-    const [link, name] = await this.#first(this.#candidates(avoid), formatAddress, async (address) => {
-      return [await this.#linkTo(address), formatAddress(address)] as const;
+    const [link, name] = await this.#anyAddress(avoid, async (address) => {
+      return [await this.#links.get(address), formatAddress(address)] as const;
     });
     this.#changedBy = name;
     return link.request(api, body, timeoutMs);
+  }
+
+  /** If these attempts make the client move, it asks the new cluster too, so that a call without retries outlives a restore. */
+  #anyAddress<T>(avoid: Order, ask: (address: Address) => Promise<T>): Promise<T> {
+    const { binding, moves } = this;
+    const attempt = (): Promise<T> => this.#first(this.#candidates(avoid), formatAddress, ask);
+    if (binding === null) return attempt();
+    return attempt().catch(async (error: unknown) => {
+      await binding.whenDecided();
+      if (binding.moves === moves) throw error;
+      return attempt();
+    });
   }
 
   /** {@link hedge}, those behind that were silent lately. `nameOf`: the address. */
@@ -405,7 +471,7 @@ export class KafkaClient {
     const first = known.length === 0 ? 0 : this.ports.random.below(known.length);
     const { impaired = [], peers = [] } = this.#firstNode ?? {};
     const all = [...known.slice(first), ...known.slice(0, first), ...this.#options.bootstrap, ...peers];
-    const linked = all.filter((address) => this.#links.has(formatAddress(address)));
+    const linked = all.filter((address) => this.#links.has(address));
     const controller = avoid === 'controller' ? this.#metadata.brokers.get(this.#metadata.controller ?? -1) : undefined;
     const byName = new Map(
       [...(controller === undefined ? [] : [controller]), ...linked, ...all].map((address) => [
@@ -416,40 +482,5 @@ export class KafkaClient {
     for (const shunned of [...impaired, typeof avoid === 'number' ? this.#metadata.brokers.get(avoid) : undefined])
       if (shunned !== undefined && byName.delete(formatAddress(shunned))) byName.set(formatAddress(shunned), shunned);
     return [...byName.values()];
-  }
-
-  #linkTo(address: Address, purpose?: string): Promise<BrokerLink> {
-    if (this.#closed) return Promise.reject(new ClientError('closed', 'the client was closed'));
-    const name = formatAddress(address);
-    const key = purpose === undefined ? name : `${name} ${purpose}`;
-    const found = this.#links.get(key);
-    if (found !== undefined) return found;
-    const forget = (): void => {
-      if (this.#links.get(key) === opening) this.#links.delete(key);
-    };
-    const opening: Promise<BrokerLink> = BrokerLink.open({
-      ports: this.ports,
-      codec: this.#codec,
-      address,
-      clientId: this.#options.clientId,
-      sasl: this.#options.sasl,
-      clusterId: this.#options.clusterId,
-      connectTimeoutMs: this.#connectTimeoutMs,
-      extraWaitMs: () => (this.#waitsUntil ?? -Infinity) - this.ports.clock.now(),
-      ...(this.#options.versionEnds === undefined ? {} : { versionEnds: this.#options.versionEnds }),
-      onClosed: (why) => {
-        forget();
-        // An impaired node closes the connections that it cannot serve, but still names itself in its metadata.
-        if (why.kind === 'timeout' || why.kind === 'unreachable') this.#silences.note(name);
-      },
-      onOpening: (giveUp) => void this.#opening.set(key, giveUp),
-    });
-    this.#links.set(key, opening);
-    const opened = (): void => void this.#opening.delete(key);
-    opening.then(opened, () => {
-      opened();
-      forget();
-    });
-    return opening;
   }
 }

@@ -224,13 +224,21 @@ export class PartitionQueue {
     for (const batch of this.#waiting) if (!batch.inDoubt) [batch.bytes, batch.identity] = [null, null];
   }
 
+  /** Makes all batches look unsent, for another cluster. Call it when nothing is in flight. */
+  unnumberAll(): void {
+    for (const batch of this.#waiting) batch.inDoubt = false;
+    this.unnumber();
+    this.restartSequences();
+  }
+
   /** A failure waits for the rest in flight; true when that is over. */
   get drained(): boolean {
     return this.#failed && this.#inflight.length === 0;
   }
 
-  /** Sending may go on. */
+  /** Sending may go on. The topic may have been created again, so its leader need not know the producer any more. */
   recovered(): void {
+    this.acknowledgedAt = -Infinity;
     this.#failed = false;
     this.recovering = false;
   }

@@ -112,6 +112,8 @@ export class Producer {
   readonly #byTopic = new Map<string, PartitionQueue[]>();
   #identity: ProducerIdentity | null = null;
   #identifying = false;
+  /** The client's moves when the batches were numbered. */
+  #moves: number;
   #bufferedBytes = 0;
   #unsettled = 0;
   #pumping = false;
@@ -124,6 +126,7 @@ export class Producer {
     const acks = options.acks ?? 'all';
     const idempotent = options.idempotent ?? acks === 'all';
     this.#client = client;
+    this.#moves = client.moves;
     this.#partitioner = new Partitioner(client.ports.random.fork('partitioner'));
     this.#options = {
       acks,
@@ -284,6 +287,7 @@ export class Producer {
     if (this.#aborted !== null) return this.#failUnsent(this.#aborted);
     // A record that has timed out must not be sent for the first time.
     if (this.#isStrict) for (const queue of this.#queues.values()) this.#expireUnsent(queue);
+    if (this.#moves !== this.#client.moves && !this.#forgetCluster()) return;
     if (this.#options.idempotent && this.#identity === null) return this.#identify();
     const now = this.#client.ports.clock.now();
     for (;;) {
@@ -301,7 +305,7 @@ export class Producer {
           if (queue.inflight === 0) this.#recover(queue);
           continue;
         }
-        // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake the halves.
+        // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake a refused one.
         const isKnown = queue.acknowledgedAs === this.#identity && now - queue.acknowledgedAt < KNOWN_MS;
         const inflightMax = this.#options.splitsBatches && !isKnown ? 1 : this.#options.inflightMax;
         const batch = queue.take(known.leader, inflightMax, this.#identity);
@@ -313,6 +317,15 @@ export class Producer {
       if (byLeader.size === 0) return;
       for (const [node, sent] of byLeader) this.#send(node, sent);
     }
+  }
+
+  /** The new cluster may have given this producer id to another client. False while requests to the former one have yet to fail. */
+  #forgetCluster(): boolean {
+    if ([...this.#queues].some(({ inflight }) => inflight > 0)) return false;
+    this.#moves = this.#client.moves;
+    this.#identity = null;
+    for (const queue of this.#queues) queue.unnumberAll();
+    return true;
   }
 
   #identify(): void {

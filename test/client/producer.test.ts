@@ -51,6 +51,16 @@ describe('the producer', () => {
     expect(cluster.produces.length - 1).toBe(5);
   });
 
+  it('sends one batch at a time after a failure, because the topic may be a new one', async () => {
+    const cluster = await rig('recreated', { requestTimeoutMs: 5000 });
+    const producer = new Producer(cluster.client, { batchBytesMax: 200, splitsBatches: true });
+    await cluster.world.complete(sendAll(producer, 1));
+    cluster.onProduce = (_node, count) => (count <= 6 ? 3 : 'lost');
+    void sendAll(producer, 60);
+    await cluster.world.runFor(1000);
+    expect(cluster.produces.slice(6).map(({ sequence }) => sequence)).toEqual([1]);
+  });
+
   it('an answer that is lost costs no duplicate: the same numbers are sent again', async () => {
     const cluster = await rig('lost answer');
     cluster.onProduce = (_node, count) => (count === 2 ? 'lost' : null);

@@ -1,7 +1,6 @@
 /** `flotilla consume`: prints a range of a topic, follows it, or reads it as a member of a group. */
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import { GroupMembership } from '../../client/index.ts';
-import type { PartitionOffset } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -120,16 +119,22 @@ async function readInGroup(
 ): Promise<void> {
   const { kafka } = context.access;
   const initial = await rangesOf(context, await selectPartitions(context, topic), bounds);
+  const currentId = (): string | null => kafka.metadata.topics.get(topic)?.id ?? null;
+  const initialId = currentId();
   const member = new GroupMembership(kafka, group, topic);
   const follow = bounds.until === null;
   try {
     while (printer.wantsMore) {
-      const assigned = (await member.join()).map(
-        ({ partition }) => initial[partition] ?? { topic, partition, start: 0, end: follow ? Infinity : 0 },
+      const partitions = await member.join();
+      // The offsets of a deleted topic mean nothing in one that was created again.
+      const topicId = currentId();
+      const ranges = topicId === initialId ? initial : [];
+      const assigned = partitions.map(
+        ({ partition }) => ranges[partition] ?? { topic, partition, start: 0, end: follow ? Infinity : 0 },
       );
       const reader = new RangeReader(context, await fromCommits(context, group, assigned), bounds.isolation);
       const committed = new Map<number, number>();
-      while (printer.wantsMore && !member.mustRejoin) {
+      while (printer.wantsMore && !member.mustRejoin && (currentId() ?? topicId) === topicId) {
         if (reader.done && !follow) return;
         if (reader.done) {
           await kafka.sleep(UNASSIGNED_WAIT_MS);
@@ -138,8 +143,9 @@ async function readInGroup(
         const unprinted = await printer.printNext(reader);
         const moved = reader
           .positions()
-          .map(({ partition, offset }): PartitionOffset => ({
+          .map(({ partition, offset }) => ({
             topic,
+            topicId,
             partition,
             offset: unprinted.get(partition) ?? offset,
           }))
@@ -164,6 +170,7 @@ export async function consume(context: CliContext, topic: string, options: Consu
   const defaultFrom = follow && options.last === undefined ? 'end' : 'beginning';
   const { from, until } = parseRange(options.from ?? defaultFrom, options.until ?? 'end', context.now());
   const bounds = { from, until: follow ? null : until, isolation };
+  if (follow) context.access.allowMoves((line) => context.note(line));
   const decoder = options.decode === true ? new (await import('./record-schemas.ts')).CliDecoder(context, topic) : null;
   const printer = new RecordPrinter(context, options.max ?? Infinity, decoder);
   context.onInterrupt(() => {

@@ -54,16 +54,19 @@ async function connectSource(
     tls === undefined ? {} : (await loadTls()).clientSecurity(tls),
   );
   const addresses = options.from === undefined ? status.bootstrap : parseBootstrap(options.from, '--from');
-  return new KafkaClient(
+  const source = new KafkaClient(
     { ...access.kafka.ports, network },
     {
       bootstrap: addresses.flatMap((address) => parseAddress(address) ?? []),
       clientId: 'flotilla-cli',
+      checksCluster: true,
       sasl: login && passwordLogin(new NodeCrypto(), login.mechanism, login.user, login.password ?? ''),
       requestTimeoutMs: timeoutMs,
       callTimeoutMs: timeoutMs,
     },
   );
+  if (source.binding !== null) source.binding.mayMove = false;
+  return source;
 }
 
 function explainUnreachable(error: unknown): never {

@@ -125,6 +125,8 @@ export async function produce(
   lines: AsyncIterable<Buffer>,
 ): Promise<void> {
   const [parse, encode] = [recordParser(topic, options), await encoderOf(context, options)];
+  // Another cluster may have another schema under the same id.
+  if (encode === null) context.access.allowMoves((line) => context.note(line));
   await context.access.requireTopic(topic);
   const { partitions } = await context.access.kafka.topic(topic);
   const rules = await topicRules(context, topic);

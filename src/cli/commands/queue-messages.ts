@@ -105,6 +105,7 @@ export async function receiveFromQueue(context: CliContext, name: string, option
     throw new CliError(EXIT.usage, `-o ${context.format} cannot be used with --follow; use -o jsonl`);
   if (follow && options.wait !== undefined) context.note('flotilla: --wait is ignored: --follow waits until Ctrl-C');
   const waitMs = follow ? Infinity : durationOption('--wait', options.wait ?? '0');
+  if (follow) context.access.allowMoves((line) => context.note(line));
   const source = await requireSource(context, name, options);
   const { kafka } = context.access;
   if (source.group !== undefined) await new QueueAdmin(kafka).subscribe(source, 'earliest');

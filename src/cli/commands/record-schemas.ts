@@ -11,6 +11,8 @@ import { counted, printable } from '../output.ts';
 import { asCliError } from './schema.ts';
 
 const NOTES_MAX = 10;
+/** After a permanent deletion, an import can give a schema's id to another. */
+const SCHEMA_AGE_MAX_MS = 60_000;
 
 function accessOf({ access }: CliContext): SchemaAccess {
   const lookUp = schemaLookup(overKafka(access.kafka));
@@ -33,12 +35,22 @@ export async function cliEncoder(
 /** Says on standard error which records do not decode. */
 export class CliDecoder {
   readonly #context: CliContext;
-  readonly #decoder: RecordDecoder;
+  readonly #topic: string;
+  #cached: { readonly decoder: RecordDecoder; readonly scope: string; readonly since: number } | null = null;
   #failures = 0;
 
   constructor(context: CliContext, topic: string) {
     this.#context = context;
-    this.#decoder = new RecordDecoder(accessOf(context), topic);
+    this.#topic = topic;
+  }
+
+  /** It keeps the schemas by id, so another cluster or a topic that was created again gets a new one. */
+  get #decoder(): RecordDecoder {
+    const { metadata, ports } = this.#context.access.kafka;
+    const [scope, now] = [`${metadata.clusterId} ${metadata.topics.get(this.#topic)?.id}`, ports.clock.now()];
+    if (this.#cached?.scope !== scope || now - this.#cached.since >= SCHEMA_AGE_MAX_MS)
+      this.#cached = { decoder: new RecordDecoder(accessOf(this.#context), this.#topic), scope, since: now };
+    return this.#cached.decoder;
   }
 
   /** The value as JSON text, or as it is if it does not decode. */

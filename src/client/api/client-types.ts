@@ -41,13 +41,15 @@ export type SaslOptions =
 export interface ConnectOptions {
   /** Default: `'flotilla-client'`. */
   readonly clientId?: string | undefined;
+  /** The client uses no other cluster, not even one that was restored at the same addresses. Default: the first that responds. */
+  readonly clusterId?: string | undefined;
   readonly tls?: boolean | TlsOptions | undefined;
   readonly sasl?: SaslOptions | undefined;
   /** How long each call may take, with its retries. 0: one attempt. Default: 30 seconds. */
   readonly timeout?: Duration | undefined;
   /** How long `connect` retries until a node is ready. Default: one attempt. */
   readonly wait?: Duration | undefined;
-  /** For consumers and workers without their own. Default: print to standard error. */
+  /** For consumers and workers without their own, and for a move to another cluster. Default: print to standard error. */
   readonly onError?: ErrorListener | undefined;
   /** Traces sends to queues and jobs if the application has set up OpenTelemetry. Default: true. */
   readonly telemetry?: boolean | undefined;

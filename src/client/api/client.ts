@@ -1,6 +1,7 @@
 /** The public client on top of a {@link KafkaClient}. It has no ports of its own, so it also runs in the virtual cluster. */
 import type { NewTopic } from '../admin-client.ts';
 import { ClientError } from '../client-error.ts';
+import { describeMove } from '../cluster-binding.ts';
 import { afterInput } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { Producer } from '../producer.ts';
@@ -11,7 +12,7 @@ import * as admin from './administration.ts';
 import { checkOptions, integer, text } from './arguments.ts';
 import { AtomicCommits } from './atomic-commits.ts';
 import type { AtomicTransaction } from './atomic-types.ts';
-import { stopTimeout } from './background-task.ts';
+import { guarded, stopTimeout } from './background-task.ts';
 import type { BackgroundTask } from './background-task.ts';
 import type { Client } from './client-types.ts';
 import { consumerPlan } from './topics/consumer-plan.ts';
@@ -109,6 +110,8 @@ class ClusterClient implements Client {
       start: (create) => this.#start(create),
     };
     this.#commits = new AtomicCommits(this.#queues);
+    const report = guarded(onError, this.#queues);
+    kafka.onMove((move) => report(new ClientError('refused', describeMove(move), { code: 'INCONSISTENT_CLUSTER_ID' })));
   }
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<boolean> {

@@ -10,7 +10,7 @@ export interface DeduplicationStore {
 }
 
 export interface DeduplicateOptions<M extends Message = Message> {
-  /** What makes two messages the same. Default: `message.id`, which recognises redeliveries. */
+  /** What makes two messages the same. Default: `message.id` in the same topic, which recognises redeliveries. */
   readonly by?: ((message: M) => string) | undefined;
   /** Default: the most recent `capacity` ids, in memory. */
   readonly store?: DeduplicationStore | undefined;
@@ -28,6 +28,11 @@ function recentIds(capacity: number): DeduplicationStore {
       if (ids.add(id).size > capacity) ids.delete(oldest.next().value ?? id);
     },
   };
+}
+
+/** Offsets are used again in a topic that is created again, and after a restore or an accepted loss in the same topic. */
+function identityOf({ topicId, timestamp, id }: Message): string {
+  return `${topicId} ${timestamp} ${id}`;
 }
 
 /** Null if the run did not succeed. */
@@ -55,14 +60,14 @@ export function deduplicate<M extends Message, Result>(
   const { by = (message: M): string => message.id, capacity = 100_000 } = options;
   const store = options.store ?? recentIds(integer('capacity', capacity, 1, 10_000_000));
   const running = new Map<string, Promise<Success<Result>>>();
-  const run = async (id: string, message: M): Promise<Result | undefined> => {
+  const run = async (key: string, id: string, message: M): Promise<Result | undefined> => {
     let resolve: (success: Success<Result>) => void;
     const outcome = new Promise<Success<Result>>((settle) => (resolve = settle));
     const end = (success: Success<Result>): void => {
-      if (running.get(id) === outcome) running.delete(id);
+      if (running.get(key) === outcome) running.delete(key);
       resolve(success);
     };
-    running.set(id, outcome);
+    running.set(key, outcome);
     const attempt = attemptOf(message);
     // After a lost lock the handler still runs within its time, and the redelivery is the duplicate to hold back.
     attempt?.onAbort(({ kind }) => (kind === 'lock-lost' ? undefined : end(null)));
@@ -79,11 +84,13 @@ export function deduplicate<M extends Message, Result>(
   };
   return async (message) => {
     const id = text('the result of by()', by(message));
-    for (let earlier = running.get(id); earlier !== undefined; earlier = running.get(id)) {
+    const key = options.by === undefined ? identityOf(message) : id;
+    for (let earlier = running.get(key); earlier !== undefined; earlier = running.get(key)) {
       const aborted = new Promise<never>((_resolve, reject) => attemptOf(message)?.onAbort(reject));
       const success = await Promise.race([aborted, earlier]);
       if (success !== null) return success.result;
     }
-    return run(id, message);
+    // A user's own store may hold ids from before, so they keep their form.
+    return run(key, options.store === undefined ? key : id, message);
   };
 }

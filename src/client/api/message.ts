@@ -115,15 +115,21 @@ export class RecordContent {
 export class RecordMessage extends RecordContent implements Message {
   readonly partition: number;
   readonly offset: number;
+  readonly #topicId: string;
 
-  constructor(topic: string, partition: number, record: StoredRecord) {
+  constructor(topic: string, topicId: string, partition: number, record: StoredRecord) {
     super(topic, record);
+    this.#topicId = topicId;
     this.partition = partition;
     this.offset = record.offset;
   }
 
   get id(): string {
     return messageId(this);
+  }
+
+  get topicId(): string {
+    return this.#topicId;
   }
 
   protected override shownFields(): object {

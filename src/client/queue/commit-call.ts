@@ -11,9 +11,10 @@ import { ClientError, refusal } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { CommitError } from './commit-error.ts';
-import { mayBeOneAppend, newProducerId, placeRecords } from './commit-route.ts';
+import { mayBeOneAppend, placeRecords, producerIdOf } from './commit-route.ts';
 import type { CommitRoute } from './commit-route.ts';
 import type { CommitSession, CommitSessions } from './commit-sessions.ts';
+import { isFromFormerCluster } from './queue-requests.ts';
 import type { QueueSource, Receipt } from './queue-requests.ts';
 import { queueNode } from './queue-route.ts';
 import type { ConsumerSession } from './settler.ts';
@@ -79,6 +80,8 @@ export class CommitCall {
   #hasEnded = false;
   #missingSince: number | null = null;
   #doubt: Doubt | null = null;
+  /** The client's moves when the last request was sent. */
+  #sentAtMove = 0;
 
   /** @param request has a send, an ack or a position */
   constructor(kafka: KafkaClient, sessions: CommitSessions, request: CommitRequest) {
@@ -125,6 +128,7 @@ export class CommitCall {
 
   async #send(node: number, session: CommitSession): Promise<CommitResponse | ClientError> {
     const kafka = this.#kafka;
+    const { moves } = kafka;
     const version = (await kafka.link(node, 'commits')).version(API);
     if (version === null) throw new ClientError('refused', NEEDS_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
     if (version < 2 && this.#request.positions.length > 0)
@@ -134,6 +138,10 @@ export class CommitCall {
     const link = await kafka.link(node, 'commits');
     // The caller has been told that nothing was applied.
     if (this.#hasEnded) return timedOut();
+    if (kafka.moves !== moves) throw new ClientError('unreachable', 'the client has moved to another cluster');
+    const obstacle = this.#obstacleAfterMove();
+    if (obstacle !== null) return obstacle;
+    this.#sentAtMove = moves;
     const sentAt = kafka.ports.clock.wallNow();
     const isOverdue = sentAt - (this.#doubt?.sentAt ?? sentAt) > REPEAT_MS;
     if (this.#doubt !== null && this.#request.acks.length === 0 && (route === null || isOverdue))
@@ -159,6 +167,14 @@ export class CommitCall {
     throw error;
   }
 
+  /** A new cluster cannot tell what became of a request to the former one, and has granted none of its locks. */
+  #obstacleAfterMove(): ClientError | null {
+    if (this.#doubt !== null && this.#sentAtMove !== this.#kafka.moves) return this.#doubt.error;
+    if (!this.#request.acks.some(({ receipt }) => isFromFormerCluster(this.#kafka, receipt))) return null;
+    const message = 'commit: the lock of a job was lost when the client moved to another cluster';
+    return new ClientError('refused', message, { code: 'INVALID_RECORD_STATE' });
+  }
+
   /** Learns from a refusal. Returns whether the same node would take the commit in another form. */
   #reroute({ code }: ClientError, { producerId, sends }: CommitRoute): boolean {
     if (code === 'UNSUPPORTED_VERSION' && this.#request.positions.length === 0) {
@@ -175,7 +191,7 @@ export class CommitCall {
     const sends = await placeRecords(this.#kafka, this.#request.sends);
     const isOneAppend =
       !this.#needsCoordinator && this.#request.positions.length === 0 && mayBeOneAppend(sends, this.#request.acks);
-    const producerId = isOneAppend ? (session.producerId ??= await newProducerId(this.#kafka)) : null;
+    const producerId = isOneAppend ? await producerIdOf(this.#kafka, session) : null;
     return { sends, producerId: producerId ?? -1, coordinator: this.#sessions.coordinators.get(node) ?? node };
   }
 

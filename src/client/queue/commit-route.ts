@@ -4,6 +4,7 @@ import { partitionKey } from '../../message/index.ts';
 import { refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
+import type { CommitSession } from './commit-sessions.ts';
 import type { QueueSource, Receipt } from './queue-requests.ts';
 
 /** A node splits more than this into several batches. */
@@ -53,10 +54,13 @@ export function mayBeOneAppend(
 }
 
 /** Null for a user who may write to no topic. The commit's own refusal then names the topic. */
-export async function newProducerId(kafka: KafkaClient): Promise<number | null> {
+export async function producerIdOf(kafka: KafkaClient, session: CommitSession): Promise<number | null> {
+  const { moves } = kafka;
+  if (session.producer?.moves === moves) return session.producer.id;
   const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
   const response = await kafka.any(API_TABLE.initProducerId.schema, request);
   if (response.errorCode === errorCode('CLUSTER_AUTHORIZATION_FAILED')) return null;
   refuseUnlessOk(response.errorCode, 'producer id');
+  session.producer = { id: response.producerId, moves };
   return response.producerId;
 }

@@ -8,8 +8,8 @@ const SEQUENCE_MAX = 16_000;
 export interface CommitSession {
   readonly id: string;
   sequence: number;
-  /** For commits that are one append. Null until the first. */
-  producerId: number | null;
+  /** For commits that are one append. Null until the first. `moves` are those of the client when it got the id. */
+  producer: { readonly id: number; readonly moves: number } | null;
 }
 
 export class CommitSessions {
@@ -44,6 +44,6 @@ export class CommitSessions {
   }
 
   #create(): CommitSession {
-    return { id: Buffer.from(this.#random.bytes(16)).toString('base64url'), sequence: 0, producerId: null };
+    return { id: Buffer.from(this.#random.bytes(16)).toString('base64url'), sequence: 0, producer: null };
   }
 }

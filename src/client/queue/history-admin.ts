@@ -6,11 +6,13 @@ import type { KafkaClient } from '../kafka-client.ts';
 import { QueueAdmin } from './queue-admin.ts';
 import type { MessagePosition, OnProgress } from './queue-admin.ts';
 import { queueOperation } from './queue-operation.ts';
-import { sourceName } from './queue-requests.ts';
+import { sourceName, topicIdOf } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
 
-export type HistoryEntry = Decoded<typeof API_TABLE.queueHistory.schema.response>['messages'][number];
+export type HistoryEntry = Decoded<typeof API_TABLE.queueHistory.schema.response>['messages'][number] & {
+  readonly topicId: string;
+};
 
 export interface HistoryRange {
   /** Finish times, both inclusive. */
@@ -65,7 +67,8 @@ export class HistoryAdmin {
       const page: Decoded<typeof schema.response> = await this.#call(schema, 'read the history of', (node) =>
         this.#kafka.on(node, schema, request),
       );
-      messages.push(...page.messages);
+      const topicId = topicIdOf(this.#kafka, this.#source.topic, page.topicId);
+      messages.push(...page.messages.map((message) => ({ ...message, topicId })));
       ({ cursor } = page);
     } while (cursor !== null && messages.length < max);
     return messages;

@@ -4,13 +4,15 @@ import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
 import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { queueOperation } from './queue-operation.ts';
-import { sourceName } from './queue-requests.ts';
+import { sourceName, topicIdOf } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
 
 export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried'] as const;
 export type PeekState = (typeof PEEK_STATES)[number];
-export type PeekedMessage = Decoded<typeof API_TABLE.queuePeek.schema.response>['messages'][number];
+export type PeekedMessage = Decoded<typeof API_TABLE.queuePeek.schema.response>['messages'][number] & {
+  readonly topicId: string;
+};
 
 export interface MessagePosition {
   readonly partition: number;
@@ -163,7 +165,8 @@ export class QueueAdmin {
       const request = { topic, group, maxBytes: QUEUE_LIMITS.bytes, ...wanted };
       const response = await this.#kafka.on(node, API_TABLE.queuePeek.schema, request);
       refuseUnlessOk(response.errorCode, `peek at ${sourceName(source)}`, response.errorMessage);
-      return response.messages;
+      const topicId = topicIdOf(this.#kafka, topic, response.topicId);
+      return response.messages.map((message) => ({ ...message, topicId }));
     });
   }
 

@@ -6,8 +6,9 @@ import {
   QUEUE_LIMITS,
   REPORT_SUPPORT,
   SETTLE_ACTIONS,
+  ZERO_UUID,
 } from '../../kafka-wire/index.ts';
-import type { Decoded, QueueReceiveResponse } from '../../kafka-wire/index.ts';
+import type { QueueReceiveResponse } from '../../kafka-wire/index.ts';
 import { ClientError, refusal, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 
@@ -17,8 +18,15 @@ export interface QueueSource {
   readonly group?: string | undefined;
 }
 
-export type ReceivedMessage = Decoded<typeof API_TABLE.queueReceive.schema.response>['messages'][number];
-export type Receipt = Pick<ReceivedMessage, 'partition' | 'offset' | 'token'>;
+/** Where the messages of one response came from. */
+export interface Origin {
+  readonly topicId: string;
+  /** {@link KafkaClient.moves} at the time. */
+  readonly moves: number;
+}
+
+export type ReceivedMessage = QueueReceiveResponse['messages'][number] & { readonly origin: Origin };
+export type Receipt = Pick<ReceivedMessage, 'partition' | 'offset' | 'token'> & { readonly origin?: Origin };
 export type SettleAction = (typeof SETTLE_ACTIONS)[number];
 export type Interruption = (typeof INTERRUPTIONS)[number];
 
@@ -69,14 +77,25 @@ export function sourceName({ topic, group = '' }: QueueSource): string {
   return group === '' ? topic : `${topic} (group ${group})`;
 }
 
+/** An older node does not tell the id, and leaves it to the client's metadata. */
+export function topicIdOf(kafka: KafkaClient, topic: string, told: string): string {
+  return told === ZERO_UUID ? (kafka.metadata.topics.get(topic)?.id ?? told) : told;
+}
+
+/** The lock was granted by a cluster that the client has left. */
+export function isFromFormerCluster(kafka: KafkaClient, { origin }: Receipt): boolean {
+  return origin !== undefined && origin.moves !== kafka.moves;
+}
+
 /** While it waits, it delays every later request of `kafka` to that node: give it a {@link KafkaClient.fork}. */
 export async function pollMessages(
   kafka: KafkaClient,
   node: number,
   source: QueueSource,
   { consumerId = '', max, limitedPrefetch = 0, waitMs, lockMs = 0, results }: ReceiveRequest,
-): Promise<QueueReceiveResponse> {
+): Promise<Omit<QueueReceiveResponse, 'messages'> & { readonly messages: readonly ReceivedMessage[] }> {
   const { topic, group = '' } = source;
+  const { moves } = kafka;
   const request = {
     topic,
     group,
@@ -90,7 +109,8 @@ export async function pollMessages(
   const response = await kafka.on(node, API_TABLE.queueReceive.schema, request, waitMs + kafka.requestTimeoutMs);
   refuseUnlessOk(response.errorCode, `receive from ${sourceName(source)}`, response.errorMessage);
   results?.setKept(response.reports === REPORT_SUPPORT.results);
-  return response;
+  const origin = { topicId: topicIdOf(kafka, topic, response.topicId), moves };
+  return { ...response, messages: response.messages.map((message) => Object.assign(message, { origin })) };
 }
 
 /** Like {@link pollMessages}, for a caller that needs only the messages. */
@@ -104,12 +124,28 @@ export async function receiveMessages(
 }
 
 /** Any node takes any receipt. The results are in the order of `settlements`. */
-export async function settleMessages(
+export function settleMessages(
   kafka: KafkaClient,
   node: number,
   source: QueueSource,
   settlements: readonly Settlement[],
-  { consumerId = '', close = false, untilDisconnect = false, received = -1, results = null }: SettleOptions = {},
+  options: SettleOptions = {},
+): Promise<readonly SettleResult[]> {
+  const isVoid = ({ receipt }: Settlement): boolean => isFromFormerCluster(kafka, receipt);
+  if (!settlements.some(isVoid)) return sendSettlements(kafka, node, source, settlements, options);
+  const valid = settlements.filter((each) => !isVoid(each));
+  return sendSettlements(kafka, node, source, valid, options).then((results) => {
+    const byRequest = new Map(valid.map((each, at) => [each, results[at]]));
+    return settlements.map((each) => byRequest.get(each) ?? 'stale');
+  });
+}
+
+async function sendSettlements(
+  kafka: KafkaClient,
+  node: number,
+  source: QueueSource,
+  settlements: readonly Settlement[],
+  { consumerId = '', close = false, untilDisconnect = false, received = -1, results = null }: SettleOptions,
 ): Promise<readonly SettleResult[]> {
   const response = await kafka.on(node, API_TABLE.queueSettle.schema, {
     topic: source.topic,

@@ -4,7 +4,7 @@ import { REPORT_LIMITS } from '../../message/index.ts';
 import type { ErrorDetails } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
-import { settleMessages } from './queue-requests.ts';
+import { isFromFormerCluster, settleMessages } from './queue-requests.ts';
 import type { QueueSource, Receipt, ResultsListener, Settlement, SettleResult } from './queue-requests.ts';
 import { queueNode } from './queue-route.ts';
 
@@ -114,10 +114,10 @@ export class Settler {
       batch.node = session?.node ?? (await queueNode(this.#kafka, this.#source.topic, batch.node));
       const results = await this.#request(batch.node, batch.open, session);
       const retriable = results.find((result) => result instanceof ClientError && result.retriable);
-      batch.open = batch.open.filter(({ done }, at) => {
+      batch.open = batch.open.filter(({ receipt, done }, at) => {
         const result = results[at] ?? 'stale';
         if (result instanceof ClientError && result.retriable) return true;
-        done(isRetry && result === 'stale' ? 'superseded' : result);
+        done(isRetry && result === 'stale' && !isFromFormerCluster(this.#kafka, receipt) ? 'superseded' : result);
         return false;
       });
       if (retriable instanceof ClientError) throw retriable;

@@ -68,6 +68,7 @@ export function jobFields(job: QueueMessage): JobFields {
   return {
     id,
     topic,
+    topicId: job.topicId,
     partition,
     offset,
     timestamp,

@@ -34,6 +34,8 @@ export const queueHistory = {
       runMs: 'int64 0+ tag 1 = 0',
     }),
     cursor: 'string? = null',
+    /** As in QueueReceive. */
+    topicId: 'uuid 0+ tag 0',
   },
 } as const satisfies ApiSchema;
 

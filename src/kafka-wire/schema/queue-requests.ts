@@ -72,6 +72,8 @@ export const queueReceive = {
     messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }),
     /** Deliveries to this consumer whose locks have ended. They occupy its prefetch until they are settled. */
     revoked: struct('[] 0+ tag 1', { ...POSITION, token: 'int64' }),
+    /** Of these messages. Older nodes leave it out, which reads as zero. */
+    topicId: 'uuid 0+ tag 2',
   },
 } as const satisfies ApiSchema;
 
@@ -164,6 +166,8 @@ export const queuePeek = {
       /** A JSON list. */
       errors: 'string? 0+ tag 0 = null',
     }),
+    /** As in QueueReceive. */
+    topicId: 'uuid 0+ tag 0',
   },
 } as const satisfies ApiSchema;
 

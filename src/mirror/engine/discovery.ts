@@ -6,7 +6,7 @@ import { isMirroredConfig, MIRROR_LIMITS, mirrorCopyOf } from '../../cluster/met
 import type { MetadataImage, Mirror } from '../../cluster/metadata/index.ts';
 import { readConfigs } from './source-configs.ts';
 import type { CopyConfigs, UnappliedConfigs } from './source-configs.ts';
-import { isMetadataCurrent, refreshSource } from './source.ts';
+import { isMetadataCurrent } from './source.ts';
 import type { Source } from './source.ts';
 
 export type TopicChange = Extract<MirrorChange, { readonly kind: 'sync-topic' | 'topic-problem' }>;
@@ -34,7 +34,7 @@ export function isMirrored(
 /** Rejects with `ClientError`. */
 export async function discover(source: Source, image: MetadataImage, mirror: Mirror): Promise<Discovery> {
   const { version } = mirror;
-  await refreshSource(source, null);
+  await source.client.refresh(null);
   const topics = [...source.client.metadata.topics.values()].filter((topic) =>
     isMirrored(source, image, mirror, topic),
   );
@@ -114,7 +114,7 @@ async function syncChanges(
   const seenAt = Math.floor(source.client.ports.clock.wallNow());
   const earliest = await listOffsets(source.client, added, 'earliest');
   // Configs and offsets are read by name. They belong to the same topic only if its id has not changed since.
-  await refreshSource(source, null);
+  await source.client.refresh(null);
   for (const [{ name: topic, id, partitions }, wanted] of outdated) {
     const known = knownStarts(topic);
     const starts = partitions.map(

@@ -14,7 +14,7 @@ import { sleep } from '../../platform/ports/index.ts';
 import type { MirrorHost } from '../service.ts';
 import { PartitionCopy } from './partition-copy.ts';
 import type { CopyAction, CopyOwner } from './partition-copy.ts';
-import { isMetadataCurrent, refreshSource, sourceError } from './source.ts';
+import { isMetadataCurrent, sourceError } from './source.ts';
 import type { Source } from './source.ts';
 
 const SCAN_INTERVAL_MS = 200;
@@ -120,7 +120,7 @@ export class Fetcher {
   async #refresh(): Promise<void> {
     this.#refreshAt = this.#now() + METADATA_AGE_MS;
     try {
-      await refreshSource(this.#source, [...new Set([...this.copies.keys()].map(({ id }) => id.topic))]);
+      await this.#source.client.refresh([...new Set([...this.copies.keys()].map(({ id }) => id.topic))]);
       this.#refreshError = null;
     } catch (error) {
       this.#refreshError = sourceError(error);
@@ -235,7 +235,7 @@ export class Fetcher {
     const { id, highWatermark, logEnd } = copy.partition;
     const { name, version } = this.#mirror;
     // Offsets are looked up by name, so they could be those of a recreated topic.
-    await refreshSource(this.#source, [id.topic]);
+    await this.#source.client.refresh([id.topic]);
     // Uncommitted records may still be lost, and would then be missing from the count.
     if (highWatermark === logEnd && this.#leaderOf(copy) !== null) {
       const change = {

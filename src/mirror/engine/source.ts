@@ -98,16 +98,6 @@ async function networkOf(ports: Ports, { tls, sasl }: MirrorSettings, secret: Mi
   }
 }
 
-/** Refreshes the metadata of these topics, or of all. Rejects if a proxy now leads an open connection to another cluster. */
-export async function refreshSource({ client, settings }: Source, topics: readonly string[] | null): Promise<void> {
-  const { clusterId } = await client.refresh(topics);
-  if (clusterId !== settings.sourceClusterId)
-    throw new ClientError(
-      'protocol',
-      `it is now cluster ${clusterId}, but the mirror copies cluster ${settings.sourceClusterId}`,
-    );
-}
-
 /**
  * Whether a majority of the source's brokers answer, and all that do describe the chosen topics as the client knows them. A broker
  * that lags or is cut off gives outdated answers, which must neither fail a topic nor complete a promotion.

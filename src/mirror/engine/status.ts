@@ -12,7 +12,7 @@ import type { Mirror, MirroredTopic, MirrorPhase } from '../../cluster/metadata/
 import type { MirrorHost } from '../service.ts';
 import { isMirrored } from './discovery.ts';
 import { gatherProgress, sourceEnds } from './progress.ts';
-import { openSource, refreshSource, sourceError } from './source.ts';
+import { openSource, sourceError } from './source.ts';
 import type { Source } from './source.ts';
 
 export const stateOf = (phase: MirrorPhase): MirrorState =>
@@ -56,7 +56,7 @@ async function viewSource(host: MirrorHost, mirror: Mirror): Promise<SourceView>
   try {
     const opened = await openSource(host.options, mirror.name, mirror.settings);
     source = opened;
-    await refreshSource(source, null);
+    await source.client.refresh(null);
     const topics = [...source.client.metadata.topics.values()].filter((topic) =>
       isMirrored(opened, host.image(), mirror, topic),
     );

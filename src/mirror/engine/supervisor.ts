@@ -22,7 +22,7 @@ import { discover, isMirrored } from './discovery.ts';
 import { gatherProgress, progressByTopic, sourceEnds } from './progress.ts';
 import type { Progress } from './progress.ts';
 import type { UnappliedConfigs } from './source-configs.ts';
-import { chunks, isMetadataCurrent, refreshSource, sourceError } from './source.ts';
+import { chunks, isMetadataCurrent, sourceError } from './source.ts';
 import type { Source } from './source.ts';
 
 const INTERVAL_MS = 1000;
@@ -222,7 +222,7 @@ export class Supervisor {
     let isLate = false;
     const copyCommits = async (): Promise<string | null> => {
       const { term } = this.#host.image();
-      await refreshSource(this.#source, null);
+      await this.#source.client.refresh(null);
       return this.#state.commits.copy(
         this.#source,
         this.#mirror,

@@ -164,7 +164,9 @@ export class DedupeSender {
     if (this.#open === question) this.#open = null;
     const { topic, partition, offset, end, messages } = question;
     const kafka = (this.#fork ??= this.#kafka.fork());
+    const { moves } = kafka;
     const request = async (node: number): Promise<Verdicts> => {
+      if (kafka.moves !== moves) throw new ClientError('refused', 'the client has moved to another cluster');
       const body = { topic, partition, offset, count: end - offset };
       const timeoutMs = VERDICT_WAIT_MS + kafka.requestTimeoutMs;
       const response = await kafka.on(node, API_TABLE.queueDuplicates.schema, body, timeoutMs);

@@ -80,8 +80,8 @@ export class QueuedMessage extends RecordMessage {
   readonly attempts: number;
   readonly priority: number;
 
-  constructor(topic: string, record: Omit<ReceivedMessage, 'token' | 'lockMs'>) {
-    super(topic, record.partition, record);
+  constructor(topic: string, topicId: string, record: Omit<ReceivedMessage, 'token' | 'lockMs' | 'origin'>) {
+    super(topic, topicId, record.partition, record);
     this.attempts = record.attempts;
     this.priority = record.priority;
   }
@@ -133,7 +133,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   #abortReason: JobAbortedError | null = null;
 
   constructor(topic: string, received: ReceivedMessage, holder: Holder) {
-    super(topic, received);
+    super(topic, received.origin.topicId, received);
     this.#received = received;
     this.#holder = holder;
   }

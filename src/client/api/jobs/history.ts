@@ -26,7 +26,7 @@ class HistoryMessage extends RecordMessage implements FinishedMessage {
   readonly attempts: number;
 
   constructor(topic: string, entry: HistoryEntry) {
-    super(topic, entry.partition, entry);
+    super(topic, entry.topicId, entry.partition, entry);
     this.cause = entry.cause as FinishCause;
     this.forwardCause = entry.forwardCause;
     this.runMs = entry.runMs || null;

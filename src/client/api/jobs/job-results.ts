@@ -51,14 +51,14 @@ export class JobError extends Error {
 }
 shareIdentity(JobError, 'JobError');
 
-function jobOf(topic: string, partition: number, found: FoundJob): Job {
+function jobOf(topic: string, topicId: string, partition: number, found: FoundJob): Job {
   const [progress, result] = [decodeReport(found.progress), decodeReport(found.result)];
   return {
     id: messageId({ topic, partition, offset: found.offset }),
     state: found.state as JobState,
     cause: found.cause ?? '',
     attempts: found.attempts,
-    message: found.timestamp < 0 ? null : new RecordMessage(topic, partition, found),
+    message: found.timestamp < 0 ? null : new RecordMessage(topic, topicId, partition, found),
     dueAt: found.dueAt < 0 ? null : found.dueAt,
     finishedAt: found.finishedAt < 0 ? null : found.finishedAt,
     errors: readErrors(found.errors),
@@ -73,8 +73,9 @@ export async function getJob(
   source: QueueSource,
   { partition, offset }: MessagePlace,
 ): Promise<Job | null> {
-  const [found] = (await getJobs(kafka, source, partition, [offset])).messages;
-  return found === undefined || found.state === 'unknown' ? null : jobOf(source.topic, partition, found);
+  const { topicId, messages } = await getJobs(kafka, source, partition, [offset]);
+  const [found] = messages;
+  return found === undefined || found.state === 'unknown' ? null : jobOf(source.topic, topicId, partition, found);
 }
 
 interface Caller {
@@ -225,14 +226,15 @@ export class ResultWaiter {
   }
 
   async #ask(partition: number, batch: ReadonlyMap<number, Awaited>, waitMs: number): Promise<void> {
-    const { resultsMs, messages } = await this.#withPoller((poller) =>
+    const { topicId, resultsMs, messages } = await this.#withPoller((poller) =>
       getJobs(poller, this.#source, partition, [...batch.keys()], this.#areKept ? waitMs : 0, (id) =>
         this.#checkTopic(batch, id),
       ),
     );
     for (const found of messages) {
       const job = batch.get(found.offset);
-      if (job !== undefined) this.#settle(job, jobOf(this.#source.topic, partition, found), found.state === 'unknown');
+      if (job !== undefined)
+        this.#settle(job, jobOf(this.#source.topic, topicId, partition, found), found.state === 'unknown');
     }
     this.#areKept = resultsMs > 0;
     if (!this.#areKept) await this.#keepResults(resultsMs);

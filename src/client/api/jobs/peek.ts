@@ -15,7 +15,7 @@ class UnlockedMessage extends QueuedMessage implements PeekedMessage {
   readonly errors: readonly AttemptError[];
 
   constructor(topic: string, record: PeekedRecord, state: PeekState) {
-    super(topic, record);
+    super(topic, record.topicId, record);
     this.state = state;
     this.errors = readErrors(record.errors);
   }

@@ -158,6 +158,7 @@ export class QueueWorker extends BackgroundTask {
     };
     this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
     this.kafka.onClose(this.pacer.betweenHandlers(() => this.#sendDue()));
+    this.kafka.onMove(() => this.#leases.forEach(lose));
     const unlisten = this.#threads === null ? this.kafka.ports.onUncaughtError?.(() => this.#noteCrash()) : undefined;
     this.kafka.onClose(() => {
       unlisten?.();
@@ -177,7 +178,11 @@ export class QueueWorker extends BackgroundTask {
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
       isConfigured = true;
       if (this.#session !== null) leaders.runIfDue(this.#session.node);
-      await this.kafka.retry(() => this.#poll(leaders)).catch(failIfDeleted);
+      const { moves } = this.kafka;
+      await this.kafka
+        .retry(() => this.#poll(leaders))
+        // A new cluster gets a whole timeout for the queue to appear.
+        .catch((error: unknown) => (this.kafka.moves === moves ? failIfDeleted(error) : Promise.reject(error)));
     });
     await this.untilStopping(polling);
     if (this.#crash !== null && this.#now() - this.#crash.at > CRASH_MS) this.#crash = null;

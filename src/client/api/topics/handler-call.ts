@@ -17,6 +17,7 @@ export interface Failure {
 
 export interface CallSource {
   readonly topic: string;
+  readonly topicId: string;
   readonly partition: number;
   /** What the tasks of its client share. */
   readonly host: object;
@@ -81,7 +82,7 @@ export class ConsumedMessage extends RecordMessage {
   readonly #call: HandlerCall;
 
   constructor(call: HandlerCall, record: StoredRecord) {
-    super(call.source.topic, call.source.partition, record);
+    super(call.source.topic, call.source.topicId, call.source.partition, record);
     this.#call = call;
   }
 

@@ -52,7 +52,7 @@ export abstract class PartitionRunner {
     this.context = context;
     this.topic = topic;
     this.partition = partition;
-    this.#source = { topic, partition, host: context.host, owner: 'it has not started' };
+    this.#source = { topic, topicId: '', partition, host: context.host, owner: 'it has not started' };
   }
 
   /** No handler is running, and no record waits. */
@@ -107,7 +107,7 @@ export abstract class PartitionRunner {
     this.#wasLost = false;
     this.handledTo = this.position;
     this.#target = null;
-    this.#source = { ...this.#source, owner };
+    this.#source = { ...this.#source, topicId: this.topicId ?? '', owner };
     this.#isCancelled = false;
   }
 

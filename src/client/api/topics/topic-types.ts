@@ -10,6 +10,8 @@ export interface Message<Data = unknown> {
   /** `topic:partition:offset`. The same for every delivery of this message. */
   readonly id: string;
   readonly topic: string;
+  /** A topic that is deleted and created again has a new one, while its `id`s repeat. Use both for a key in a database. */
+  readonly topicId: string;
   readonly partition: number;
   readonly offset: number;
   /** Milliseconds since 1970. */

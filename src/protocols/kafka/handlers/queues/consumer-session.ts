@@ -19,7 +19,7 @@ import type {
   Source,
 } from '../../../../queue/service/index.ts';
 import type { Principal } from '../../../../security/index.ts';
-import { countThatFits, RETURN } from './queue-responses.ts';
+import { countThatFits, RETURN, topicIdOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
 /** How long a client that lost its connection has to settle its messages, or to say that it still works on them. */
@@ -36,6 +36,8 @@ export interface Polled {
 }
 
 export class ConsumerSession {
+  /** Of its queue when it was opened. */
+  topicId = '';
   readonly #broker: QueueBroker;
   readonly #user: Principal;
   readonly #onClosed: () => void;
@@ -85,6 +87,7 @@ export class ConsumerSession {
     if (opened.kind === 'error') return opened;
     this.#consumer = opened.value;
     this.#source = source;
+    this.topicId = topicIdOf(this.#broker, source.topic);
     this.#prefetch = prefetch;
     return OK;
   }

@@ -4,7 +4,7 @@ import type { Decoded } from '../../../../kafka-wire/index.ts';
 import type { HistoryOptions } from '../../../../queue/operations/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
-import { NO_ERROR, sourceOf, statusOf } from './queue-responses.ts';
+import { NO_ERROR, sourceOf, statusOf, topicIdOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
 function optionsOf({
@@ -26,12 +26,13 @@ function optionsOf({
 export function historyHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.queueHistory, async (request, { caller }) => {
+      const topicId = topicIdOf(broker, request.topic);
       const result = await broker.operations
         .as(caller, 'QueueHistory')
         .run('history', sourceOf(request), optionsOf(request));
       return respond(
         result.kind === 'ok'
-          ? { ...NO_ERROR, ...result.value }
+          ? { ...NO_ERROR, ...result.value, topicId }
           : { ...statusOf(broker, request.topic, result), messages: [] },
       );
     }),

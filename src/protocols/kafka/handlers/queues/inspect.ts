@@ -11,7 +11,7 @@ import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { PeekedMessage, Result } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
-import { countThatFits, NO_ERROR, outOfRange, sourceOf, statusOf } from './queue-responses.ts';
+import { countThatFits, NO_ERROR, outOfRange, sourceOf, statusOf, topicIdOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
 type Described = Encodable<typeof API_TABLE.queueDescribe.schema.response>['topics'][number];
@@ -91,6 +91,7 @@ async function peek(operations: Operations, request: PeekRequest): Promise<Resul
 
 function peekHandler(broker: QueueBroker): ApiHandler {
   return apiHandler(API_TABLE.queuePeek, async (request, { caller }) => {
+    const topicId = topicIdOf(broker, request.topic);
     const peeked = await peek(broker.operations.as(caller, 'QueuePeek'), request);
     if (peeked.kind === 'error') return respond({ ...statusOf(broker, request.topic, peeked), messages: [] });
     const now = broker.clock.wallNow();
@@ -99,7 +100,7 @@ function peekHandler(broker: QueueBroker): ApiHandler {
       errors: message.errors === undefined ? null : JSON.stringify(message.errors),
       timeLeftMs: Math.max(0, Math.ceil(message.lockLeftMs ?? (message.dueAt ?? now) - now)),
     }));
-    return respond({ ...NO_ERROR, messages });
+    return respond({ ...NO_ERROR, messages, topicId });
   });
 }
 

@@ -1,6 +1,6 @@
 /** What the queue handlers share: the subscription that a request names, errors as Kafka codes, and response size. */
 import { minInsyncReplicas } from '../../../../cluster/metadata/index.ts';
-import { errorCode, messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
+import { errorCode, messageBytes, QUEUE_LIMITS, ZERO_UUID } from '../../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../../kafka-wire/index.ts';
 import type { NodeOperations } from '../../../../queue/operations/index.ts';
 import type { NodeHalfMessages } from '../../../../queue/rocketmq/half/index.ts';
@@ -88,4 +88,9 @@ export function replicaShortage(broker: QueueBroker, name: string): string | nul
       return `partition ${index} has fewer in-sync replicas than min.insync.replicas=${required}`;
   }
   return null;
+}
+
+/** Zero if there is no such topic. */
+export function topicIdOf(broker: QueueBroker, topic: string): string {
+  return broker.image().topicsByName.get(topic)?.id ?? ZERO_UUID;
 }

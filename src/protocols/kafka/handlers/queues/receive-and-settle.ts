@@ -6,6 +6,7 @@ import {
   QUEUE_LIMITS,
   REPORT_SUPPORT,
   SETTLE_ACTIONS,
+  ZERO_UUID,
 } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
@@ -19,13 +20,24 @@ import { commitHandler } from './commit.ts';
 import { ConsumerSession } from './consumer-session.ts';
 import type { Polled } from './consumer-session.ts';
 import { checkedReport, reportSupport } from './job-reports.ts';
-import { countThatFits, NO_ERROR, outOfRange, replicaShortage, RETURN, sourceOf, statusOf } from './queue-responses.ts';
+import {
+  countThatFits,
+  NO_ERROR,
+  outOfRange,
+  replicaShortage,
+  RETURN,
+  sourceOf,
+  statusOf,
+  topicIdOf,
+} from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
 type ReceiveRequest = Decoded<typeof API_TABLE.queueReceive.schema.request>;
 type SettleRequest = Decoded<typeof API_TABLE.queueSettle.schema.request>;
 type SettleResponse = Encodable<typeof API_TABLE.queueSettle.schema.response>;
 type ConsumerName = Pick<SettleRequest, 'topic' | 'group' | 'consumerId'>;
+
+type Received = Polled & { readonly topicId: string };
 
 const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
@@ -70,7 +82,7 @@ class QueueConsumers {
     this.#broker = broker;
   }
 
-  async receive(request: ReceiveRequest, context: RequestContext): Promise<Result<Polled>> {
+  async receive(request: ReceiveRequest, context: RequestContext): Promise<Result<Received>> {
     const { consumerId, maxMessages, maxBytes, waitMs, lockMs } = request;
     const invalid =
       outOfRange('maxMessages', maxMessages, 1, QUEUE_LIMITS.messages) ??
@@ -81,7 +93,13 @@ class QueueConsumers {
     if (consumerId === '') return this.#receiveOnce(request, context);
     const prefetch = this.#prefetchOf(request);
     const session = this.#session(request, prefetch, context);
-    return session.kind === 'error' ? session : session.value.poll(prefetch, maxBytes, waitMs);
+    if (session.kind === 'error') return session;
+    const polled = await session.value.poll(prefetch, maxBytes, waitMs);
+    if (polled.kind === 'error') return polled;
+    const { topicId } = session.value;
+    return this.#isRecreated(request, topicId)
+      ? queueError('unavailable', `${request.topic} was deleted and created again`)
+      : ok({ ...polled.value, topicId });
   }
 
   find(name: ConsumerName, context: RequestContext): Consumer | undefined {
@@ -138,10 +156,17 @@ class QueueConsumers {
     };
   }
 
-  async #receiveOnce(request: ReceiveRequest, context: RequestContext): Promise<Result<Polled>> {
+  /** A consumer outlives its queue if the deletion and a creation are applied together. Its messages may then be of either. */
+  #isRecreated({ topic }: ReceiveRequest, topicId: string): boolean {
+    const current = topicIdOf(this.#broker, topic);
+    return current !== topicId && current !== ZERO_UUID;
+  }
+
+  async #receiveOnce(request: ReceiveRequest, context: RequestContext): Promise<Result<Received>> {
     const { maxMessages: max, waitMs, lockMs } = request;
     const source = sourceOf(request);
     const queues = this.#broker.queues.as(context.caller, 'QueueReceive');
+    const topicId = topicIdOf(this.#broker, request.topic);
     let isGone = false;
     const forget = context.onGone(() => (isGone = true));
     const received = await queues.receive(source, {
@@ -152,10 +177,11 @@ class QueueConsumers {
     });
     forget();
     if (received.kind === 'error') return received;
-    const count = isGone ? 0 : countThatFits(this.#broker, received.value, request.maxBytes);
+    const count =
+      isGone || this.#isRecreated(request, topicId) ? 0 : countThatFits(this.#broker, received.value, request.maxBytes);
     // If this fails, their locks expire instead.
     for (const surplus of received.value.slice(count)) void queues.settle(source, surplus, RETURN);
-    return ok({ messages: received.value.slice(0, count), revoked: [] });
+    return ok({ messages: received.value.slice(0, count), revoked: [], topicId });
   }
 
   /** Under a limit, waiting messages would start together later, or keep other workers idle. */
