@@ -2,7 +2,7 @@
 
 export class FairLine<Item> {
   /** Sorted so that the next item is last. */
-  readonly #entries: { readonly key: number; readonly item: Item }[] = [];
+  readonly #entries: { key: number; readonly item: Item }[] = [];
 
   get length(): number {
     return this.#entries.length;
@@ -11,6 +11,11 @@ export class FairLine<Item> {
   /** Infinity if the line is empty. */
   get lowestKey(): number {
     return this.#entries.at(-1)?.key ?? Infinity;
+  }
+
+  /** -Infinity if the line is empty. */
+  get highestKey(): number {
+    return this.#entries[0]?.key ?? -Infinity;
   }
 
   get next(): Item | undefined {
@@ -25,6 +30,17 @@ export class FairLine<Item> {
       else high = middle;
     }
     this.#entries.splice(low, 0, { key, item });
+  }
+
+  /** Lowers the keys above `limit` to it, and returns their items. The order stays. */
+  limitKeys(limit: number): Item[] {
+    const lowered: Item[] = [];
+    for (const entry of this.#entries) {
+      if (entry.key <= limit) break;
+      entry.key = limit;
+      lowered.push(entry.item);
+    }
+    return lowered;
   }
 
   /** False if it is not in the line. */

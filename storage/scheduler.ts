@@ -3,24 +3,22 @@
  *
  * Each turn of the event loop has one slice for scheduled work. Work that does not fit waits: the group that is furthest below its
  * share runs next, and in that group the budget with the least recent CPU time. Heartbeats, appends and commits do not come here.
+ *
+ * Invariants, which test/storage/scheduler.property.test.ts checks too:
+ *
+ * 1. A budget with waiters is in its group's line exactly once, unless one of them is running. They run in order, once each.
+ * 2. While a budget waits, a slice is open, so the end of the turn wakes it.
+ * 3. At most one budget is running, and time is charged to it alone.
+ * 4. However much a budget or a group was charged, the others run for at most `LAG_MS` before it, plus a unit of work each.
  */
-import { millis } from '../raft/index.ts';
+import { assert, millis, present } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
 import { eventTime } from './event-time.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
-import { SLICE_MS, WorkBudget } from './work-budget.ts';
-import { WorkGroup } from './work-group.ts';
+import { OVERRUN_MS, SHORT_TURNS, SLICE_MS, Slices } from './slices.ts';
+import { WorkBudget } from './work-budget.ts';
+import { LAG_MS, WorkGroup } from './work-group.ts';
 
-/** What light clients get in a turn without waiting, even if the slice is over. */
-const LIGHT_SLICE_MS = 2;
-/** What busy budgets get in a turn while quiet clients are about. Short slices cost more CPU, because batches get smaller. */
-const SHORT_SLICE_MS = 1;
-/** A short slice also gets this share of the last turn's other work, so that light clients and peers cannot starve the line. */
-const SHORT_SHARE = 1 / 4;
-/** Slices stay short for this many turns after a quiet client's request, which is enough to replicate it and to respond. */
-const SHORT_TURNS = 16;
-/** After a slice this long, the next one starts from a timer, so that overdue timers and input come first. */
-const OVERRUN_MS = 50;
 /** Charged for each wake-up, so that work which takes no measurable time still takes turns. */
 const WAKE_MS = 0.005;
 
@@ -40,6 +38,7 @@ export class Scheduler {
     background: new WorkGroup<WorkBudget>(2),
   };
   readonly #groupList = Object.values(this.#groups);
+  readonly #groupLead = LAG_MS / this.#groupList.reduce((sum, { share }) => sum + share, 0);
   readonly replication = new WorkBudget(this, this.#groups.replication);
   readonly background = new WorkBudget(this, this.#groups.background);
   /** For clients' work whose sender is not known. */
@@ -47,16 +46,7 @@ export class Scheduler {
   /** Totals since the start. A turn counts from its first scheduled work. `refused` counts the sends refused for overload. */
   readonly stats = { groups: this.#groups, turns: new LatencyHistogram(), refused: 0 };
   readonly #clock: Clock;
-  #slice = 0;
-  #isInSlice = false;
-  #sliceStart: number;
-  /** What this slice has charged to light clients, to the others, and without the clock. */
-  #lightMs = 0;
-  #busyMs = 0;
-  #prepaidMs = 0;
-  #shortUntil = -1;
-  #shortMs = SHORT_SLICE_MS;
-  #waiting = 0;
+  readonly #slices: Slices;
   /** The position of the group that ran last. An idle group saves up no time beyond it. */
   #groupBaseline = 0;
   #running: WorkBudget | null = null;
@@ -74,7 +64,7 @@ export class Scheduler {
 
   private constructor(clock: Clock) {
     this.#clock = clock;
-    this.#sliceStart = clock.now();
+    this.#slices = new Slices(clock.now());
   }
 
   client(): WorkBudget {
@@ -93,29 +83,27 @@ export class Scheduler {
   /** Charges the running budget for work that it causes, but that runs outside the scheduler. It also uses up the slice. */
   prepay(ms: number): void {
     if (this.#running === null) return;
-    this.#prepaidMs += ms;
-    this.#charge(this.#running, ms);
+    this.#running.charge(ms);
+    this.#slices.charge(ms, this.#isRunningLight, true);
   }
 
   /** For `WorkBudget`. True if the budget may run now. */
   enter(budget: WorkBudget): boolean {
-    const now = (this.#isInSlice ? this.#clock : eventTime(this.#clock)).now();
+    const slices = this.#slices;
+    const now = (slices.isOpen ? this.#clock : eventTime(this.#clock)).now();
     const wasWoken = this.#woken === budget;
     this.#woken = null;
     this.#stopRunning(now);
-    if (!this.#isInSlice) {
-      this.#beginSlice(now);
-      this.#clock.defer(this.#endSlice);
-    }
-    budget.visit(this.#slice, now);
+    if (!slices.isOpen) this.#beginSlice(now);
+    budget.visit(slices.number, now);
     const isLight = this.#isLight(budget);
     const mayRun =
       wasWoken ||
-      (isLight && this.#lightMs < LIGHT_SLICE_MS) ||
-      ((this.#waiting === 0 || budget.wokenIn === this.#slice) && !this.#isSliceOver(now));
+      (isLight && slices.hasLightTime) ||
+      ((budget.wokenIn === slices.number || !this.#hasWaiting()) && !slices.isOver(now));
     if (!mayRun && budget.hasBacklog) budget.loseHeadStart();
     if (!mayRun) return false;
-    if (isLight && budget.isQuiet) this.#shortUntil = this.#slice + SHORT_TURNS;
+    if (isLight && budget.isQuiet) slices.shorten(SHORT_TURNS);
     this.#startRunning(budget, isLight, now);
     if (this.checksPerSlice !== Infinity) this.prepay(SLICE_MS / this.checksPerSlice);
     if (!this.#isLeaveDue) void RESOLVED.then(this.#leaveAfterCallback);
@@ -133,39 +121,32 @@ export class Scheduler {
     const { group } = budget;
     group.position = Math.max(group.position, this.#groupBaseline);
     group.line.add(budget.position, budget);
-    this.#waiting += 1;
-    // Only the end of a slice wakes the line.
-    if (this.#isInSlice) return;
-    this.#beginSlice(this.#clock.now());
-    this.#clock.defer(this.#endSlice);
+    if (!this.#slices.isOpen) this.#beginSlice(this.#clock.now());
+  }
+
+  #hasWaiting(): boolean {
+    const { replication, clients, background } = this.#groups;
+    return replication.line.length + clients.line.length + background.line.length > 0;
   }
 
   #isLight(budget: WorkBudget): boolean {
     return budget.group === this.#groups.clients && budget !== this.anyClient && budget.isLight;
   }
 
-  #isSliceOver(now: number): boolean {
-    if (this.#slice <= this.#shortUntil && this.#busyMs >= this.#shortMs) return true;
-    return now - this.#sliceStart + this.#prepaidMs >= SLICE_MS;
-  }
-
   #startRunning(budget: WorkBudget, isLight: boolean, now: number): void {
+    assert(this.#running === null, 'two budgets are running');
     this.#running = budget;
     this.#isRunningLight = isLight;
     this.#runningSince = now;
     // It has no batches that gain from a long slice, and a follower's appends would wait for one.
-    if (budget === this.background) this.#shortUntil = Math.max(this.#shortUntil, this.#slice);
+    if (budget === this.background) this.#slices.shorten(0);
   }
 
   #stopRunning(now: number): void {
-    if (this.#running !== null) this.#charge(this.#running, now - this.#runningSince);
+    if (this.#running === null) return;
+    this.#running.charge(now - this.#runningSince);
+    this.#slices.charge(now - this.#runningSince, this.#isRunningLight, false);
     this.#running = null;
-  }
-
-  #charge(budget: WorkBudget, ms: number): void {
-    budget.charge(ms);
-    if (this.#isRunningLight) this.#lightMs += ms;
-    else this.#busyMs += ms;
   }
 
   readonly #leaveAfterCallback = (): void => {
@@ -174,27 +155,24 @@ export class Scheduler {
   };
 
   #beginSlice(now: number): void {
-    this.#groups.clients.fade(now - this.#sliceStart);
-    this.#slice += 1;
-    this.#isInSlice = true;
-    this.#sliceStart = now;
-    this.#lightMs = this.#busyMs = this.#prepaidMs = 0;
+    this.#groups.clients.fade(this.#slices.begin(now));
+    this.#clock.defer(this.#endSlice);
   }
 
   /** Waiting work runs last in a turn, after what light clients have deferred has left the node. */
   readonly #endSlice = (): void => {
-    if (this.#waiting > 0) return this.#clock.defer(() => void RESOLVED.then(this.#endTurn));
+    if (this.#hasWaiting()) return this.#clock.defer(() => void RESOLVED.then(this.#endTurn));
     this.#measureTurn();
-    this.#isInSlice = false;
+    this.#slices.isOpen = false;
   };
 
   #measureTurn(): number {
-    const turnMs = this.#clock.now() - this.#sliceStart;
+    const turnMs = this.#slices.end(this.#clock.now());
     this.stats.turns.record(turnMs);
-    this.#shortMs = Math.max(SHORT_SLICE_MS, SHORT_SHARE * (turnMs - this.#busyMs));
     return turnMs;
   }
 
+  /** After an overrun, the next slice starts from a timer, so that overdue timers and input come first. */
   readonly #endTurn = (): void => {
     if (this.#measureTurn() >= OVERRUN_MS) this.#clock.setTimer(millis(1), () => void RESOLVED.then(this.#nextSlice));
     else this.#nextSlice();
@@ -202,22 +180,22 @@ export class Scheduler {
 
   /** Deferred from a promise job, this slice ends in the next turn, after the sockets have been polled. */
   readonly #nextSlice = (): void => {
+    assert(this.#slices.isOpen, 'work waits outside a slice');
     const now = this.#clock.now();
     this.#beginSlice(now);
-    this.#clock.defer(this.#endSlice);
     this.#wakeWaiting(now);
   };
 
   #wakeWaiting(start: number): void {
-    for (let now = start; !this.#isSliceOver(now);) {
+    for (let now = start; !this.#slices.isOver(now);) {
       const budget = this.#takeNext();
-      const waiter = budget?.takeWaiter();
-      if (budget === undefined || waiter === undefined) return;
+      if (budget === undefined) return;
+      const waiter = present(budget.takeWaiter(), 'a waiter of a budget in the line');
       this.#stopRunning(now);
-      budget.visit(this.#slice, now);
+      budget.visit(this.#slices.number, now);
       this.#startRunning(budget, this.#isLight(budget), now);
       this.prepay(WAKE_MS);
-      budget.wokenIn = this.#slice;
+      budget.wokenIn = this.#slices.number;
       this.#woken = budget;
       try {
         waiter.wake();
@@ -243,7 +221,7 @@ export class Scheduler {
       if (group.line.length > 0 && group.position < (next?.position ?? Infinity)) next = group;
     if (next === undefined) return undefined;
     this.#groupBaseline = next.position;
-    this.#waiting -= 1;
+    for (const group of this.#groupList) group.position = Math.min(group.position, next.position + this.#groupLead);
     return next.takeNext();
   }
 }

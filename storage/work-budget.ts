@@ -1,9 +1,9 @@
 /** One party's claim on the event loop: a client connection, replication, or background work. The `Scheduler` serves them. */
+import { assert } from '../raft/index.ts';
+import { SLICE_MS } from './slices.ts';
 import type { Steps } from './steps.ts';
 import { HEAD_START_MS } from './work-group.ts';
 import type { WorkGroup } from './work-group.ts';
-
-export const SLICE_MS = 10;
 
 /** A client that runs more units of work than this in one slice, for longer than this, has a backlog. */
 const BURST = { units: 4, ms: 0.25 };
@@ -148,6 +148,11 @@ export class WorkBudget {
     this.#position = Math.max(this.#position, this.group.baseline + HEAD_START_MS);
   }
 
+  /** For its group. */
+  limitPosition(position: number): void {
+    this.#position = Math.min(this.#position, position);
+  }
+
   /** For the scheduler. */
   charge(ms: number): void {
     this.#visit.ms += ms;
@@ -158,6 +163,7 @@ export class WorkBudget {
 
   /** For the scheduler, which has taken this budget from the line. Call {@link rejoin} after the waiter has run. */
   takeWaiter(): Waiter | undefined {
+    assert(this.#isInLine, 'a budget was woken outside the line');
     this.#countWaiting(-1);
     this.#waitedMs += this.#scheduler.msPerWait;
     return this.#waiters.shift();
@@ -182,6 +188,7 @@ export class WorkBudget {
     if (change < 0) this.group.waits.record(now - this.#waitingSince);
     this.#waitingSince = now;
     this.#waiting += change;
+    assert(this.#waiting >= 0, 'a wait has ended twice');
   }
 
   #afterFirst<Result>(first: IteratorResult<void, Result>, steps: Steps<Result>): Result | Promise<Result> {

@@ -5,14 +5,25 @@
  * budgets that wait. A budget's recent CPU time is its distance from the baseline, so it fades as fast as the others are served,
  * whether they are two or two thousand.
  */
+import { assert } from '../raft/index.ts';
 import { FairLine } from './fair-line.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 
 /** How far the baseline stays behind the budgets that wait. A quiet client stays first even if it is charged a garbage collection. */
 export const HEAD_START_MS = 20;
+/**
+ * How long the others may run, together, to catch up with one that has used more. Work is measured by the clock, so a pause of the
+ * process is charged to whoever was running. Without this bound, that budget would wait until each of the others had used as much.
+ */
+export const LAG_MS = 500;
+
+interface Positioned {
+  readonly position: number;
+  limitPosition(position: number): void;
+}
 
 /** Times and positions are in milliseconds. Only the scheduler and its budgets change them. */
-export class WorkGroup<Budget extends { readonly position: number }> {
+export class WorkGroup<Budget extends Positioned> {
   readonly share: number;
   /** Totals since the start. */
   usedMs = 0;
@@ -49,10 +60,19 @@ export class WorkGroup<Budget extends { readonly position: number }> {
     this.#updateFront();
     const lowest = Math.min(this.line.lowestKey, this.#longJobs.lowestKey);
     if (lowest !== Infinity) this.baseline = Math.max(this.baseline, lowest - HEAD_START_MS);
+    this.#limitLag();
     // The running long job takes the turn of one that waits for it. That one would otherwise wait for every budget in the line.
     const running = this.#longJob;
     if (running !== null && this.#longJobs.lowestKey < this.line.lowestKey && this.line.delete(running)) return running;
     return this.line.take();
+  }
+
+  /** Applies when a budget waits, not when it is charged, because the line may have grown since. */
+  #limitLag(): void {
+    const limit = this.baseline + HEAD_START_MS + LAG_MS / (this.line.length + this.#longJobs.length);
+    if (this.line.highestKey > limit) for (const budget of this.line.limitKeys(limit)) budget.limitPosition(limit);
+    if (this.#longJobs.highestKey > limit)
+      for (const { budget } of this.#longJobs.limitKeys(limit)) budget.limitPosition(limit);
   }
 
   /** A budget may have been charged, or have lost its head start, while it waited. */
@@ -76,6 +96,7 @@ export class WorkGroup<Budget extends { readonly position: number }> {
   }
 
   endLongJob(): void {
+    assert(this.#longJob !== null, 'a long job has ended twice');
     const next = this.#longJobs.take();
     this.#longJob = next?.budget ?? null;
     next?.start();

@@ -1,55 +1,7 @@
 /** The scheduler's order and shares, on a clock that moves only when work is done. */
 import { expect, it, vi } from 'vitest';
 import { Scheduler } from '../../storage/index.ts';
-
-function eventLoop() {
-  let [now, deferred] = [0, []];
-  const clock = {
-    now: () => now,
-    defer: (callback) => deferred.push(callback),
-    setTimer: (_delay, callback) => deferred.push(callback),
-  };
-  const scheduler = Scheduler.of(clock);
-  const work = (ms) => (now += ms);
-  /** Both passes of a turn. Returns its length. */
-  async function turn() {
-    const start = now;
-    for (let pass = 0; pass < 2; pass += 1) {
-      const due = deferred;
-      deferred = [];
-      for (const callback of due) callback();
-    }
-    await new Promise(setImmediate);
-    return now - start;
-  }
-  async function runFor(ms) {
-    for (const end = now + ms; now < end;) await turn();
-  }
-  function keepBusy(budget, unitMs) {
-    const loop = () => {
-      while (!budget.exhausted()) work(unitMs);
-      budget.later(loop);
-    };
-    budget.later(loop);
-    return budget;
-  }
-  const busyClients = (count, unitMs) => Array.from({ length: count }, () => keepBusy(scheduler.client(), unitMs));
-  /** Resolves to the time that it waited. */
-  async function request(budget, ms) {
-    const start = now;
-    let waitedMs = null;
-    const run = () => {
-      waitedMs = now - start;
-      work(ms);
-      budget.leave();
-    };
-    if (budget.exhausted()) budget.later(run);
-    else run();
-    while (waitedMs === null) await turn();
-    return waitedMs;
-  }
-  return { scheduler, work, turn, runFor, keepBusy, busyClients, request };
-}
+import { eventLoop } from './scheduler-rig.ts';
 
 it.each([2, 60, 600])('a quiet client does not wait for %i busy ones', async (count) => {
   const { scheduler, runFor, busyClients, request } = eventLoop();

@@ -1,0 +1,66 @@
+/** How much scheduled work fits into one turn of the event loop. The `Scheduler` decides whose work that is. */
+
+export const SLICE_MS = 10;
+/** No unit of work is meant to take this long. If one does, the process has probably been paused. */
+export const OVERRUN_MS = 50;
+
+/** What light clients get in a turn without waiting, even if the slice is over. */
+const LIGHT_SLICE_MS = 2;
+/** What busy budgets get in a turn while quiet clients are about. Short slices cost more CPU, because batches get smaller. */
+const SHORT_SLICE_MS = 1;
+/** A short slice also gets this share of the last turn's other work, so that light clients and peers cannot starve the line. */
+const SHORT_SHARE = 1 / 4;
+/** Slices stay short for this many turns after a quiet client's request, which is enough to replicate it and to respond. */
+export const SHORT_TURNS = 16;
+
+export class Slices {
+  /** Of the current slice, or of the last one. */
+  number = 0;
+  /** The end of this turn will wake the work that waits. */
+  isOpen = false;
+  #start: number;
+  /** What this slice has charged to light clients, to the others, and without the clock. */
+  readonly #used = { lightMs: 0, busyMs: 0, prepaidMs: 0 };
+  readonly #short = { until: -1, ms: SHORT_SLICE_MS };
+
+  constructor(now: number) {
+    this.#start = now;
+  }
+
+  get hasLightTime(): boolean {
+    return this.#used.lightMs < LIGHT_SLICE_MS;
+  }
+
+  /** Returns the time since the last slice began. */
+  begin(now: number): number {
+    const [used, elapsedMs] = [this.#used, now - this.#start];
+    this.number += 1;
+    this.isOpen = true;
+    this.#start = now;
+    used.lightMs = used.busyMs = used.prepaidMs = 0;
+    return elapsedMs;
+  }
+
+  /** Returns the length of the turn. */
+  end(now: number): number {
+    const turnMs = now - this.#start;
+    this.#short.ms = Math.max(SHORT_SLICE_MS, SHORT_SHARE * (turnMs - this.#used.busyMs));
+    return turnMs;
+  }
+
+  isOver(now: number): boolean {
+    if (this.number <= this.#short.until && this.#used.busyMs >= this.#short.ms) return true;
+    return now - this.#start + this.#used.prepaidMs >= SLICE_MS;
+  }
+
+  /** Makes this slice short, and so many after it. */
+  shorten(turns: number): void {
+    this.#short.until = Math.max(this.#short.until, this.number + turns);
+  }
+
+  charge(ms: number, isLight: boolean, isPrepaid: boolean): void {
+    if (isLight) this.#used.lightMs += ms;
+    else this.#used.busyMs += ms;
+    if (isPrepaid) this.#used.prepaidMs += ms;
+  }
+}
