@@ -19,6 +19,8 @@ import { StoppedWrites } from './stopped-writes.ts';
 const COPIES_MAX = 4;
 const RECEIVER_FILL_MAX = 0.75;
 const REPAIR_FILL_MAX = 0.85;
+/** A repair may pass that with copies below this share of the free space. */
+const SMALL_SHARE = 0.1;
 /** What one sender may exceed its rate by: the throttle's burst, and one batch. */
 const BURST_BYTES = 0.2 * COPY_RATE + 6000;
 
@@ -163,7 +165,9 @@ export class MoveChecks {
     const staying = old.replicas.filter((node) => !this.#missed.has(node) && isSound(before.brokers.get(node)));
     const repairMax = staying.length < requiredReplicas(before, topic, old) ? 1 : REPAIR_FILL_MAX;
     const fillMax = goal === 'copies' || goal === 'drains' ? repairMax : RECEIVER_FILL_MAX;
-    for (const node of receivers) this.#checkRoom(node, fillMax, what);
+    const isSmallFor = (node: number): boolean =>
+      fillMax === REPAIR_FILL_MAX && stage.bytesOf(old) < SMALL_SHARE * stage.spareOf(node);
+    for (const node of receivers) this.#checkRoom(node, isSmallFor(node) ? 1 : fillMax, what);
     if (goal !== 'balance') return;
     if (byBytes && !byCount) stage.reached.add('balanced-by-bytes');
     this.balancedBytes += receivers.length * stage.bytesOf(old);

@@ -1,6 +1,6 @@
 /** Autopilot in simulated clusters with short periods: each goal, and each safety rule that needs a whole cluster. */
 import { expect, it } from 'vitest';
-import { AdminClient, ReassignmentAdmin } from '../../src/client/index.ts';
+import { AdminClient, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { decide } from '../../src/cluster/controller/index.ts';
 import {
   applyRecords,
@@ -269,8 +269,20 @@ it('moves replicas off a disk that is nearly full, and only to disks with room',
   });
 });
 
+it('copies a small partition to a disk that is more than 85% full', async () => {
+  await tell(on('repair', { nodes: 4, voters: 3 }), async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    Object.assign(cluster.machine(4).disk, { capacityBytes: 2 ** 34, foreignBytes: Math.floor(0.95 * 2 ** 34) });
+    await cluster.run(2000);
+    cluster.kill(3);
+    await settle(cluster, 'the repair', () => heldBy(cluster, 3) === 0 && heldBy(cluster, 4) === 1);
+    expect((await goalOf(cluster, 'copies')).state).not.toBe('blocked');
+  });
+});
+
 it.each([
-  ['go past 85%', 2 ** 34, 0.86, {}],
+  ['go past 85%', 2 ** 29, 0.86, {}],
   ['leave a queue no room for two segments', 2 ** 29, 0.7, { [QUEUE_MODE]: 'queue' }],
 ])(
   'warns of a repair that would %s, and waits with it until there is space',
@@ -278,6 +290,9 @@ it.each([
     await tell(on('repair', { nodes: 4, voters: 3 }), async (stage) => {
       const { cluster } = stage;
       await stage.topic('t', { assignments: [[1, 2, 3]], configs: { ...configs, 'segment.bytes': String(2 ** 26) } });
+      // More than a tenth of the 7.7 MiB that the fuller disk has above its reserve.
+      const producer = new Producer(cluster.client('producer'));
+      await cluster.wait(producer.send({ topic: 't', key: null, value: Buffer.alloc(900_000) }));
       Object.assign(cluster.machine(4).disk, { capacityBytes, foreignBytes: Math.floor(share * capacityBytes) });
       await cluster.run(2000);
       const unrepairable = await cluster.wait(controllerOf(cluster).controller.autopilot.unrepairableLosses());

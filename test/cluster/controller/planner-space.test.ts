@@ -33,6 +33,14 @@ describe('a repair', () => {
     expect(plan(nodes(700), partitions, { automatic: false })).toEqual(['t-0 to 1,2,4', 't-1 to 1,2,4']);
   });
 
+  it('passes 85% with copies that together take under a tenth of the free space', () => {
+    const planned = (mibs, options) => plan(nodes(880), sized('t', mibs, [1, 2, 3]), options).sort();
+    expect(planned([5, 4])).toEqual(['t-0 to 1,2,4', 't-1 to 1,2,4']);
+    expect(planned([5, 4, 50])).toEqual(['t-0 to 1,2,4', 't-1 to 1,2,4', 't-2 no-space']);
+    expect(planned([6, 5], { stepsMax: 1 })).toEqual(['t-0 no-space', 't-1 no-space']);
+    expect(planned([6, 5, 0.01])).toEqual(['t-0 no-space', 't-1 no-space', 't-2 to 1,2,4']);
+  });
+
   it('counts the copies that are running', () => {
     const running = sized('running', [100], [1, 2, 4], { move: { adding: [4], removing: [3], copiedBytes: 0 } });
     expect(plan(nodes(700), [...running, ...sized('t', [100], [1, 2, 3])])).toEqual(['t-0 no-space']);

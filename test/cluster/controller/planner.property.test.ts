@@ -114,8 +114,9 @@ function checkSteps(snapshot, { steps }, { stepsMax = Infinity, copiesPerMachine
     expect(copies.length).toBeLessThanOrEqual(copiesPerMachineMax);
     expect(copies.reduce((sum, bytes) => sum + bytes, usedBytes + reservedBytes)).toBeLessThanOrEqual(capacityBytes);
     // Every partition here that has a leader can take writes.
-    if (automatic)
-      expect(copies.reduce((sum, bytes) => sum + bytes, usedBytes) / capacityBytes).toBeLessThanOrEqual(0.85);
+    const total = copies.reduce((sum, bytes) => sum + bytes, 0);
+    if (automatic && total >= (capacityBytes - usedBytes - reservedBytes) / 10)
+      expect((usedBytes + total) / capacityBytes).toBeLessThanOrEqual(0.85);
   }
 }
 

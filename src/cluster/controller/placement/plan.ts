@@ -78,7 +78,8 @@ export type Goal = 'copies' | 'drains' | 'shrink' | 'racks' | 'disks' | 'balance
 export interface PlanOptions {
   readonly goals: readonly Goal[];
   /**
-   * Nobody asked for this plan. Copies keep a disk within 85%, racks and balance use only disks that are known to stay within 75%, and
+   * Nobody asked for this plan. Copies keep a disk within 85% unless they are small, racks and balance use only disks
+   * that are known to stay within 75%, and
    * no copy evens out only a topic.
    */
   readonly automatic?: boolean;

@@ -18,6 +18,15 @@ export function* repairPartitions(draft: Draft): Work {
   // Among equals the largest go first, while there is most choice.
   needy.sort((a, b) => a.urgency - b.urgency || b.partition.info.bytes - a.partition.info.bytes);
   yield needy.length;
+  for (const machine of needy.length === 0 ? [] : draft.receivers) {
+    const mayReceive = ({ target }: Planned): boolean =>
+      target.every((worker) => worker.machine !== machine || whyLeaving(draft, worker) !== null);
+    const sizes = needy.flatMap(({ partition, goal }) =>
+      goal !== 'shrink' && mayReceive(partition) ? partition.info.bytes : [],
+    );
+    for (const { fileSystem } of machine.workers) fileSystem.expect(sizes, draft.options.negligibleBytes);
+    yield needy.length;
+  }
   for (const { partition, goal } of needy) {
     repair(draft, partition, goal);
     yield draft.machines.length;
@@ -117,10 +126,13 @@ function receiverFor(
   return machine && draft.workerFor(partition, machine, replaced === leadOf(info, target));
 }
 
-/** Autopilot fills a disk further only for a partition that cannot take writes otherwise, and never so that another one stops. */
+/**
+ * Autopilot fills a disk further only with small copies, or for a partition that cannot take writes otherwise, and
+ * never so that another one stops.
+ */
 function leastFit({ options }: Draft, { info }: Planned, target: readonly Worker[]): number {
   if (!options.automatic) return Fit.Tight;
-  return target.filter(({ isLive }) => isLive).length < (info.liveMin ?? 1) ? Fit.Harmless : Fit.Good;
+  return target.filter(({ isLive }) => isLive).length < (info.liveMin ?? 1) ? Fit.Harmless : Fit.Small;
 }
 
 function machinesBeside({ receivers }: Draft, workers: readonly Worker[]): readonly Machine[] {
