@@ -99,6 +99,15 @@ it('decommissions a node right after it was stopped', async () => {
   });
 });
 
+it.each([3, 4])('warns if the other machines are too few for default.replication.factor=%i', async (factor) => {
+  await tell({ nodes: 4, settings: [`default.replication.factor=${factor}`] }, async ({ cluster }) => {
+    const notes = [];
+    const decommission = (context) => decommissionNode({ ...context, note: (line) => notes.push(line) }, 4, {});
+    await commandRunner(cluster)(decommission);
+    expect(notes.some((line) => line.includes(`default.replication.factor=${factor} needs more`))).toBe(factor === 4);
+  });
+});
+
 it('keeps new partitions off a disk that filled while its node was idle', async () => {
   await tell({ nodes: 4 }, async (stage) => {
     const { cluster } = stage;

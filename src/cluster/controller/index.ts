@@ -74,5 +74,5 @@ export type { DiskReport } from './autopilot/disk-reports.ts';
 export { AUTOPILOT_GOALS, DESCRIBE_AUTOPILOT, GOAL_STATES } from './autopilot/report.ts';
 export type { AutopilotReport } from './autopilot/report.ts';
 export type { UnrepairableLoss } from './autopilot/unrepairable-losses.ts';
-export { shortfalls } from './autopilot/shortfalls.ts';
+export { defaultsUnmetWithout, shortfalls } from './autopilot/shortfalls.ts';
 export type { Shortfall } from './autopilot/shortfalls.ts';

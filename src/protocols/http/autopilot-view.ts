@@ -10,16 +10,21 @@ import type { ObservedNode } from './observed-node.ts';
 const DEFAULT_FACTOR = 'default.replication.factor';
 
 export function shortfallsOf(node: ObservedNode, image: MetadataImage = node.image()): readonly Shortfall[] {
+  return shortfalls(image, defaultFactors(node, image));
+}
+
+/** The replication factors that new topics will ask for, by the name of their setting. */
+export function defaultFactors(node: ObservedNode, image: MetadataImage): Readonly<Record<string, number | null>> {
   const { replicationFactor, offsets, transactions } = node.options.config.topics;
   const set = brokerConfig(image, null, DEFAULT_FACTOR);
   const ownFactor = growingFactor(image) === null ? replicationFactor : null;
   const unlessCreated = (topic: string, factor: number | null): number | null =>
     image.topicsByName.has(topic) ? null : factor;
-  return shortfalls(image, {
+  return {
     [DEFAULT_FACTOR]: set === null ? ownFactor : Number(set),
     'offsets.topic.replication.factor': unlessCreated('__consumer_offsets', offsets.replicationFactor),
     'transaction.state.log.replication.factor': unlessCreated('__transaction_state', transactions.replicationFactor),
-  });
+  };
 }
 
 /** Only a controller with Autopilot on has a report. Other nodes show zeros, so take the maximum. */

@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { eachRow } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
+import { defaultsUnmetWithout } from '../../cluster/controller/index.ts';
 import {
   controllerTolerance,
   countingReplicas,
@@ -19,7 +20,11 @@ function pendingVoters(image: MetadataImage): readonly NodeId[] {
   return image.assignedVoters.filter((node) => !hasVote(image, image.voters, node));
 }
 
-export function* membershipView(image: MetadataImage, hasController: boolean): Steps<MembershipView> {
+export function* membershipView(
+  image: MetadataImage,
+  hasController: boolean,
+  factors: Readonly<Record<string, number | null>>,
+): Steps<MembershipView> {
   let toleratedFailures = hasController ? controllerTolerance(image) : 0;
   let limitedBy: PartitionName | null = null;
   const behind = new Map<NodeId, number>();
@@ -35,7 +40,7 @@ export function* membershipView(image: MetadataImage, hasController: boolean): S
   for (const { node, directory } of image.brokers.values()) {
     // Each node may take a search of all partitions.
     yield;
-    const warnings = removalWarnings(image, node);
+    const warnings = [...removalWarnings(image, node), ...defaultsUnmetWithout(image, node, factors)];
     nodes.push({
       node,
       directory,

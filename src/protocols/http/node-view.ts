@@ -42,7 +42,7 @@ import type {
   SettingView,
   TopicView,
 } from './admin-view.ts';
-import { autopilotMetrics, shortfallsOf } from './autopilot-view.ts';
+import { autopilotMetrics, defaultFactors, shortfallsOf } from './autopilot-view.ts';
 import { stalenessOf, takeCensus } from './health-facts.ts';
 import type { Census } from './health-facts.ts';
 import { integrityMetrics, integrityView } from './integrity-view.ts';
@@ -169,7 +169,7 @@ export class NodeView implements AdminView {
   ): Steps<ClusterStatusView> {
     const controller = this.#node.metadataLeader;
     const census = yield* takeCensus(image);
-    const membership = yield* membershipView(image, hasController);
+    const membership = yield* membershipView(image, hasController, defaultFactors(this.#node, image));
     const brokers = [...image.brokers.values()].map((broker) =>
       this.#broker(image, broker, metadata, controller, census),
     );

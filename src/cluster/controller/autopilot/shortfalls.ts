@@ -1,4 +1,5 @@
 /** Where the cluster has less redundancy than is wanted, although the nodes that serve could provide it. */
+import type { NodeId } from '../../../../raft/index.ts';
 import {
   autopilotMode,
   autopilotState,
@@ -113,4 +114,18 @@ function unmetDefaults(image: MetadataImage, factors: Readonly<Record<string, nu
     const message = `${key}=${factor} needs more machines than the cluster's ${machines}, so topics that use it cannot be created`;
     return [{ kind: 'defaults', message, fix: `add a node, or lower ${key}` }];
   });
+}
+
+/** Warnings for the removal of `node` with its machine: the factors that the other machines cannot meet. */
+export function defaultsUnmetWithout(
+  image: MetadataImage,
+  node: NodeId,
+  factors: Readonly<Record<string, number | null>>,
+): readonly string[] {
+  const machines = countMachines(image, [...image.brokers.keys(), ...image.assignedVoters]) - 1;
+  return Object.entries(factors).flatMap(([key, factor]) =>
+    factor === null || factor <= machines || machines === 0
+      ? []
+      : `without node ${node}, ${key}=${factor} needs more machines than the cluster's ${machines}, so topics and queues that use it cannot be created; lower ${key} first`,
+  );
 }
