@@ -44,6 +44,8 @@ export class ClientServer implements ListenerHost {
   readonly limit: ClientServerOptions['limit'];
   /** Connections that were closed because they did not read while response memory was short. */
   stuckClosed = 0;
+  /** Disconnected clients whose received requests were not all executed. */
+  drops = 0;
   /** With the relayed requests, which the registry leaves out. */
   readonly #open = new Set<ClientConnection>();
   #refusal: string | null = null;
@@ -75,6 +77,11 @@ export class ClientServer implements ListenerHost {
   nextId(): number {
     return (this.#lastId += 1);
   }
+
+  readonly reportDrop: ListenerHost['reportDrop'] = ({ protocol, remote }, reason, log) => {
+    this.drops += 1;
+    log.log('warn', 'requests of a disconnected client dropped', { protocol, remote, reason });
+  };
 
   /** Why no client is served on any port, or null. */
   get refusal(): string | null {

@@ -13,6 +13,8 @@ import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from 
 import type { Principal, Security } from '../security/index.ts';
 import type { ConnectionInfo, ListenerPort } from './connections.ts';
 import { ClientWork } from './client-work.ts';
+import { GONE_MS, GoneDeadline } from './gone-deadline.ts';
+import type { GoneClient } from './gone-deadline.ts';
 import { ClientLogin } from './login.ts';
 import { Output } from './output.ts';
 import { UNPAUSED_BYTES } from './request-memory.ts';
@@ -59,6 +61,8 @@ export interface SharedResources {
   readonly turns: ReadTurns;
   readonly sessions: SessionMemory;
   nextId(): number;
+  /** Counts and logs that requests of a disconnected client will not be executed. */
+  reportDrop(client: Pick<ConnectionInfo, 'protocol' | 'remote'>, reason: string, log: Pick<LogSink, 'log'>): void;
 }
 
 export interface ConnectionOptions {
@@ -76,8 +80,6 @@ export interface ConnectionOptions {
 /** What extends the deadline of a request: see `requestMs`. */
 const BYTES_PER_MS = 32;
 const PROGRESS_BYTES = 32_000;
-/** A client that is gone may block others for this long while its last requests wait. Those are then dropped. */
-const GONE_MS = 1000;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
 export const SHUTDOWN: CloseCause = { kind: 'shutdown', message: 'the node is shutting down or fenced' };
 const OPENING: Session = { read: () => null, start: () => false, sizeOf: () => 0, finish() {}, onClose() {} };
@@ -108,6 +110,8 @@ export class ClientConnection implements ConnectionInfo {
   delivered = 0;
   /** When bytes last came in or went out. */
   activeAt: number;
+  /** The client will send no more. Start no delivery: one that has closed its socket looks the same until a write fails. */
+  hasHungUp = false;
   /** The socket has closed. */
   isGone = false;
   readonly #socket: Connection;
@@ -122,6 +126,7 @@ export class ClientConnection implements ConnectionInfo {
   /** When the first byte of the incomplete request arrived. */
   #requestAt: number | null = null;
   #progress = { bytesIn: 0, at: -Infinity };
+  #startedRequests = 0;
   #heldRequests = 0;
   #retainedBytes = 0;
   /** The read loop has stopped for another reason than a lack of input. */
@@ -131,11 +136,12 @@ export class ClientConnection implements ConnectionInfo {
   #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
-  #isInputOver = false;
   #isAdvancing = false;
   #mustRepeat = false;
   #isFlushDue = false;
   #isWritable = true;
+  #hasDropped = false;
+  #goneDeadline: GoneDeadline | null = null;
 
   constructor(socket: Connection, port: ListenerPort, options: ConnectionOptions) {
     const { clock, security, requests, responses } = options.shared;
@@ -189,7 +195,7 @@ export class ClientConnection implements ConnectionInfo {
 
   /** The node does not read the socket now, or still has all that the client sent, so its silence means nothing. */
   get isPaused(): boolean {
-    return this.#isPaused || (this.#isInputOver && this.#isWaiting);
+    return this.#isPaused || (this.hasHungUp && this.#isWaiting);
   }
 
   /** True: this client or the node has too many unsent bytes. Deliver nothing, and start nothing that has a large reply. */
@@ -242,6 +248,7 @@ export class ClientConnection implements ConnectionInfo {
       readTarget: () => this.#readTarget(),
       onLeftover: (chunk) => {
         this.#onData(chunk);
+        if (this.#isOutOfMemory) this.reportDrop('the request buffer is full');
         return !this.#isOutOfMemory;
       },
       onDrain: () => this.#onDrain(),
@@ -259,7 +266,7 @@ export class ClientConnection implements ConnectionInfo {
       this.#mustRepeat = false;
       if (this.meter?.timed === undefined) this.#startRequests();
       else this.meter.timed(this.#startRequests);
-      if (this.#isInputOver && !this.#isWaiting && this.#cause === null) this.#session.finish();
+      if (this.hasHungUp && !this.#isWaiting && this.#cause === null) this.#session.finish();
       if (this.#cause === null) this.#regulateInput();
     }
     this.#isAdvancing = false;
@@ -362,6 +369,12 @@ export class ClientConnection implements ConnectionInfo {
     this.#options.log.log('warn', this.#options.errorMessage, { remote: this.remote, reason });
   }
 
+  /** Logs and counts, once, that the node will not execute all that it has received from this disconnected client. */
+  reportDrop(reason: string): void {
+    if (!this.#hasDropped) this.#options.shared.reportDrop(this, reason, this.#options.log);
+    this.#hasDropped = true;
+  }
+
   /** Ends the session now, and the socket once what is queued has been sent. */
   close(cause: CloseCause = DONE): void {
     if (this.#endSession(cause)) this.#output.end();
@@ -411,7 +424,8 @@ export class ClientConnection implements ConnectionInfo {
   checkDeadlines(now: number): void {
     if (this.#cause !== null) return;
     const { loginMs, requestMs, idleMs } = this.limits;
-    if (this.isGone && now - this.activeAt >= GONE_MS && this.#session.blocksOthers?.() === true) return this.close();
+    if (this.isGone && this.#session.blocksOthers?.() === true)
+      this.#goneDeadline ??= new GoneDeadline(this.#options.shared.clock, this.#observeGone, this.#onGoneDeadline);
     if (!this.login.isAuthenticated && now - this.#openedAt > loginMs)
       return this.abort({ kind: 'login-timeout', message: `no login within ${loginMs} ms` });
     const elapsed = now - (this.#requestAt ?? now);
@@ -427,6 +441,27 @@ export class ClientConnection implements ConnectionInfo {
   get #bufferedBytes(): number {
     return this.input.length + (this.#session.partialBytes?.() ?? 0);
   }
+
+  get #hasUnstartedRequests(): boolean {
+    const hasInput = this.#next !== null || (this.#isWaiting && this.#bufferedBytes > 0);
+    return hasInput || this.#session.hasQueued?.() === true;
+  }
+
+  readonly #observeGone = (): GoneClient => ({
+    progress: this.#startedRequests + this.work.finished,
+    waitedMs: this.budget.waitedMs + Scheduler.of(this.#options.shared.clock).replication.waitedMs,
+    isThrottled: this.meter?.isWaiting === true && this.meter.waitsForBuffer !== true,
+  });
+
+  readonly #onGoneDeadline = (): void => {
+    this.#goneDeadline = null;
+    if (this.#session.blocksOthers?.() !== true) return;
+    if (this.#hasUnstartedRequests)
+      this.reportDrop(
+        `its requests were stuck or throttled for ${GONE_MS} ms, and other clients may need what it holds`,
+      );
+    this.close();
+  };
 
   #onData(chunk: Buffer): void {
     if (this.#cause !== null) return;
@@ -466,7 +501,7 @@ export class ClientConnection implements ConnectionInfo {
 
   #onHangUp(): void {
     if (this.#cause !== null) return;
-    this.#isInputOver = true;
+    this.hasHungUp = true;
     this.#session.onHangUp?.();
     this.turns.advance();
     this.advance();
@@ -509,6 +544,7 @@ export class ClientConnection implements ConnectionInfo {
         account.received(this.#bufferedBytes);
       }
       if (!session.start(this.#next)) return this.#chargeNext();
+      this.#startedRequests += 1;
       this.#dropNext();
     }
   };
@@ -576,6 +612,8 @@ export class ClientConnection implements ConnectionInfo {
     this.unretain(this.#retainedBytes);
     this.#cause = cause;
     this.#log(cause);
+    this.#goneDeadline?.cancel();
+    if (this.hasHungUp && cause.kind !== 'done' && this.#hasUnstartedRequests) this.reportDrop(cause.message);
     this.#session.flush?.();
     this.#session.onClose(cause);
     this.turns.advance();

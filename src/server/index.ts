@@ -13,7 +13,6 @@ export type { ClientListener } from './listener.ts';
 export { LoadMonitor } from './load-monitor.ts';
 export type { ClientLoad, NodeLoad } from './load-monitor.ts';
 export type { ListenerPort } from './connections.ts';
-export { schedulerWaitMsMax, SEND_WAIT_MS_MIN } from './overload.ts';
 export type { Reader, ReadTurns } from './read-turns.ts';
 export { OrderedReplies } from './replies.ts';
 export { isForced } from './session.ts';

@@ -52,6 +52,8 @@ export interface Session<Request = unknown> {
    * before it runs a request. This is called when that wait is over, even if the connection has closed meanwhile.
    */
   startQueued?(): void;
+  /** True: `start` has taken requests that have not run yet. */
+  hasQueued?(): boolean;
   /** True: `read` is not called now. */
   isBusy?(): boolean;
   /** Bytes of incomplete requests that the session has taken out of `input`. At most one request of the largest size. */
@@ -76,7 +78,7 @@ export interface Session<Request = unknown> {
   onLoginEnded?(message: string): void;
   /** The client will send no more, and with `connection.isGone` receives no more. Without this method a half-close ends both directions. */
   onHangUp?(): void;
-  /** True: it holds what others may wait for, such as deliveries or an exclusive name. Once it is gone, it is closed soon. */
+  /** True: it holds what others may wait for, such as deliveries or an exclusive name. Once it is gone, a `GoneDeadline` applies. */
   blocksOthers?(): boolean;
   /** The client has hung up and all its requests have started: close once they are finished. Called after every further advance. */
   finish(): void;

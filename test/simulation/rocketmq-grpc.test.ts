@@ -23,14 +23,14 @@ it('a lease survives its leader, and its handle works on any node', () =>
     expect(await two.settle('AckMessage', b)).toBe('OK');
   }));
 
-it('an overloaded node refuses a send before its deadline, but no acknowledgement and no patient send', () =>
+it('an overloaded node refuses a send that has waited beyond its deadline, but no acknowledgement and no patient send', () =>
   story({}, async ({ stage, connect, node }) => {
     await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
     const client = await connect();
     await client.send('first');
     const [first] = await client.receive();
     const scheduler = Scheduler.of(node.options.ports.clock);
-    Object.assign(scheduler, { checksPerSlice: 1, msPerWait: 2500 });
+    Object.assign(scheduler, { checksPerSlice: 1, msPerWait: 3100 });
     client.connection.headers = { 'grpc-timeout': '3S' };
     expect(await client.send('refused')).toMatchObject({ code: 'TOO_MANY_REQUESTS' });
     expect(await client.settle('AckMessage', first)).toBe('OK');

@@ -55,6 +55,8 @@ export type BatchOrigin =
       readonly propose?: ((batch: ProposedBatch) => ProposeResult | null) | undefined;
       /** Asked just before the append. True: the batch is not appended. */
       readonly isWithdrawn?: () => boolean;
+      /** The connection's previous batch, if it was refused before this partition existed. */
+      readonly refusedBefore?: SequencedBatch | undefined;
       /** The result of {@link admitClientBatch}, when the caller has run it within the work budget. */
       readonly admission?: Admitted | PartitionRefusal | undefined;
     }

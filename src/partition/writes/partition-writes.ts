@@ -102,7 +102,7 @@ export function markerBatch(
 }
 
 /** The producer of a batch that has not been validated. */
-function claimedProducer(bytes: Buffer): SequencedBatch | null {
+export function claimedProducer(bytes: Buffer): SequencedBatch | null {
   return bytes.length < BATCH_HEADER_SIZE ? null : sequencedOf(readBatchHeader(bytes));
 }
 
@@ -173,6 +173,8 @@ export class PartitionWrites {
   }
 
   #append(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: Done): void {
+    if (!origin.internal && origin.refusedBefore !== undefined)
+      this.#refused.note(origin.refusedBefore, { kind: 'not-leader', leader: null });
     const refusal = this.#refuse(acks);
     if (refusal !== null) return done(this.#refused.note(claimedProducer(bytes), refusal));
     if (!origin.internal && origin.isWithdrawn?.() === true) return done(this.#partition.notServing());

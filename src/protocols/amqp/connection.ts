@@ -123,6 +123,10 @@ export class AmqpConnection implements Session<Command> {
     return state.name === 'open' && !state.context.admission.prepay(this.expectedBytes());
   }
 
+  hasQueued(): boolean {
+    return this.#backlog > 0;
+  }
+
   partialBytes(): number {
     return this.#reader.heldBytes - this.#interleavedBytes;
   }

@@ -167,14 +167,15 @@ export class Consuming {
   }
 
   async get(queue: string, noAck: boolean): Promise<Outcome> {
-    const { session, output, id, clock, isOpen, memory, turns, reader } = this.#channel;
+    const { session, output, id, clock, isOpen, memory, turns, reader, connection } = this.#channel;
+    if (connection.isGone) return undefined;
     if (!noAck && memory.isOverdrawn) return new AmqpError('PRECONDITION_FAILED', noSessionMemory('another delivery'));
     const traits = session.traitsOf(queue);
     const result = await turns.run(reader, GET_BYTES, () =>
       session.get(queue, { ...lockOptions(traits), isolates: !noAck }),
     );
     if (result.kind === 'error') return amqpErrorOf(result);
-    if (!isOpen()) return undefined;
+    if (!isOpen() || connection.isGone) return undefined;
     const fetched = result.value;
     if (fetched === null) {
       output.method(id, 'basic.get-empty', {});
@@ -238,7 +239,7 @@ export class Consuming {
   updateCredit(): void {
     if (this.#consumers.size === 0) return;
     const { connection, admission, memory } = this.#channel;
-    const unshared = !connection.isGone && admission.mayDeliver() ? Infinity : 0;
+    const unshared = !connection.hasHungUp && admission.mayDeliver() ? Infinity : 0;
     const shared = memory.isOverdrawn ? 0 : Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
     const isLimited = connection.isCongested || shared !== Infinity;
     if (!isLimited && !this.#isLimited) return;
@@ -265,8 +266,9 @@ export class Consuming {
   }
 
   #deliver({ tag: consumerTag, queue, noAck, traits, handle }: ChannelConsumer, deliveries: readonly Delivery[]): void {
-    const { output, id, clock, isOpen, memory } = this.#channel;
-    if (!isOpen()) return;
+    const { output, id, clock, isOpen, memory, connection } = this.#channel;
+    // They return to their queue when the session closes.
+    if (!isOpen() || connection.hasHungUp) return;
     const now = eventTime(clock).now();
     let bytes = 0;
     let copied = 0;

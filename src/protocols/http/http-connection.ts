@@ -133,6 +133,8 @@ export class HttpConnection implements ConnectionInfo {
     if (settling !== null) await settling;
     this.#bodyBytes = Number(request.headers['content-length'] ?? 0);
     if (this.yields()) await this.budget.nextSlice();
+    if (this.#bodyBytes > 0 && request.isGone?.() === true)
+      this.#clients.reportDrop(this, 'its HTTP request had not started', this.#clients.ports.log);
     const answered = await answer({ ...request, connection: this, readBody });
     release();
     const { body } = answered;

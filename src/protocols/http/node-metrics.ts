@@ -150,6 +150,11 @@ function clientMetrics(node: ObservedNode): readonly MetricSample[] {
       'Slow connections closed while the response buffer was full.',
       node.clients.stuckClosed,
     ),
+    counter(
+      'disconnect_drops_total',
+      'Disconnected clients whose received requests were not all executed.',
+      node.clients.drops,
+    ),
   ];
 }
 

@@ -7,6 +7,7 @@ import { PROTOCOLS } from '../../../src/config/index.ts';
 import { deadLetterHeaders } from '../../../src/message/index.ts';
 import { DESTINATION } from '../../../src/protocols/openwire/codec/index.ts';
 import { acl, passwordOf } from '../../security/sasl-cluster.ts';
+import { starve } from '../../storage/scheduler-rig.ts';
 import type { Driver, Feature } from './driver.ts';
 import { DRIVERS } from './drivers.ts';
 import { DEFINITIONS, IDLE_MS, MEMORY_BYTES, orClosed, Rig } from './rig.ts';
@@ -140,7 +141,33 @@ rule(
     for (let sent = 0; sent < 3; sent += 1) void orClosed(client.publish(rig.queue, 'x'.repeat(10_000)));
     await cluster.run(100);
     client.wire.destroy();
+    const before = rig.node.clients.drops;
     await cluster.until(() => rig.entriesOf(client).length === 0, 7000, 'it is closed');
+    expect(await rig.metric('disconnect_drops_total')).toBe(before + 1);
+  },
+);
+
+rule(
+  'what a consumer sent before it vanished is stored, however long it waits for the scheduler',
+  ['deliveries of a connection'],
+  async (driver) => {
+    const client = await rig.logIn(driver);
+    const results = await rig.otherQueue();
+    await rig.fill(1);
+    expect(await rig.consume(client)).toEqual(['x']);
+    const { drops } = rig.node.clients;
+    const release = starve(rig.entriesOf(client)[0].budget);
+    for (let sent = 0; sent < 5; sent += 1) void orClosed(client.publish(results, 'result'));
+    await cluster.run(100);
+    client.wire.destroy();
+    await cluster.run(15_000);
+    release();
+    await cluster.until(() => rig.entriesOf(client).length === 0, 7000, 'it is closed');
+    await cluster.run(100);
+    expect(await cluster.wait(rig.operations.run('counts', { topic: results }))).toMatchObject({
+      value: [{ counts: { ready: 5 } }],
+    });
+    expect(rig.node.clients.drops).toBe(drops);
   },
 );
 

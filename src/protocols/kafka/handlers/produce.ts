@@ -11,7 +11,7 @@ import { Scheduler } from '../../../../storage/index.ts';
 import type { SharedBuffer, WorkBudget } from '../../../../storage/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { ADMIN_CLIENT_ID } from '../../../message/index.ts';
-import { admitClientBatch } from '../../../partition/index.ts';
+import { admitClientBatch, claimedProducer } from '../../../partition/index.ts';
 import type {
   Admitted,
   PartitionRefusal,
@@ -20,7 +20,6 @@ import type {
   Partition,
   ProduceOutcome,
 } from '../../../partition/index.ts';
-import { schedulerWaitMsMax } from '../../../server/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
@@ -31,7 +30,9 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
-import { isRefused, refuseOverload, unlessOverloaded } from './produce-overload.ts';
+import { refuseOverload, unlessOverloaded } from './produce-overload.ts';
+import { ProduceRefusals } from './produce-refusals.ts';
+import type { SentBatch } from './produce-refusals.ts';
 import { ProduceVerification } from './produce-verification.ts';
 import { refusalCode, refusalMessage, refusedRecords } from './refusal-code.ts';
 import { NO_COORDINATOR, retriableWhileImpaired } from './transaction-verifier.ts';
@@ -67,11 +68,6 @@ function acknowledgementOf(acks: number): Acknowledgement | null {
 
 function waitMsOf({ acks, timeoutMs }: ProduceRequest): number {
   return Math.max(acks === -1 ? 0 : DISK_MS, timeoutMs);
-}
-
-/** Infinity if the request wants no acknowledgement. */
-function timeoutMsOf(request: ProduceRequest): number {
-  return request.acks === 0 ? Infinity : waitMsOf(request);
 }
 
 interface Asked {
@@ -265,10 +261,11 @@ interface Producing {
   readonly context: RequestContext;
   readonly budget: WorkBudget;
   readonly acks: Acknowledgement;
-  /** Infinity for acks=0. */
-  readonly timeoutMs: number;
+  /** False for acks=0. */
+  readonly isRetried: boolean;
   readonly verification: ProduceVerification | null;
   readonly pending: PendingProduce;
+  readonly refusals: ProduceRefusals;
 }
 
 type Settle = (response: PartitionResponse) => void;
@@ -276,6 +273,13 @@ type Settle = (response: PartitionResponse) => void;
 /** The callbacks that wait for an acknowledgement are made apart from the request, so that they do not keep its bytes alive. */
 function settler(pending: PendingProduce, topicAt: number, partitionAt: number): Settle {
   return (response) => pending.settle(topicAt, partitionAt, response);
+}
+
+function notingSettler(refusals: ProduceRefusals, sent: SentBatch, settle: Settle): Settle {
+  return (response) => {
+    refusals.note(sent, response.errorCode);
+    settle(response);
+  };
 }
 
 function outcomeSettler(
@@ -288,30 +292,51 @@ function outcomeSettler(
 }
 
 /** Returns a promise when the batch is not validated and handed to its partition yet. */
-function produceOne(producing: Producing, topic: Topic | null, asked: Asked, settle: Settle): Promise<void> | void {
-  const { broker, context, acks, verification } = producing;
+function produceOne(
+  producing: Producing,
+  name: string,
+  topic: Topic | null,
+  asked: Asked,
+  settle: Settle,
+): Promise<void> | void {
+  const { broker, context, acks, verification, refusals } = producing;
   const { index, records } = asked;
   const target = targetOf(broker, topic, asked, context);
-  if (target.kind === 'failed') return settle(target.response);
-  if (records === null) return settle(failed(index, errorCode('INVALID_RECORD'), 'no records'));
+  if (records === null)
+    return settle(
+      target.kind === 'failed' ? target.response : failed(index, errorCode('INVALID_RECORD'), 'no records'),
+    );
   const bytes = Buffer.from(records.buffer, records.byteOffset, records.byteLength);
+  const producer = claimedProducer(bytes);
   const { version } = context;
   const isVerified = context.clientId === ADMIN_CLIENT_ID && context.access?.allows('alter', 'cluster') !== false;
   const append = (to: Target, admission?: Admitted | PartitionRefusal): void => {
-    if (to.kind === 'failed') return settle(to.response);
+    const topicId = to.kind === 'failed' ? null : to.topic.id;
+    const sent = producer === null ? null : { name: topic?.name ?? name, index, topicId, producer };
+    const settleSent = sent === null ? settle : notingSettler(refusals, sent, settle);
+    if (to.kind === 'failed') return settleSent(to.response);
+    const refusedBefore = sent === null ? undefined : refusals.takeBefore(sent);
     const origin: BatchOrigin =
       verification !== null && isTransactional(records)
-        ? { internal: false, version, admission, isVerified, verify: verification.of(to.topic.name, index) }
-        : { internal: false, version, admission, isVerified };
-    to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settle));
+        ? {
+            internal: false,
+            version,
+            admission,
+            isVerified,
+            refusedBefore,
+            verify: verification.of(to.topic.name, index),
+          }
+        : { internal: false, version, admission, isVerified, refusedBefore };
+    to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settleSent));
   };
-  const overload = refuseOverload(producing, bytes);
+  if (target.kind === 'failed') return append(target);
+  const overload = refuseOverload(producing);
   if (overload !== null) return append(target, overload);
   const rules = target.partition.settings.admission;
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
   const steps = admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs);
-  const admission = producing.budget.run(unlessOverloaded(producing, bytes, steps));
+  const admission = producing.budget.run(unlessOverloaded(producing, steps));
   if (!(admission instanceof Promise)) return append(target, admission);
   // The partition may have been moved or deleted in the meantime.
   return admission.then((result) => append(targetOf(broker, topic, asked, context), result));
@@ -326,7 +351,8 @@ function* produceAll(producing: Producing, request: ProduceRequest): Appends {
     for (const [partitionAt, asked] of partitionData.entries()) {
       if (budget.exhausted()) yield budget.nextSlice();
       const settle = settler(pending, topicAt, partitionAt);
-      const appending = refused === null ? produceOne(producing, topic, asked, settle) : settle(refused(asked.index));
+      const appending =
+        refused === null ? produceOne(producing, name, topic, asked, settle) : settle(refused(asked.index));
       if (appending instanceof Promise) yield appending;
     }
   }
@@ -335,6 +361,7 @@ function* produceAll(producing: Producing, request: ProduceRequest): Appends {
 
 export function produceHandler(broker: BrokerView, coordinator: TransactionVerifier = NO_COORDINATOR): ApiHandler {
   const order = new AppendOrder();
+  const refusalsByConnection = new WeakMap<WorkBudget, ProduceRefusals>();
   const verifier = retriableWhileImpaired(coordinator, broker.serving);
   const handle = (request: ProduceRequest, context: RequestContext): Result | Promise<Result> => {
     const pending = new PendingProduce(broker, request, context);
@@ -344,15 +371,17 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
       transactionalId === null
         ? null
         : new ProduceVerification(verifier, broker.clock, transactionalId, context.version);
-    const [scheduler, timeoutMs] = [Scheduler.of(broker.clock), timeoutMsOf(request)];
-    // A refusal must not wait for the turn of a client that is far behind.
-    const budget = isRefused(context, timeoutMs) ? scheduler.client() : (context.backlog?.budget ?? scheduler.current);
+    const budget = context.backlog?.budget ?? Scheduler.of(broker.clock).current;
+    const refusals = refusalsByConnection.get(budget) ?? new ProduceRefusals();
+    refusalsByConnection.set(budget, refusals);
     const appending = order.run(
       context.remote,
-      produceAll({ broker, context, budget, acks, timeoutMs, verification, pending }, request),
+      produceAll(
+        { broker, context, budget, acks, isRetried: request.acks !== 0, verification, pending, refusals },
+        request,
+      ),
     );
     return appending === null ? pending.result() : appending.then(() => pending.result());
   };
-  const waitMsMax = (request: unknown): number => schedulerWaitMsMax(timeoutMsOf(request as ProduceRequest));
-  return { ...apiHandler(API_TABLE.produce, handle, { pipelined: true }), waitMsMax };
+  return apiHandler(API_TABLE.produce, handle, { pipelined: true });
 }

@@ -37,6 +37,9 @@ export function shareFetchHandler(broker: BrokerView, sessions: ShareSessions, l
   return apiHandler(API_TABLE.shareFetch, async (request, context) => {
     const admitted = admitShareRequest(broker, request, context);
     if ('error' in admitted) return respond(refused(admitted));
+    const isGone = context.isGone?.() === true;
+    // It has no acknowledgements, and the member may have opened its session on a new connection.
+    if (isGone && request.shareSessionEpoch === OPEN_EPOCH) return { kind: 'none' };
     const session = invalidFetch(request) ?? sessions.begin(admitted, context);
     if ('error' in session) return respond(refused(session));
     const call = { broker, context, session };
@@ -47,7 +50,7 @@ export function shareFetchHandler(broker: BrokerView, sessions: ShareSessions, l
       return respond(refused(invalidRequest(`A session has at most ${SESSION_PARTITIONS_MAX} partitions.`)));
     }
     if (context.work !== undefined && request.topics.length > 0) context.work.reads = [...session.partitions.values()];
-    const fetched = request.maxRecords > 0 ? await fetchUntilSome(call, request, limits) : [];
+    const fetched = request.maxRecords > 0 && !isGone ? await fetchUntilSome(call, request, limits) : [];
     return respond(responseOf(call, fetched, await committed));
   });
 }

@@ -150,6 +150,8 @@ export interface SessionRequest {
   readonly shareSessionEpoch: number;
 }
 
+type SessionContext = Pick<RequestContext, 'onGone' | 'access' | 'afterLeftRequests'>;
+
 export class ShareSessions {
   readonly #partitions: Pick<SharePartitions, 'attach'>;
   readonly #sessions = new Map<string, { readonly session: ShareSession; readonly unbind: () => void }>();
@@ -161,7 +163,7 @@ export class ShareSessions {
   }
 
   /** Opens or continues the session. After a request with {@link CLOSE_EPOCH}, call `close`. */
-  begin(request: SessionRequest, context: Pick<RequestContext, 'onGone' | 'access'>): ShareSession | ShareError {
+  begin(request: SessionRequest, context: SessionContext): ShareSession | ShareError {
     const { shareSessionEpoch: epoch } = request;
     if (epoch === OPEN_EPOCH) return this.#open(request, context);
     const session = this.#sessions.get(sessionKey(request))?.session;
@@ -192,7 +194,7 @@ export class ShareSessions {
   }
 
   /** A member that opens its session again keeps the records that it holds. */
-  #open(request: SessionRequest, context: Pick<RequestContext, 'onGone' | 'access'>): ShareSession | ShareError {
+  #open(request: SessionRequest, context: SessionContext): ShareSession | ShareError {
     const { groupId, memberId } = request;
     const key = sessionKey(request);
     const known = this.#sessions.get(key);
@@ -210,9 +212,11 @@ export class ShareSessions {
     session.onRequest(context.access);
     const entry = { session, unbind: (): void => undefined };
     this.#sessions.set(key, entry);
+    const { afterLeftRequests = (callback) => callback() } = context;
+    const closeUnlessReopened = (): void => (this.#sessions.get(key) === entry ? this.close(request) : undefined);
     // Calls back at once if the connection is already closed.
     entry.unbind = context.onGone(
-      () => this.close(request),
+      () => afterLeftRequests(closeUnlessReopened),
       () => session.describe(this.#broker.image()),
     );
     return session;

@@ -19,8 +19,8 @@ export interface SendBacklog {
   /** The connection's, and its `waitedMs` when the request arrived. */
   readonly budget: WorkBudget;
   readonly waitedMsBefore: number;
-  /** Once they are stopped, the connection reads no more requests, and closes after the last response. */
-  readonly sends: { areStopped: boolean };
+  /** Once they are stopped, the connection's remaining batches are dropped. */
+  readonly sends: { readonly areStopped: boolean; stop(reason: string): void };
 }
 
 /** What a handler may know of where a request came from. */
@@ -54,6 +54,10 @@ export interface RequestContext {
    * @param consumers the queue consumers that end with it, for the node's registry
    */
   onGone(callback: () => void, consumers?: () => readonly ConsumerInfo[]): () => void;
+  /** True once the connection has closed. Absent between nodes. */
+  readonly isGone?: () => boolean;
+  /** Calls back once the settlements that this client has left on closed connections have run. Its locks must last until then. */
+  readonly afterLeftRequests?: (callback: () => void) => void;
 }
 
 /** `none`: no bytes at all (acks=0). `close`: the connection closes, which is how an acks=0 client learns of an error. */
@@ -76,8 +80,6 @@ export interface ApiHandler {
    * produces are appended in the order of arrival and wait side by side. All others wait for their turn.
    */
   readonly pipelined: boolean;
-  /** A request that has waited for the scheduler for longer than this is refused by `handle`. */
-  readonly waitMsMax?: (request: unknown) => number;
   readonly handle: (
     request: unknown,
     context: RequestContext,

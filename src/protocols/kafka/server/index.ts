@@ -2,4 +2,3 @@
 export { apiHandler, respond } from './api-handler.ts';
 export type { ApiHandler, HandlerResult, RequestContext } from './api-handler.ts';
 export { KafkaServer } from './kafka-server.ts';
-export { waitedMs } from './overdue-sends.ts';

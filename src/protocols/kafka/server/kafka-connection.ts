@@ -30,7 +30,8 @@ import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
-import { OverdueSends } from './overdue-sends.ts';
+import { LeftRequests, runsAfterDisconnect } from './left-requests.ts';
+import type { LeftRequestsByClient } from './left-requests.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
 
@@ -49,6 +50,7 @@ export interface ConnectionOptions {
   readonly limits: RequestLimits;
   readonly clock: Clock;
   readonly latency: Map<string, LatencyHistogram>;
+  readonly leftRequests: LeftRequestsByClient;
 }
 
 /** A request from its arrival until its response is written. */
@@ -97,7 +99,6 @@ const COORDINATOR_WRITES: ReadonlySet<string> = new Set([
   'InitProducerId',
   'ShareAcknowledge',
 ]);
-const OVERLOADED = 'the node is overloaded and has refused a batch of a producer without idempotence';
 /** The reason is in the audit log. */
 const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed' };
 
@@ -114,10 +115,15 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #usesSasl: boolean;
   readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
-  readonly #sends = { areStopped: false };
-  readonly #overdue: OverdueSends;
+  readonly #sends = {
+    areStopped: false,
+    stop: (reason: string): void => {
+      this.#sends.areStopped = true;
+      this.#connection.reportDrop(reason);
+    },
+  };
   #closed = false;
-  #startsAfterClose: Turn[] = [];
+  #left: LeftRequests<Turn> | null = null;
   #pendingBytes = 0;
 
   constructor(connection: ClientConnection, listener: ListenerIdentity, options: ConnectionOptions) {
@@ -135,11 +141,9 @@ export class KafkaConnection implements Session<Buffer> {
     this.#budget = connection.budget;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
-    this.#overdue = new OverdueSends(options.clock, () => this.startQueued());
   }
 
   isBusy(): boolean {
-    if (this.#sends.areStopped) return true;
     const { pendingRequestsMax, pendingBytesMax } = this.#options.limits;
     // Before the login, each response decides how the next frame is read.
     const turnsMax = this.#session.needsLogin ? 1 : pendingRequestsMax;
@@ -186,6 +190,10 @@ export class KafkaConnection implements Session<Buffer> {
     return this.#frames.expected();
   }
 
+  hasQueued(): boolean {
+    return this.#turns.at(-1)?.started === false;
+  }
+
   isWorking(): boolean {
     return this.#turns.length > 0;
   }
@@ -219,12 +227,19 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   onClose({ kind }: CloseCause): void {
-    this.#startsAfterClose =
-      kind === 'done' && this.#connection.isGone && !this.#session.failed ? this.#takeReceivedProduces() : [];
+    const hasLeft = kind === 'done' && this.#connection.isGone && !this.#session.failed;
+    const left: Turn[] = [];
     this.#closed = true;
     this.#throttle.close();
-    for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
-    this.#startAfterClose();
+    for (const turn of this.#turns.splice(0)) {
+      const { name } = turn.handler.api.schema;
+      if (hasLeft && turn.result === null && runsAfterDisconnect(turn.handler)) left.push(turn);
+      else if (!turn.started) {
+        this.#account.release(turn.bytes);
+        if (hasLeft && COORDINATOR_WRITES.has(name)) this.#connection.reportDrop(`its ${name} request had not started`);
+      }
+    }
+    if (left.length > 0) this.#runLeftRequests(left);
     for (const callback of [...this.#gone.keys()]) callback();
     this.#gone.clear();
   }
@@ -237,27 +252,23 @@ export class KafkaConnection implements Session<Buffer> {
     this.#connection.abort({ kind: 'error', message });
   }
 
-  /** A client with acks=0 may close right after sending. What has arrived of it is still appended. */
-  #takeReceivedProduces(): Turn[] {
-    const received: Turn[] = [];
-    for (const turn of this.#turns.splice(0))
-      (turn.handler.pipelined && !turn.started ? received : this.#turns).push(turn);
-    return received;
+  /** Runs what a client has sent before it left, as one with acks=0 or a worker that exits does. */
+  #runLeftRequests(turns: readonly Turn[]): void {
+    const yields = (): boolean => this.#connection.yields(this.#pendingBytes);
+    this.#left = new LeftRequests(turns, { yields, start: (turn) => this.#start(turn) });
+    this.#options.leftRequests.add(this.#client, this.#left.settled);
+    this.#left.advance();
   }
 
-  #startAfterClose(): void {
-    const turns = this.#startsAfterClose;
-    for (let turn = turns[0]; turn !== undefined; turn = turns[0]) {
-      if (this.#yields(turn)) return;
-      turns.shift();
-      this.#start(turn);
-    }
-    this.#overdue.close();
+  get #client(): string {
+    const { host, principal } = this.#session.caller;
+    return `${host} ${principal}`;
   }
 
-  #yields(turn: Turn): boolean {
-    return this.#connection.yields(this.#pendingBytes) && !this.#overdue.isOverdue(turn);
-  }
+  readonly #isGone = (): boolean => this.#closed;
+
+  readonly #afterLeftRequests = (callback: () => void): void =>
+    this.#options.leftRequests.after(this.#client, callback);
 
   /** Queues the request. Throws {@link WireError} for bytes that are none. */
   #understand(frame: Buffer): void {
@@ -321,6 +332,8 @@ export class KafkaConnection implements Session<Buffer> {
       takesRegion: this.#connection.socket.sink !== undefined,
       inTurn: this.#inTurn,
       work: this.#connection.work,
+      isGone: this.#isGone,
+      afterLeftRequests: this.#afterLeftRequests,
       onGone: (callback, consumers) => {
         if (this.#closed) callback();
         else this.#gone.set(callback, consumers);
@@ -331,7 +344,7 @@ export class KafkaConnection implements Session<Buffer> {
 
   /** Starts what may start: the first waiting turn, and behind it others that may run side by side with all before them. */
   startQueued(): void {
-    if (this.#closed) return this.#startAfterClose();
+    if (this.#closed) return this.#left?.advance();
     const first = this.#turns[0];
     // Turns start in order: when the last has started, all have.
     if (first === undefined || this.#turns.at(-1)?.started === true) return;
@@ -341,7 +354,7 @@ export class KafkaConnection implements Session<Buffer> {
       if (!turn.started) {
         // The response to a produce is small, so other clients' unread responses do not hold it back.
         const mustWait = turn.handler.pipelined ? this.#connection.isBacklogged : this.#connection.isCongested;
-        if (mustWait || this.#yields(turn)) return;
+        if (mustWait || this.#connection.yields(this.#pendingBytes)) return;
         this.#start(turn);
       }
       if (this.#closed) return;
@@ -357,7 +370,7 @@ export class KafkaConnection implements Session<Buffer> {
     const keepsBytes = turn.handler.pipelined && result instanceof Promise;
     if (keepsBytes) this.#account.running += 1;
     else this.#account.release(turn.bytes);
-    if (result === null) return;
+    if (result === null) return this.#left?.onFinished(turn);
     if (!(result instanceof Promise)) return this.#settle(turn, result);
     const counted = keepsBytes || COORDINATOR_WRITES.has(turn.handler.api.schema.name) ? 1 : 0;
     this.#connection.work.started += counted;
@@ -379,15 +392,17 @@ export class KafkaConnection implements Session<Buffer> {
     this.#account.release(turn.bytes);
     const result = await handling;
     if (this.#budget.exhausted()) await this.#budget.nextSlice();
-    if (result !== null) this.#settle(turn, result);
+    if (result === null) this.#left?.onFinished(turn);
+    else this.#settle(turn, result);
   }
 
   /** The result is wrapped so that the queue of long jobs does not wait for a parked request. */
   *#decodeAndHandle(turn: Turn): Steps<{ readonly handling: ReturnType<ApiHandler['handle']> | null }> {
+    const isDropped = (): boolean => this.#closed && this.#left?.isRunning(turn) !== true;
     yield;
-    const request = this.#closed ? null : this.#readRequest(turn);
+    const request = isDropped() ? null : this.#readRequest(turn);
     yield;
-    return { handling: this.#closed ? null : handle(turn, request) };
+    return { handling: request === null || isDropped() ? null : handle(turn, request) };
   }
 
   /** Null when the bytes are no such request: the connection is closed. */
@@ -406,7 +421,7 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   #settle(turn: Turn, result: HandlerResult<unknown>): void {
-    if (this.#closed) return;
+    if (this.#closed) return this.#left?.onFinished(turn);
     const { handler, context, correlationId } = turn;
     if (result.kind === 'response' && !handler.pipelined && correlationId !== null && turn.frame === undefined) {
       const { codec } = this.#options;
@@ -422,7 +437,6 @@ export class KafkaConnection implements Session<Buffer> {
     this.#writeReady();
     if (this.#closed) return;
     if (this.#session.failed) return this.#connection.close(LOGIN_FAILED);
-    if (this.#sends.areStopped && this.#turns.length === 0) return this.#connection.fail(OVERLOADED);
     this.#resume();
   }
 
@@ -433,7 +447,7 @@ export class KafkaConnection implements Session<Buffer> {
   ): Promise<void> {
     const encoding = inSlicesIfFew(this.#budget, this.#encodeLarge(turn, correlationId, result.body));
     if (encoding instanceof Promise) await encoding;
-    if (turn.frame !== undefined) this.#settle(turn, result);
+    if (turn.frame !== undefined || this.#closed) this.#settle(turn, result);
   }
 
   /** Sets the turn's frame, unless the connection closes first. */

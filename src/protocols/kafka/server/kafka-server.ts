@@ -7,6 +7,7 @@ import type { ApiHandler, ListenerIdentity } from './api-handler.ts';
 import { KafkaConnection } from './kafka-connection.ts';
 import type { RequestLimits } from './kafka-connection.ts';
 import { serveOnce } from './relayed-request.ts';
+import { LeftRequestsByClient } from './left-requests.ts';
 
 export interface KafkaServerOptions {
   readonly listeners: readonly (ListenerIdentity & ListenerPort)[];
@@ -30,6 +31,7 @@ export class KafkaServer {
       limits,
       clock: clients.clock,
       latency: this.latency,
+      leftRequests: new LeftRequestsByClient(),
     };
     this.#listener = clients.listener({
       protocol: 'kafka',

@@ -9,7 +9,7 @@ import { Scheduler } from '../../../../storage/index.ts';
 import type { ConnectionHandler, Http2Stream, Timer } from '../../../platform/ports/index.ts';
 import { CLOSED_BY_BROKER } from '../../../queue/service/index.ts';
 import type { AccessKeys, AuthResult } from '../../../security/index.ts';
-import { isForced, schedulerWaitMsMax } from '../../../server/index.ts';
+import { isForced } from '../../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { RequestLogin } from '../request-login.ts';
 import { IDLE_MS } from '../server.ts';
@@ -174,6 +174,8 @@ export class GrpcSession implements Session<Step> {
 
   onClose(cause: CloseCause): void {
     this.#sweep?.cancel();
+    if (this.#connection.isGone && this.#unparsed.length > 0)
+      this.#connection.reportDrop('gRPC calls that have not started end with their connection');
     for (const call of this.#calls) call.abandon();
     const report = isForced(cause) ? CLOSED_BY_BROKER : undefined;
     this.#services?.consuming.close(() => true, { releasesAll: cause.kind === 'operator', report });
@@ -280,9 +282,10 @@ export class GrpcSession implements Session<Step> {
     return true;
   }
 
+  /** Only a send whose client has already timed out, so the refusal cannot change what the client does next. */
   #refuseIfOverdue({ call, waitedMsBefore }: Incoming): void {
     const waitedMs = this.#connection.budget.waitedMs - waitedMsBefore;
-    if (call.isOver || waitedMs <= schedulerWaitMsMax(call.timeoutMs)) return;
+    if (call.isOver || waitedMs <= call.timeoutMs) return;
     Scheduler.of(this.#server.clock).stats.refused += 1;
     const reason = `the node is overloaded: the send waited ${Math.round(waitedMs)} ms; retry`;
     endWithStatus(call, refusal(Code.TOO_MANY_REQUESTS, reason));

@@ -1,14 +1,13 @@
-/** Batches that wait too long for the scheduler are refused, and none overtakes them. */
+/** Only the batches of a client that has given up are dropped for their wait, and no batch overtakes a refused one. */
 import { expect, it, vi } from 'vitest';
 import { API_TABLE, errorCode, FrameReader, readResponseHeader, WireCodec } from '../../../../src/kafka-wire/index.ts';
 import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
-import { frameOf, gone, metadataFrame, serverRig } from '../server/fake-connection.ts';
+import { frameOf, gone, serverRig } from '../server/fake-connection.ts';
 import { HandlerRig } from './handler-rig.ts';
 
 const { schema } = API_TABLE.produce;
-const REFUSED = errorCode('REQUEST_TIMED_OUT');
 
 async function node() {
   const rig = new HandlerRig();
@@ -51,17 +50,16 @@ async function node() {
     for (const bytes of client.connection.written.splice(0)) reader.push(bytes);
     const found = [];
     for (let next = reader.next(); next.kind === 'frame'; next = reader.next()) {
-      const { bodyAt, correlationId } = readResponseHeader(next.bytes, schema, 7);
-      if (correlationId === 0) found.push('metadata');
-      else
-        found.push(
-          new WireCodec().decodeResponse(schema, 7, next.bytes, bodyAt).responses[0].partitionResponses[0].errorCode,
-        );
+      const { bodyAt } = readResponseHeader(next.bytes, schema, 7);
+      found.push(
+        new WireCodec().decodeResponse(schema, 7, next.bytes, bodyAt).responses[0].partitionResponses[0].errorCode,
+      );
     }
     return found;
   };
   const settle = () => clock.advance(100);
   return {
+    rig,
     client,
     clock,
     scheduler,
@@ -74,99 +72,72 @@ async function node() {
   };
 }
 
+it.each([{}, { timeoutMs: 100 }, { acks: 1 }, { sequence: 0 }])(
+  'appends a send with %o of a connected client, however long it has waited',
+  async (options) => {
+    const { scheduler, produce, sendAndWait, codes, settle, logEnd } = await node();
+    await sendAndWait(100_000, produce(options));
+    await settle();
+    expect([codes(), logEnd(), scheduler.stats.refused]).toEqual([[0], 1, 0]);
+  },
+);
+
 it.each([
-  [{}, 700, 0],
-  [{}, 800, REFUSED],
-  [{ timeoutMs: 30_000 }, 22_000, 0],
-  [{ timeoutMs: 100 }, 200, 0],
-  [{ acks: 1 }, 22_000, 0],
-  [{ acks: 1 }, 23_000, REFUSED],
-])('a send with %o that waits for %i ms gets code %i', async (options, waitMs, code) => {
-  const { scheduler, produce, sendAndWait, codes, settle, logEnd } = await node();
-  await sendAndWait(waitMs, produce(options));
-  await settle();
-  expect([codes(), logEnd(), scheduler.stats.refused]).toEqual(code === 0 ? [[0], 1, 0] : [[code], 0, 1]);
-});
+  [{ acks: -1 }, 29_000, 2],
+  [{ acks: -1 }, 31_000, 0],
+  [{ acks: 1 }, 31_000, 0],
+  [{ acks: 0 }, 100_000, 2],
+])(
+  'of two batches with %o that wait for %i ms after their client has left, appends %i',
+  async (options, waitMs, end) => {
+    const { client, clock, scheduler, produce, sendAndStarve, settle, logEnd } = await node();
+    const giveTurn = sendAndStarve(produce(options), produce(options));
+    gone(client, 'ended');
+    await clock.advance(waitMs);
+    giveTurn();
+    await settle();
+    const drops = client.lines.filter((line) => line.includes('requests of a disconnected client dropped'));
+    expect([logEnd(), scheduler.stats.refused, drops.length]).toEqual([end, 2 - end, Number(end === 0)]);
+  },
+);
 
-it('never refuses acks=0', async () => {
-  const { client, produce, sendAndWait, settle, logEnd } = await node();
-  await sendAndWait(100_000, produce({ acks: 0 }));
-  await settle();
-  expect([logEnd(), client.connection.closed]).toEqual([1, 'no']);
-});
-
-it('refuses the batches behind a refused one of a new idempotent producer, and takes their retries', async () => {
-  const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
-  await sendAndWait(800, produce({ sequence: 0 }));
-  client.send(produce({ sequence: 1 }), produce({ sequence: 2 }));
-  await settle();
-  expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED, REFUSED], 0, 'no']);
-  client.send(...[0, 1, 2].map((sequence) => produce({ sequence })));
-  await settle();
-  expect([codes(), logEnd()]).toEqual([[0, 0, 0], 3]);
-});
-
-it('responds to what it has read, appends nothing more and closes the connection of any other producer', async () => {
-  const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
+it('drops the batches behind a dropped one, although they have waited less', async () => {
+  const { client, clock, produce, sendAndStarve, settle, logEnd } = await node();
+  const giveTurn = sendAndStarve(produce());
+  await clock.advance(31_000);
   client.send(produce());
-  await sendAndWait(800, produce(), produce({ timeoutMs: 30_000 }), metadataFrame(0));
-  client.send(produce());
+  gone(client, 'ended');
+  giveTurn();
   await settle();
-  expect([codes(), logEnd(), client.connection.closed]).toEqual([[0, REFUSED, REFUSED, 'metadata'], 1, 'ended']);
-  expect(client.lines.join()).toContain('overloaded');
-});
-
-it('takes a batch with a sequence but no producer id, as kafkajs sends it, for one without idempotence', async () => {
-  const { client, produce, sendAndWait, codes, settle, logEnd } = await node();
-  const plain = { producerId: -1, sequence: 0 };
-  await sendAndWait(800, produce(plain), produce({ ...plain, timeoutMs: 30_000 }));
-  await settle();
-  expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED], 0, 'ended']);
+  expect(logEnd()).toBe(0);
 });
 
 it.each([
-  [700, [[0, 0], 2, 0]],
-  [800, [[REFUSED, REFUSED], 0, 2]],
-])('counts the %i ms that a large batch waits for the decompression of others', async (waitMs, expected) => {
-  const { client, clock, scheduler, produce, codes, settle, logEnd } = await node();
+  [29_000, 2],
+  [31_000, 0],
+])('counts the %i ms that a large batch waits for the decompression of others', async (waitMs, end) => {
+  const { client, clock, scheduler, produce, settle, logEnd } = await node();
   const other = scheduler.client();
   void other.group.beginLongJob(other);
-  client.send(produce({ isLarge: true }), produce({ timeoutMs: 30_000 }));
+  client.send(produce({ isLarge: true }), produce());
+  gone(client, 'ended');
   await clock.advance(waitMs);
   other.group.endLongJob();
   await settle();
-  expect([codes(), logEnd(), scheduler.stats.refused]).toEqual(expected);
-});
-
-it('refuses a batch before the client times out, although its turn has not come', async () => {
-  const { client, clock, produce, sendAndStarve, codes, logEnd } = await node();
-  sendAndStarve(produce(), produce({ timeoutMs: 30_000 }));
-  await clock.advance(740);
-  expect(codes()).toEqual([]);
-  await clock.advance(20);
-  expect([codes(), logEnd(), client.connection.closed]).toEqual([[REFUSED, REFUSED], 0, 'ended']);
-});
-
-it('lets a batch that is not overdue wait for its turn behind a refused one', async () => {
-  const { clock, produce, sendAndStarve, codes, settle, logEnd } = await node();
-  const giveTurn = sendAndStarve(produce({ sequence: 0 }), produce({ sequence: 0, producerId: 8, timeoutMs: 30_000 }));
-  await clock.advance(5000);
-  expect([codes(), logEnd()]).toEqual([[REFUSED], 0]);
-  giveTurn();
-  await settle();
-  expect([codes(), logEnd()]).toEqual([[0], 1]);
-});
-
-it.each([
-  [-1, 2, 0],
-  [0, 0, 2],
-])('with acks=%i, drops %i waiting batches of a client that has left, and appends %i', async (acks, refused, end) => {
-  const { client, clock, scheduler, produce, sendAndStarve, settle, logEnd } = await node();
-  const giveTurn = sendAndStarve(produce({ acks }), produce({ acks }));
-  gone(client, 'ended');
-  await clock.advance(5000);
-  expect(scheduler.stats.refused).toBe(refused);
-  giveTurn();
-  await settle();
   expect(logEnd()).toBe(end);
+});
+
+it('refuses the batches behind one that was refused before its partition existed, and takes their retries', async () => {
+  const { rig, client, produce, codes, settle, logEnd } = await node();
+  const hosted = new Map(rig.hosted);
+  rig.hosted.clear();
+  client.send(produce({ sequence: 5 }));
+  await settle();
+  for (const [key, partition] of hosted) rig.hosted.set(key, partition);
+  client.send(produce({ sequence: 6 }), produce({ sequence: 7 }));
+  await settle();
+  expect([codes(), logEnd()]).toEqual([Array(3).fill(errorCode('NOT_LEADER_OR_FOLLOWER')), 0]);
+  client.send(...[5, 6, 7].map((sequence) => produce({ sequence })));
+  await settle();
+  expect([codes(), logEnd()]).toEqual([[0, 0, 0], 3]);
 });

@@ -1,4 +1,5 @@
 /** A client connection in memory: what the server writes is kept, and its queue fills and drains as the test says. */
+import { LeftRequestsByClient } from '../../../../src/protocols/kafka/server/left-requests.ts';
 import { apiHandler, respond } from '../../../../src/protocols/kafka/server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../../../../src/protocols/kafka/server/index.ts';
 import type { ClientServer } from '../../../../src/server/index.ts';
@@ -166,6 +167,7 @@ export function serverRig(
   ];
   const options = {
     latency: new Map(),
+    leftRequests: new LeftRequestsByClient(),
     codec,
     handlers: new Map(handlers.map((handler) => [handler.api.schema.key, handler])),
     limits: { ...LIMITS, ...limits },

@@ -129,10 +129,11 @@ export class ConsumerSession {
     }
   }
 
-  disconnected(): void {
+  /** @param afterLeftRequests delays the release until the settlements that the client has left behind have run */
+  disconnected(afterLeftRequests = (release: () => void): void => release()): void {
     if (this.#state === 'closed') return;
     this.drain();
-    this.#setTimer(DISCONNECT_GRACE_MS, () => this.close('release'));
+    this.#setTimer(DISCONNECT_GRACE_MS, () => afterLeftRequests(() => this.close('release')));
   }
 
   close(unsettled: 'release' | 'keep'): void {

@@ -217,7 +217,7 @@ class QueueConsumers {
     const { topic, group, consumerId } = request;
     const onGone = (): void => {
       this.#byConnection.delete(connection);
-      session.disconnected();
+      session.disconnected(context.afterLeftRequests);
     };
     const forget = context.onGone(onGone, () => {
       const { prefetch: current = 0, unacknowledged = 0 } = session.consumer ?? {};
