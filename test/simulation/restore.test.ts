@@ -445,6 +445,29 @@ it('restores users, ACLs, quotas and cluster configs, but only for a super user,
   expect([...(await target.wait(login(target.cluster, 'alice').refresh(null))).topics.keys()]).toEqual(['t']);
 });
 
+it('names each user and ACL that only the target has, and a bootstrap user that was deleted', async () => {
+  const login = (cluster, user: string) =>
+    cluster.client(`as-${user}`, { sasl: passwordLogin(crypto, 'PLAIN', user, passwordOf(user)) });
+  const cluster = await SaslCluster.start(['super.users=User:admin;User:alice']);
+  const [shared, extra] = [acl('read', 'topic', 't'), acl('write', 'topic', 'other')];
+  await cluster.setAcls([shared]);
+  const deletions = [1, 2].map((mechanism) => ({ name: 'admin', mechanism }));
+  await cluster.asAdmin('alterUserScramCredentials', { deletions, upsertions: [] });
+  const backup = await Backup.of({ cluster }, login(cluster, 'alice'));
+  const credentials = cluster.image().security.users.get('alice');
+  const secured = ['security.protocol=SASL_PLAINTEXT', 'authorizer=true', 'super.users=User:admin;User:alice'];
+  const bootstrap = ['bootstrap.user=admin', `bootstrap.password=${passwordOf('admin')}`];
+  const target = await backup.replacement({ settings: [...secured, ...bootstrap] });
+  const client = login(target.cluster, 'admin');
+  const records = [shared, extra].map((each) => ({ kind: 'acl-added', acl: each }));
+  await target.wait(sendMetadata(client, [records, [{ kind: 'user-set', name: 'guest', credentials }]]));
+  expect((await backup.restore(target, { client })).warnings).toEqual([
+    expect.stringMatching(/^user admin was deleted before the backup.*flotilla user delete/),
+    expect.stringMatching(/^user guest is not in the backup/),
+    expect.stringMatching(/^ACL allow User:alice write on topic "other".* is not in the backup/),
+  ]);
+});
+
 it('brings a deleted queue back under a new id, while a node that has its old log is down', () =>
   tell({ ...ONE, nodes: 3 }, async (stage) => {
     const { cluster } = stage;

@@ -24,6 +24,7 @@ import { forEachLimited } from '../workers.ts';
 import { readCoordinators } from './coordinator-logs.ts';
 import type { CoordinatorState } from './coordinator-logs.ts';
 import * as definitions from './definitions.ts';
+import { extraAccessWarnings } from './extra-access.ts';
 import { findStranded } from './held-messages.ts';
 import type { StrandedMessages } from './held-messages.ts';
 import { LogSource } from './log-source.ts';
@@ -110,6 +111,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     ...backupWarnings(manifest, coordinators),
     ...lossWarnings(plan, losses),
     ...skipped.map((text) => `not restored: ${text}`),
+    ...(plan.users ? await extraAccessWarnings(client, image) : []),
   ];
   const checkpoint = (): void => checkInterrupt(options);
   const held = { image: whole, manifest, plan, target, source: new LogSource(repository), crypto, checkpoint };
