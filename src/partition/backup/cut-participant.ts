@@ -2,8 +2,8 @@
  * A node's part in a consistent cut: it reports the partitions that it leads, and pauses their commits under a lease.
  * `take-cut.ts` is the caller.
  */
-import { millis, termBefore, votersOf } from '../../../raft/index.ts';
-import type { NodeId } from '../../../raft/index.ts';
+import { effectiveMinInsync, millis, termBefore, votersOf } from '../../../raft/index.ts';
+import type { NodeId, Offset } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Replicas } from '../../replication/replica/index.ts';
@@ -25,7 +25,7 @@ export type LedPartition = readonly [
   index: number,
   term: number,
   logStart: number,
-  highWatermark: number,
+  end: number,
   lastTerm: number,
   compacted: boolean,
   sizeBytes: number,
@@ -34,7 +34,7 @@ export type LedPartition = readonly [
 
 export interface Report {
   readonly incarnation: string;
-  /** Only those whose high watermark has reached the leader's term. Before that, it can be below what an earlier leader committed. */
+  /** Only those that have a `cutEnd`. */
   readonly led: readonly LedPartition[];
   /** The other replicas here that are open and have had no change since their creation. */
   readonly unready: readonly (readonly [topicId: string, index: number])[];
@@ -120,7 +120,8 @@ export class CutParticipant {
     const unready: [string, number][] = [];
     for (const partition of hosting.useAll()) {
       const { topicId, index } = partition.id;
-      if (typeof partition.latest() === 'number') led.push(describe(partition));
+      const end = cutEnd(partition);
+      if (end !== null) led.push(describe(partition, end));
       else if (topicsById.get(topicId)?.partitions[index]?.version === 0) unready.push([topicId, index]);
     }
     return { incarnation, led, unready };
@@ -131,10 +132,22 @@ export function isCompacted({ settings, replica }: Partition): boolean {
   return settings.log.compact || replica.log.compactedEnd > 0;
 }
 
-function describe(partition: Partition): LedPartition {
+/**
+ * Null unless it leads. A new leader's high watermark can be below what an earlier leader committed, so the cut waits for it. With too
+ * few in-sync replicas it does not move. The start of the term then stands in, since everything that was committed lies below it.
+ */
+function cutEnd(partition: Partition): Offset | null {
+  const latest = partition.latest();
+  if (typeof latest === 'number') return latest;
+  const { assignment, config } = partition.replica.core;
+  if (latest.kind !== 'offset-not-available' || config.policy !== 'isr' || assignment === null) return null;
+  return assignment.isr.length < effectiveMinInsync(assignment) ? (partition.leading?.termStart ?? null) : null;
+}
+
+function describe(partition: Partition, end: Offset): LedPartition {
   const { id, replica, logStart } = partition;
-  const { core, term, highWatermark, log } = replica;
+  const { core, term, log } = replica;
   const voters = core.config.policy === 'quorum' ? (votersOf(core) ?? []).map(({ node }) => node) : [];
-  const lastTerm = termBefore(core, highWatermark) ?? 0;
-  return [id.topicId, id.index, term, logStart, highWatermark, lastTerm, isCompacted(partition), log.sizeBytes, voters];
+  const lastTerm = termBefore(core, end) ?? 0;
+  return [id.topicId, id.index, term, logStart, end, lastTerm, isCompacted(partition), log.sizeBytes, voters];
 }
