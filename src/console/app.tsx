@@ -57,7 +57,7 @@ const PAGES: Readonly<Record<string, string>> = {
 };
 
 function Page({ me, cluster }: Shared): VNode {
-  const [section = 'cluster', name, tab] = usePlace().segments;
+  const [section = me.firstPage, name, tab] = usePlace().segments;
   const [failure] = useErrorBoundary();
   if (failure !== undefined) return <Notice tone="bad">This page failed: {String(failure)}</Notice>;
   if (section === 'cluster') return <ClusterPage live={cluster} />;
@@ -115,7 +115,7 @@ function useJump(): readonly [boolean, (isOpen: boolean) => void] {
 }
 
 function Frame({ me }: Pick<Shared, 'me'>): VNode {
-  const [section = 'cluster', name = ''] = usePlace().segments;
+  const [section = me.firstPage, name = ''] = usePlace().segments;
   const cluster = useLive<Api<'Cluster'>>(apiUrl(['cluster']));
   if (cluster.data !== null) recordTraffic('cluster', clusterRates(cluster.data), cluster.data);
   const [isJumping, setJumping] = useJump();

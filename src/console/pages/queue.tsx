@@ -159,7 +159,7 @@ function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }):
           label="Dead letters"
           value={count(deadLetters)}
           tone={deadLetters ? 'bad' : 'plain'}
-          note={holdsDeadLetters(queue, counts) ? 'held here' : 'waiting'}
+          note={holdsDeadLetters(queue, counts) ? 'held here' : counts.deadLettersHidden ? 'hidden by ACLs' : 'waiting'}
         />
         <Stat label="Oldest" value={ageOf(counts)} note={`${bytes(counts.bytes)} unfinished`} />
       </div>

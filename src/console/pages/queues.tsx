@@ -127,8 +127,11 @@ function Totals(): VNode | null {
       <div class="stats">
         {TOTALS.map(([sort, label, tone]) => {
           const { messages = null, queues = 0 } = data?.[sort] ?? {};
+          const hidden = sort === 'deadLetters' ? (data?.deadLettersHidden ?? 0) : 0;
           const note =
-            queues > 0 ? (
+            hidden > 0 ? (
+              `ACLs hide those of ${counted(hidden, 'queue')}`
+            ) : queues > 0 ? (
               <a href={link(['queues'], { search, vhost, sort })}>in {counted(queues, 'queue')}</a>
             ) : (
               'in no queue'
@@ -137,7 +140,7 @@ function Totals(): VNode | null {
             <Stat
               key={sort}
               label={label}
-              value={count(messages)}
+              value={count(hidden > 0 && messages === 0 ? null : messages)}
               tone={messages ? tone : 'plain'}
               note={data === null ? '…' : note}
             />

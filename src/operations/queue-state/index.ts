@@ -42,6 +42,8 @@ export interface SubscriptionState {
   readonly oldestTime: number | null;
   /** Those that exist and that the caller may describe. A dead-letter exchange can have several. */
   readonly deadLetterQueues: readonly string[];
+  /** A target of its dead letters is one that the caller may not describe, whether it exists or not. */
+  readonly hasHiddenTarget: boolean;
   /** Those of this subscription alone. */
   readonly configs: ReadonlyMap<string, string>;
 }
@@ -53,13 +55,17 @@ function sum(partitions: readonly Counts[], field: 'counts' | 'events' | 'finish
   return sums;
 }
 
-/** Those that exist and that the caller may describe. `group` is empty for a queue. */
-export function deadLetterQueuesOf(view: QueueView, name: string, group: string): readonly string[] {
+function targetsOf(view: QueueView, name: string, group: string): readonly string[] {
   const image = view.image();
   const topic = image.topicsByName.get(name);
-  const targets =
-    topic === undefined ? [] : [...(view.routing.deadLetterTargets(name) ?? []), configuredTarget(image, topic, group)];
-  return [...new Set(targets)].filter((target) => image.topicsByName.has(target) && view.mayDescribe(target));
+  if (topic === undefined) return [];
+  return [...new Set([...(view.routing.deadLetterTargets(name) ?? []), configuredTarget(image, topic, group)])];
+}
+
+/** Those that exist and that the caller may describe. `group` is empty for a queue. */
+export function deadLetterQueuesOf(view: QueueView, name: string, group: string): readonly string[] {
+  const { topicsByName } = view.image();
+  return targetsOf(view, name, group).filter((target) => topicsByName.has(target) && view.mayDescribe(target));
 }
 
 function stateOf(view: QueueView, topic: Topic, group: string, partitions: readonly Counts[]): SubscriptionState {
@@ -75,6 +81,7 @@ function stateOf(view: QueueView, topic: Topic, group: string, partitions: reado
     consumers: partitions.reduce((most, { consumers }) => Math.max(most, consumers), 0),
     oldestTime: oldest === Infinity ? null : oldest,
     deadLetterQueues: deadLetterQueuesOf(view, topic.name, group),
+    hasHiddenTarget: targetsOf(view, topic.name, group).some((target) => !view.mayDescribe(target)),
     configs: subscriptionConfigs(topic, group),
   };
 }

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
+import { runCommand } from '../command.ts';
+import { localDirectory } from '../with-cluster.ts';
 import { launchBrowser } from './browser.ts';
 
 const HOSTILE = `<img src=x onerror="document.title='run'"><script>document.title='run'</script>`;
@@ -644,5 +646,27 @@ describe('a secured cluster of production nodes', () => {
     await see('needs a local cluster');
     await click(`Sign out ${cluster.security.user}`);
     await page.getByLabel('Password').waitFor();
+  });
+
+  it("opens on a worker's queues, and does not count the dead letters that it may not see", async () => {
+    const cli = async (line, input) => {
+      const result = await runCommand(line.split(' '), { directory: localDirectory(cluster), input });
+      expect(result).toMatchObject({ code: 0 });
+      return result.stdout;
+    };
+    await cli('user create worker --password-file -', 'worker-password');
+    await cli('acl add --principal worker --operation read --topic jobs');
+    await cli('queue create jobs');
+    await cli('queue send jobs --ttl 1ms', 'a\nb\n');
+    await expect.poll(() => cli('queue describe jobs'), { timeout: 30_000 }).toMatch(/dead-lettered +2/);
+    await page.evaluate(() => void (location.hash = ''));
+    await page.getByLabel('User').fill('worker');
+    await page.getByLabel('Password').fill('worker-password');
+    await click('Sign in');
+    await see('ACLs hide those of 1 queue');
+    expect(await stat('Dead letters').textContent()).not.toBe('0');
+    await visit('queues/jobs');
+    await see('hidden by ACLs');
+    expect(await stat('Dead letters').textContent()).not.toBe('0');
   });
 });

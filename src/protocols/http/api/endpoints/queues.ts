@@ -64,13 +64,16 @@ async function subscriptionJson(
 ): Promise<Static<typeof Subscription>> {
   const { group, bytes, consumers, oldestTime, events, finished, deadLetterQueues } = state;
   const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = state.states;
+  const accounting = queueAccounting(state);
+  const deadLettersHidden = state.hasHiddenTarget && accounting.deadLettered > 0;
   return {
     group: group === '' ? null : group,
     instance: subscriptionInstance(topic, group),
     ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, events, finished },
-    accounting: queueAccounting(state),
+    accounting,
     ...flow,
-    deadLetters: await countIn(deadLetterQueues),
+    deadLetters: deadLettersHidden && deadLetterQueues.length === 0 ? null : await countIn(deadLetterQueues),
+    deadLettersHidden,
     deadLetterQueue: deadLetterQueues[0] ?? null,
     deadLetterQueues: [...deadLetterQueues],
     configs: Object.fromEntries(state.configs),
@@ -212,6 +215,8 @@ const totals = endpoint({
       delayed: total('delayed'),
       buried: total('buried'),
       deadLetters: total('deadLetters'),
+      deadLettersHidden: queues.filter(({ subscriptions }) => subscriptions.some((each) => each.deadLettersHidden))
+        .length,
       uncounted: queues.filter(({ error }) => error !== null).length,
     };
   },

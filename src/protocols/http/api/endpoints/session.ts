@@ -1,4 +1,6 @@
 /** Endpoints that tell the caller who it is, and exchange its credentials for a session token. */
+import { queueMode } from '../../../../cluster/metadata/index.ts';
+import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { Type } from '@sinclair/typebox';
 import { adminRequiresLogin } from '../../../../config/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
@@ -14,7 +16,10 @@ const describe = endpoint({
   summary: 'Who the caller is',
   requires: 'filtered',
   returns: Session,
-  handle({ node: { options, security }, caller, allows, faultController }) {
+  handle({ node, caller, allows, faultController }) {
+    const { options, security } = node;
+    const isVisibleQueue = (topic: Topic): boolean =>
+      queueMode(topic) !== null && allows('describe', 'topic', topic.name);
     const readOnly = options.config.adminApi === 'read-only';
     return {
       node: options.config.node,
@@ -22,6 +27,11 @@ const describe = endpoint({
       principal: caller.principal,
       canSignIn: security.authorizer.enabled || adminRequiresLogin(options.config.listeners),
       readOnly,
+      firstPage: allows('describe', 'cluster', CLUSTER_RESOURCE)
+        ? ('cluster' as const)
+        : [...node.image().topicsByName.values()].some(isVisibleQueue)
+          ? ('queues' as const)
+          : ('topics' as const),
       faultController: !readOnly && allows('alter', 'cluster', CLUSTER_RESOURCE) ? faultController : null,
     };
   },

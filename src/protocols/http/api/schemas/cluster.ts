@@ -181,6 +181,9 @@ export const Session = Type.Object({
   principal: Type.String(),
   canSignIn: Type.Boolean({ description: 'False if the node ignores credentials.' }),
   readOnly: Type.Boolean(),
+  firstPage: oneOf(['cluster', 'queues', 'topics'], {
+    description: 'Where the console opens, by what the caller may describe.',
+  }),
   faultController: nullable(
     Type.Object({ url: Type.String(), token: Type.String() }),
     'Only under `flotilla up --chaos`.',

@@ -39,6 +39,9 @@ export const Subscription = Type.Object({
   finished: Type.Record(Type.String(), Count, { description: 'Totals by cause.' }),
   events: Type.Record(Type.String(), Count, { description: 'Totals of state changes by cause, such as delivered.' }),
   deadLetters: nullable(Count, 'Messages in its dead-letter queues, also from other origins. Null if unknown.'),
+  deadLettersHidden: Type.Boolean({
+    description: 'It has dead-lettered messages, and the caller may not describe a target.',
+  }),
   deadLetterQueue: nullable(Type.String(), 'Null until it exists.'),
   deadLetterQueues: Type.Array(Type.String(), { description: 'A dead-letter exchange can have several.' }),
   accounting: Accounting,
@@ -71,6 +74,7 @@ export const QueueTotals = Type.Object(
     delayed: Total,
     buried: Total,
     deadLetters: Total,
+    deadLettersHidden: Type.Integer({ description: 'Queues whose dead letters ACLs hide from the caller.' }),
     uncounted: Type.Integer({ description: 'Queues whose counts are missing.' }),
   },
   { description: 'Each subscription counts. The messages of a dead-letter queue count once, and only as deadLetters.' },
