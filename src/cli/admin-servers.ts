@@ -51,6 +51,7 @@ export class AdminServers {
   /** Those that missed the long one. */
   readonly #silent: Silences;
   #fenced: ReadonlySet<string> = new Set();
+  readonly #denials = new Map<string, string>();
 
   constructor(get: AskAdmin, clock: Clock, timeoutMs: number) {
     this.#get = get;
@@ -69,8 +70,14 @@ export class AdminServers {
     return (this.#fenced.has(address) ? this.#slow : this.#silent).has(address);
   }
 
+  /** Why it denied the latest request. Null if it did not. */
+  denialOf(address: string): string | null {
+    return this.#denials.get(address) ?? null;
+  }
+
   /** Null when the node cannot be asked, or does not answer in time. */
   getOrNull(address: string, path: string): Promise<unknown> {
+    this.#denials.delete(address);
     if (this.isSilent(address)) return Promise.resolve(null);
     const [isFenced, askedAt] = [this.#fenced.has(address), this.#clock.now()];
     return new Promise((resolve, reject) => {
@@ -91,6 +98,7 @@ export class AdminServers {
         (error: unknown) => {
           timer.cancel();
           if (!(error instanceof CliError)) return reject(error);
+          if (error.exitCode === EXIT.denied) this.#denials.set(address, error.message);
           finish(null, error.exitCode === EXIT.unreachable && this.#clock.now() - askedAt > REFUSAL_MS);
         },
       );

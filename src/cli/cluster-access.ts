@@ -38,6 +38,8 @@ export type Reach = 'answers' | 'silent' | 'refuses';
 /** What one node showed when it was asked; `failure`: why it can write nothing. */
 export interface SeenNode {
   readonly reach: Reach;
+  /** Why it responded with a denial. */
+  readonly denial: string | null;
   readonly failure: string | null;
   readonly refusedSends: QuorumView['refusedSends'];
   readonly waitingForSpace: QuorumView['waitingForSpace'];
@@ -170,11 +172,18 @@ export class ClusterAccess {
     const status = await this.status();
     const nodes = status.brokers.map(async ({ node, admin }): Promise<readonly [number, SeenNode]> => {
       const quorum = (await this.getOrNull(admin, '/v1/quorum')) as QuorumView | null;
-      const reach = quorum !== null || node === status.node ? 'answers' : this.isSilent(admin) ? 'silent' : 'refuses';
+      const denial = this.#servers.denialOf(admin);
+      const reach =
+        quorum !== null || denial !== null || node === status.node
+          ? 'answers'
+          : this.isSilent(admin)
+            ? 'silent'
+            : 'refuses';
       return [
         node,
         {
           reach,
+          denial,
           failure: quorum?.failure ?? null,
           refusedSends: quorum?.refusedSends,
           waitingForSpace: quorum?.waitingForSpace,

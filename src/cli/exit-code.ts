@@ -60,12 +60,16 @@ const NEXT: Partial<Record<ErrorName, string>> = {
     'the preferred replica must be running and in the ISR: see `flotilla partition describe`',
   ELIGIBLE_LEADERS_NOT_AVAILABLE:
     'start the nodes that host its replicas, use --unclean to accept data loss, or run `flotilla partition recover` if a log is damaged',
-  INVALID_UPDATE_VERSION: 'the level can only increase, and every node must be running: see `flotilla cluster status`',
+  INVALID_UPDATE_VERSION:
+    'the level can only increase, and every node must be running: see `flotilla cluster status`, and remove one that is gone for good with `flotilla node decommission`',
   GROUP_SUBSCRIBED_TO_TOPIC: 'stop the consumers of that topic first',
   INCONSISTENT_GROUP_PROTOCOL: 'the other members do not support the range assignor: stop them, or use another group',
   TRANSACTIONAL_ID_NOT_FOUND: 'see `flotilla txn list`',
   NON_EMPTY_GROUP: 'stop all consumers in the group first',
 };
+
+const DENIAL_NEXT = 'check the credentials and their permissions';
+const CLUSTER_DENIAL_NEXT = `${DENIAL_NEXT}; if only one node has this user in super.users, pass that node alone with --bootstrap`;
 
 /** The user's version of a client's failure. */
 export function cliErrorOf(error: ClientError): CliError {
@@ -97,9 +101,14 @@ export function cliErrorOf(error: ClientError): CliError {
       return new CliError(EXIT.interrupted, error.message, '', { cause: error });
     case 'refused':
       if (/_(AUTHENTICATION|AUTHORIZATION)_FAILED$/.test(error.code ?? ''))
-        return new CliError(EXIT.denied, error.message, 'check the credentials and their permissions', {
-          cause: error,
-        });
+        return new CliError(
+          EXIT.denied,
+          error.message,
+          error.code === 'CLUSTER_AUTHORIZATION_FAILED' ? CLUSTER_DENIAL_NEXT : DENIAL_NEXT,
+          {
+            cause: error,
+          },
+        );
       return new CliError(
         error.retriable && error.code !== 'UNKNOWN_TOPIC_OR_PARTITION' ? EXIT.temporary : EXIT.data,
         error.message,

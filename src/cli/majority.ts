@@ -7,6 +7,7 @@
  */
 import { millis } from '../../raft/index.ts';
 import { ClientError } from '../client/index.ts';
+import { IF_MAJORITY_IS_LOST } from '../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../platform/ports/index.ts';
 import { CliError, cliErrorOf, EXIT } from './exit-code.ts';
 import type { NodeReport } from './node-report.ts';
@@ -107,7 +108,7 @@ export class MajorityWatch {
     return new CliError(
       exitCode,
       `the command failed without a majority: ${error instanceof ClientError ? error.message : failure.message}`,
-      `start or reconnect the missing nodes (${this.#outage.missing.join(', ')}); if their data is lost, see \`flotilla cluster recover --help\``,
+      `start or reconnect the missing nodes (${this.#outage.missing.join(', ')}); ${IF_MAJORITY_IS_LOST}`,
       { cause: error },
     );
   }

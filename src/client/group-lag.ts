@@ -1,5 +1,5 @@
 /** Consumer lag in records and in seconds. The number of requests depends on the brokers, not on the partitions. */
-import { batchEndOffset, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
+import { batchEndOffset, isGapMark, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { API_TABLE, ZERO_UUID } from '../kafka-wire/index.ts';
 import { GroupAdmin } from './group-admin.ts';
 import type { GroupDescription } from './group-admin.ts';
@@ -90,19 +90,34 @@ function firstTimestamp(
   }
 }
 
-/** Age in seconds of the first record of each backlog. Fetches start small and grow until a whole batch fits. */
+/** Whether the batches are all gaps of an accepted loss, up to `end`. kafkajs commits only after a record, so it never passes those. */
+function hasOnlyGaps(bytes: Uint8Array, end: number): boolean {
+  for (let at = 0; ;) {
+    const found = nextBatch(bytes, at);
+    if (found.kind === 'partial' || found.kind === 'corrupt' || found.magic !== 2) return false;
+    const batch = bytes.subarray(at, (at += found.size));
+    if (!isGapMark(readBatchHeader(batch))) return false;
+    if (batchEndOffset(batch) >= end) return true;
+  }
+}
+
+/** Age in seconds of the first record of each backlog, or `gap`. Fetches start small and grow until a whole batch fits. */
 async function backlogAges(
   client: KafkaClient,
   backlogs: readonly Backlog[],
   timeoutMs: number | undefined,
-): Promise<ReadonlyMap<string, number>> {
-  const ages = new Map<string, number>();
+): Promise<ReadonlyMap<string, number | 'gap'>> {
+  const ages = new Map<string, number | 'gap'>();
   let pending = backlogs;
   for (let bytes = FIRST_FETCH_BYTES; pending.length > 0;) {
     const fetched = await fetchAt(client, pending, bytes, timeoutMs);
     const now = client.ports.clock.wallNow();
     const remaining = pending.flatMap((backlog) => {
       const response = resultOrNull(fetched, backlog);
+      if (hasOnlyGaps(response?.records ?? new Uint8Array(), backlog.end)) {
+        ages.set(partitionName(backlog), 'gap');
+        return [];
+      }
       const first = response === null ? null : firstTimestamp(response.records ?? new Uint8Array(), backlog.offset);
       if (first === null) return [];
       if ('next' in first && first.next < backlog.end) return [{ ...backlog, offset: first.next }];
@@ -167,7 +182,11 @@ export async function groupLag(
     backlogs.sort((left, right) => right.end - right.offset - (left.end - left.offset));
     const timed = options.seconds === 'all' ? backlogs : backlogs.slice(0, TIMED_PARTITIONS);
     const ages = await backlogAges(client, timed, options.timeoutMs);
-    for (const [name, row] of rows) row.lagSeconds ??= ages.get(name) ?? null;
+    for (const [name, row] of rows) {
+      const age = ages.get(name) ?? null;
+      if (age === 'gap') row.lag = row.lagSeconds = 0;
+      else row.lagSeconds ??= age;
+    }
   }
   return all.sort((left, right) =>
     left.topic === right.topic ? left.partition - right.partition : left.topic < right.topic ? -1 : 1,

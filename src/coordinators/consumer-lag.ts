@@ -5,6 +5,7 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import { Scheduler } from '../../storage/index.ts';
+import { endBeforeGaps } from '../cluster/metadata/index.ts';
 import type { Topic } from '../cluster/metadata/index.ts';
 import { API_TABLE } from '../kafka-wire/index.ts';
 import { kafkaMethod } from '../replication/legacy-rpc/index.ts';
@@ -132,8 +133,10 @@ function lagOf({ group, topic, offsets }: Commits, ends: Ends): TopicLag | null 
   const known = ends.get(topic.name);
   let [sum, max] = [0, 0];
   for (const [partition, offset] of offsets) {
-    const end = known?.[partition];
-    if (end === undefined) return null;
+    const highWatermark = known?.[partition];
+    if (highWatermark === undefined) return null;
+    // kafkajs commits only after a record, so it never passes a gap at the end.
+    const end = endBeforeGaps(topic, partition, highWatermark);
     sum += Math.max(0, end - offset);
     max = Math.max(max, end - offset);
   }

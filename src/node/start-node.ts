@@ -43,7 +43,8 @@ export type StartResult = { readonly kind: 'running'; readonly running: RunningN
 
 export const DAMAGE_ADVICE =
   'keep the data directory: `flotilla cluster salvage` builds a new one from its intact records. ' +
-  'Start with an empty one only while a majority of the voters runs and other nodes have all partitions; see docs/operate/durability.md';
+  'Start with an empty one only while a majority of the voters runs and other nodes have all partitions; see docs/operate/durability.md. ' +
+  'If no majority of the voters starts, stop all nodes and run `flotilla cluster rescue DIR...` on all their data directories';
 
 /** Journal and checkpoint limits relate: a checkpoint needs room to run while appends go on. */
 const TAIL_SHARE = 4;

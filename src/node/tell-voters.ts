@@ -2,6 +2,7 @@
  * What a node says of the voters: whom its start waits for, and that the setting counts at the first start only.
  */
 import type { NodeId, Voter } from '../../raft/index.ts';
+import { IF_MAJORITY_IS_LOST } from '../cluster/metadata/index.ts';
 import type { VoterAddress } from '../config/index.ts';
 import { formatAddress } from '../platform/ports/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
@@ -12,13 +13,17 @@ export function tellWaiting(
   isReached: (node: NodeId) => boolean,
   sink: LogSink,
 ): void {
-  if (configured.length === 0) return sink.log('warn', 'no controller yet: check the addresses in the join setting');
+  if (configured.length === 0)
+    return sink.log('warn', 'no controller yet: check the addresses in the join setting', {
+      next: IF_MAJORITY_IS_LOST,
+    });
   const missing = configured.filter(({ node }) => !isReached(node));
   sink.log(
     'warn',
     'no controller yet: the first start of a cluster needs all voters; a restart needs a majority and waits election.compare.wait.ms for the rest',
     {
       missing: missing.map(({ node, peer }) => `${node}@${formatAddress(peer)}`).join(' ') || 'none',
+      next: IF_MAJORITY_IS_LOST,
     },
   );
 }

@@ -1,5 +1,6 @@
 /** The checks of `doctor` that concern the cluster as a whole: health, feature level and clocks. */
 import type { Assessment } from '../cluster/health/index.ts';
+import { IF_MAJORITY_IS_LOST, ifGoneForGood } from '../cluster/metadata/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import { SKEW_ERROR_MS, SKEW_WARNING_MS } from '../platform/clock-skew/index.ts';
@@ -50,13 +51,19 @@ export function checkClocks(offsets: readonly ClockOffset[]): readonly Finding[]
   ];
 }
 
-export function checkHealth({ verdict, reasons }: Pick<Assessment, 'verdict' | 'reasons'>): Finding {
+export function checkHealth(
+  status: Pick<Assessment, 'verdict' | 'reasons'> & { readonly controller: number | null },
+): Finding {
+  const { verdict, reasons, controller } = status;
   const severity = ({ healthy: 'ok', degraded: 'warning', unavailable: 'error' } as const)[verdict];
   return finding(
     'health',
     severity,
     [verdict, ...reasons].join('; '),
-    'start the missing nodes; see `flotilla cluster status` and `flotilla explain partition`; if a partition stays leaderless, see "Who may lead" in docs/operate/durability.md',
+    controller === null
+      ? `start or reconnect the missing nodes; ${IF_MAJORITY_IS_LOST}`
+      : `start the missing nodes; ${ifGoneForGood([])}; see \`flotilla cluster status\` and \`flotilla explain partition\`; ` +
+          `if a partition stays leaderless, see "Who may lead" in docs/operate/durability.md`,
   );
 }
 

@@ -1,7 +1,8 @@
 /**
  * Where the confirmed messages of a queue or subscription went: confirmed = acknowledged + dead-lettered + dropped + pending.
  *
- * No term is a remainder of the others. `confirmed` counts appends, `pending` counts the index, and the rest count state changes.
+ * `confirmed` counts appends, `pending` counts the index, and the rest count state changes. They disagree only after an accepted loss:
+ * the logged totals then count messages that are gone, or acknowledgements that are gone and whose messages are delivered again.
  */
 
 /** By name. A missing name counts as 0. */
@@ -64,9 +65,13 @@ export function queueAccounting(totals: QueueTotals): QueueAccounting {
       count === 0 || NOT_DROPS.includes(cause) ? [] : [[cause, count] as const],
     ),
   );
+  const confirmed = sum(events, ['published']) - sum(finished, ['aborted']) - uncommitted;
+  const acknowledged = sum(finished, ['acked']) + moved;
+  const lost = confirmed - acknowledged - deadLettered - sum(droppedByCause) - sum(pending);
+  if (lost > 0) droppedByCause['lost'] = lost;
   return {
-    confirmed: sum(events, ['published']) - sum(finished, ['aborted']) - uncommitted,
-    acknowledged: sum(finished, ['acked']) + moved,
+    confirmed: confirmed + Math.max(0, -lost),
+    acknowledged,
     moved,
     deadLettered,
     dropped: sum(droppedByCause),

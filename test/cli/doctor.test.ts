@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { diagnose } from '../../src/cli/commands/doctor-causes.ts';
 import { doctorText } from '../../src/cli/commands/doctor-text.ts';
+import { checkHealth } from '../../src/operations/index.ts';
 import { cannedStatus } from '../protocols/http/canned-view.ts';
 
 const error = (check, node, message = 'failed') => ({
@@ -48,4 +49,15 @@ it('leads with the cause, and lists passed checks only where there is room', () 
   }
   expect(doctorText(report, null)).toMatch(/^RESULT.*\nerror +addresses.*\n +fix: set advertised.host\n[^]*2 errors/);
   expect(doctorText(report, null)).not.toContain('not running');
+});
+
+it.each([
+  [null, 'flotilla cluster rescue'],
+  [1, 'flotilla node decommission 2'],
+])('names the way out for a node that is down, and not its address (controller %s)', (controller, wayOut) => {
+  const status = { node: 1, controller, brokers: cannedStatus.brokers, voterContact: { missing: [2] } };
+  const diagnosis = diagnose({ status, unreachable: [2], local: null }, findings);
+  const fix = expect.stringContaining(wayOut);
+  expect(diagnosis.findings.map((each) => each.fix)).toEqual([fix, findings[1].fix, findings[2].fix]);
+  expect(checkHealth({ verdict: 'unavailable', reasons: [], controller }).fix).toContain(wayOut.replace(' 2', ''));
 });

@@ -1,9 +1,10 @@
 /** TLS between the CLI, a stock client and real nodes. */
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, it } from 'vitest';
 import { readLocalCluster } from '../../src/cli/local-cluster.ts';
+import { securityNotes, writeSecurityFiles } from '../../src/cli/up/secure-cluster.ts';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
 import { connectOpenWire } from './openwire-client.ts';
@@ -49,6 +50,41 @@ it('up --secure serves the local CLI and a stock client, and refuses others', ()
     expect(cluster.log + JSON.stringify(cluster.info)).not.toContain(password);
     for (const name of ['ca.key', 'node-1.pem', 'admin.password', 'client.properties'])
       expect(statSync(join(cluster.dataDir, 'security', name)).mode & 0o077).toBe(0);
+  }));
+
+it('sets a lost admin password as the manual says', () =>
+  withCluster({ nodes: 3, secure: true, faults: false }, async (cluster) => {
+    const { passwordFile, librdkafkaProperties } = cluster.security;
+    const directory = localDirectory(cluster);
+    const cli = (line, environment = {}) => runCommand(line.split(' '), { directory, environment });
+    const succeeds = async (line, environment = {}) => expect(await cli(line, environment)).toMatchObject({ code: 0 });
+    const rewrite = async () => {
+      const notes = securityNotes(cluster.dataDir);
+      await writeSecurityFiles(cluster.dataDir, { host: '127.0.0.1', nodes: [] });
+      return notes.join();
+    };
+    rmSync(passwordFile);
+    expect(await rewrite()).toContain('is restored from');
+    await succeeds('user list');
+    for (const file of [passwordFile, librdkafkaProperties]) rmSync(file);
+    expect(await rewrite()).toContain('A lost admin password');
+    expect(await cli('user list')).toMatchObject({ code: 77 });
+
+    writeFileSync(passwordFile, 'the new password');
+    await succeeds('node stop 3');
+    await succeeds('node start 3', {
+      FLOTILLA_BOOTSTRAP_USER: 'rescue1',
+      FLOTILLA_SUPER_USERS: 'User:admin;User:rescue1',
+    });
+    const as = (user) => `--sasl-user ${user} --sasl-password-file ${passwordFile}`;
+    await succeeds(`user update admin --password-file ${passwordFile} ${as('rescue1')}`);
+    const status = await cli(`cluster status ${as('rescue1')}`);
+    expect(status.stdout).toContain('node 1 denied access');
+    expect(status.stdout).not.toContain('unreachable');
+    await succeeds(`user delete rescue1 ${as('admin')}`);
+    await succeeds('node stop 3');
+    await succeeds('node start 3');
+    expect(JSON.parse((await cli('user list -o json')).stdout)).toMatchObject([{ name: 'admin' }]);
   }));
 
 it('names the cause when TLS reaches a plaintext port', () =>

@@ -120,7 +120,7 @@ it('a damaged node keeps its term and vote while it waits for a late peer, and c
     const before = facts();
     await cluster.run(60_000);
     expect(facts()).toEqual(before);
-    expect(errors(stage, 1, 'cluster salvage').at(-1)).toContain('node 3 cannot be reached');
+    expect(errors(stage, 1, 'cluster rescue').at(-1)).toContain('node 3 cannot be reached');
     await cluster.wait(cluster.stop(1), 1000);
     await expectHealed(stage);
   }));

@@ -120,7 +120,8 @@ it.each([
 
 it('shows a message that no counter accounts for', () => {
   const totals = { states: { ready: 1 }, events: { published: 3 }, finished: { acked: 1 }, forwarded: {} };
-  expect(queueAccounting(totals)).toEqual({ ...NONE, confirmed: 3, acknowledged: 1, pending: 1 });
+  const lost = { dropped: 1, droppedByCause: { lost: 1 } };
+  expect(queueAccounting(totals)).toEqual({ ...NONE, confirmed: 3, acknowledged: 1, pending: 1, ...lost });
 });
 
 it('shows the group configs that apply to a subscription beside its own', () =>

@@ -4,6 +4,7 @@ import type { ClientAccess } from '../../client/index.ts';
 
 export const ADMIN_USER = 'admin';
 export const ADMIN_MECHANISM = 'SCRAM-SHA-512';
+export const LOST_PASSWORD_HELP = 'see "A lost admin password" in docs/operate/security.md';
 
 /** The security directory of `up --secure`. */
 export const securityDirectoryOf = (dataDir: string): string => join(dataDir, 'security');
@@ -20,7 +21,12 @@ export function clientAccess(directory: string): ClientAccess {
   };
 }
 
-export function secureNodeSettings(directory: string, certificateName: string): readonly (readonly [string, string])[] {
+/** @param extra a user to create instead of the admin, and super users besides it */
+export function secureNodeSettings(
+  directory: string,
+  certificateName: string,
+  extra: { readonly bootstrapUser?: string | undefined; readonly superUsers?: string | undefined } = {},
+): readonly (readonly [string, string])[] {
   const { protocol, user, passwordFile, caFile } = clientAccess(directory);
   return [
     ['security.protocol', protocol],
@@ -29,8 +35,8 @@ export function secureNodeSettings(directory: string, certificateName: string): 
     ['peer.tls', 'require'],
     ['admin.tls', 'true'],
     ['authorizer', 'true'],
-    ['super.users', `User:${user}`],
-    ['bootstrap.user', user],
+    ['super.users', extra.superUsers ? `User:${user};${extra.superUsers}` : `User:${user}`],
+    ['bootstrap.user', extra.bootstrapUser || user],
     ['bootstrap.password.file', passwordFile],
   ];
 }

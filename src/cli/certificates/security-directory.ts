@@ -1,13 +1,13 @@
 /** A directory with a CA, the certificates that it issued and the admin password. The CA and the password are never replaced. */
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { NODE_CERTIFICATE_NAME } from '../../platform/ports/index.ts';
 import { loadIssuer, renameOver } from '../../platform/runtime/index.ts';
 import type { CertificateRequest, KeyedCertificate } from '../../platform/runtime/index.ts';
 import { readSecret, withTlsFiles } from '../connection-security.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { clientAccess, javaProperties, librdkafkaProperties } from './secure-settings.ts';
+import { clientAccess, javaProperties, librdkafkaProperties, LOST_PASSWORD_HELP } from './secure-settings.ts';
 
 const LOOPBACK_NAMES = ['localhost', '127.0.0.1', '::1'];
 const OWNER_ONLY = 0o600;
@@ -69,10 +69,29 @@ export function nodeRequest(hosts: readonly string[], days: number): Certificate
   return { commonName: NODE_CERTIFICATE_NAME, hosts: [...hosts, ...LOOPBACK_NAMES, NODE_CERTIFICATE_NAME], days };
 }
 
-/** Creates the admin password if there is none, writes the client settings, and resolves with the password. */
+/** The copy of the admin password in the client settings. */
+function passwordCopy(directory: string): string | undefined {
+  const path = clientAccess(directory).librdkafkaProperties;
+  return existsSync(path) ? /^sasl\.password=(.+)$/m.exec(readFileSync(path, 'utf8'))?.[1] : undefined;
+}
+
+/** What to tell the user before {@link writeAdminFiles} replaces a password file that an earlier run wrote. */
+export function missingPasswordNotes(directory: string): readonly string[] {
+  const { passwordFile, caFile, librdkafkaProperties: copy } = clientAccess(directory);
+  if (existsSync(passwordFile) || !existsSync(caFile)) return [];
+  return [
+    passwordCopy(directory) === undefined
+      ? `warning: ${passwordFile} was missing and now has a new password, which an existing cluster refuses; ` +
+        `to set it there, ${LOST_PASSWORD_HELP}`
+      : `${passwordFile} was missing, and is restored from ${copy}`,
+  ];
+}
+
+/** Restores or creates the admin password if there is none, writes the client settings, and resolves with the password. */
 export async function writeAdminFiles(directory: string): Promise<string> {
   const access = clientAccess(directory);
-  if (!existsSync(access.passwordFile)) replaceFile(access.passwordFile, `${randomBytes(20).toString('hex')}\n`);
+  if (!existsSync(access.passwordFile))
+    replaceFile(access.passwordFile, `${passwordCopy(directory) ?? randomBytes(20).toString('hex')}\n`);
   const password = await readSecret(access.passwordFile, 'password file');
   replaceFile(access.javaProperties, `${javaProperties(access, password).join('\n')}\n`);
   replaceFile(access.librdkafkaProperties, `${librdkafkaProperties(access, password).join('\n')}\n`);

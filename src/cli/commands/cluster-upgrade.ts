@@ -1,4 +1,5 @@
 /** `flotilla cluster upgrade`, and the version information in `flotilla cluster status`. */
+import { ifGoneForGood } from '../../cluster/metadata/index.ts';
 import { describeLevels, FeatureLevel, FIRST_RELEASE, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { CliContext } from '../context.ts';
@@ -61,5 +62,9 @@ function requireSupport(status: VersionStatus, level: number): void {
   });
   if (outdated.length === 0) return;
   const message = `cannot upgrade to feature level ${level}: ${outdated.join('; ')}`;
-  throw new CliError(EXIT.data, message, 'restart every node with a version that supports this level, then retry');
+  throw new CliError(
+    EXIT.data,
+    message,
+    `restart every node with a version that supports this level, then retry; ${ifGoneForGood([])}`,
+  );
 }

@@ -29,6 +29,8 @@ const SHOWN_PARTITIONS = 10;
 /** A broker, and whether its admin server answered this command. */
 interface SeenBroker extends BrokerStatus {
   readonly reachable: boolean;
+  /** Why its admin server denied this command. */
+  readonly denial?: string | undefined;
   readonly quarantine?: QuorumView['quarantine'];
   readonly integrity?: QuorumView['integrity'];
   readonly links?: QuorumView['links'];
@@ -55,6 +57,7 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
   const brokers = status.brokers.map((broker) => ({
     ...broker,
     reachable: nodes.get(broker.node)?.reach === 'answers',
+    denial: nodes.get(broker.node)?.denial ?? undefined,
     quarantine: nodes.get(broker.node)?.quarantine,
     integrity: nodes.get(broker.node)?.integrity,
     links: nodes.get(broker.node)?.links,
@@ -140,6 +143,9 @@ export function statusTable(status: SeenStatus, isStale = false, isWide = false)
     ...status.brokers.flatMap(quarantineLines).map((line) => ['quarantined', line] as const),
     ...scrubFacts(status.brokers),
     ...status.brokers.flatMap(damageFacts),
+    ...status.brokers.flatMap(({ node, denial }) =>
+      denial === undefined ? [] : [['not checked', `node ${node} denied access: ${denial}`] as const],
+    ),
     ...(status.warnings ?? []).map((line) => ['warning', line] as const),
     ['verdict', `${status.verdict}${status.reasons.length === 0 ? '' : `: ${status.reasons.join('; ')}`}`],
   ]);

@@ -1,5 +1,6 @@
 /** Finds the cause behind several findings of `doctor`: nodes that are down, frozen or cut off. */
 import { nodesText } from '../../cluster/health/index.ts';
+import { IF_MAJORITY_IS_LOST, ifGoneForGood } from '../../cluster/metadata/index.ts';
 import type { ClusterStatusView, Finding } from '../../protocols/http/index.ts';
 import type { LocalProcesses } from '../context.ts';
 
@@ -13,10 +14,12 @@ export interface Diagnosis {
   readonly causes: readonly Cause[];
   /** The findings that the causes explain. */
   readonly consequences: readonly Finding[];
+  /** All of them. One about the address of a missing node has the fix of its cause. */
+  readonly findings: readonly Finding[];
 }
 
 export interface Observation {
-  readonly status: Pick<ClusterStatusView, 'node' | 'brokers' | 'voterContact'>;
+  readonly status: Pick<ClusterStatusView, 'node' | 'controller' | 'brokers' | 'voterContact'>;
   /** Nodes whose admin port refused the connection or did not respond. */
   readonly unreachable: readonly number[];
   /** Null unless `flotilla up` started this cluster. */
@@ -37,11 +40,12 @@ function findCauses({ status, unreachable, local }: Observation): readonly Cause
   const down = gone.filter(({ node }) => !frozen.includes(node));
   const downNodes = down.map(({ node }) => node);
   const cutOff = all.filter((node) => missing.includes(node) && !unreachable.includes(node));
+  const otherwise = status.controller === null ? IF_MAJORITY_IS_LOST : ifGoneForGood(downNodes);
   return [
     {
       nodes: stopped,
       message: `${nodesAre(stopped)} not running`,
-      fix: `run \`flotilla node start ${stopped.join(' ')}\``,
+      fix: `run \`flotilla node start ${stopped.join(' ')}\`${status.controller === null ? `; ${IF_MAJORITY_IS_LOST}` : ''}`,
     },
     {
       nodes: frozen,
@@ -51,7 +55,7 @@ function findCauses({ status, unreachable, local }: Observation): readonly Cause
     {
       nodes: downNodes,
       message: `${nodesAre(downNodes)} down: no response at ${down.map(({ admin }) => admin).join(', ')}`,
-      fix: `start ${nodesText(downNodes)} with \`flotilla node --config FILE\`, or repair the machine or its network`,
+      fix: `start ${nodesText(downNodes)} with \`flotilla node --config FILE\`, or repair the machine or its network; ${otherwise}`,
     },
     {
       nodes: cutOff,
@@ -70,14 +74,26 @@ function followsFrom(nodes: readonly number[], { check, node, message }: Finding
   return check === 'health' || message.startsWith('cannot check ');
 }
 
+function withFixOf(causes: readonly Cause[], found: Finding): Finding {
+  const { check, node } = found;
+  const cause = check === 'addresses' && node !== null ? causes.find(({ nodes }) => nodes.includes(node)) : undefined;
+  return cause === undefined ? found : { ...found, fix: cause.fix };
+}
+
 export function diagnose(observation: Observation | null, findings: readonly Finding[]): Diagnosis {
   const causes = observation === null ? [] : findCauses(observation);
   const nodes = causes.flatMap((cause) => cause.nodes);
   // The addresses of a node that responds are wrong for a reason of their own.
   const isOwnFault = ({ check, node }: Finding): boolean =>
     check === 'addresses' && node !== null && observation?.unreachable.includes(node) !== true;
-  const consequences = findings.filter(
-    (each) => causes.length > 0 && each.severity !== 'ok' && followsFrom(nodes, each) && !isOwnFault(each),
+  const explained = new Map(
+    findings
+      .filter((each) => causes.length > 0 && each.severity !== 'ok' && followsFrom(nodes, each) && !isOwnFault(each))
+      .map((each) => [each, withFixOf(causes, each)]),
   );
-  return { causes: consequences.length === 0 ? [] : causes, consequences };
+  return {
+    causes: explained.size === 0 ? [] : causes,
+    consequences: [...explained.values()],
+    findings: findings.map((each) => explained.get(each) ?? each),
+  };
 }

@@ -1,5 +1,6 @@
 /** `flotilla doctor`: collects each node's own checks and adds those that need a view from outside. */
 import { formatAddress } from '../../client/index.ts';
+import { IF_MAJORITY_IS_LOST } from '../../cluster/metadata/index.ts';
 import {
   bySeverity,
   checkClocks,
@@ -38,7 +39,7 @@ async function checkKafkaAddresses(context: CliContext): Promise<readonly Findin
         'addresses',
         'error',
         `cannot list the brokers: ${metadata.message}`,
-        'check --bootstrap, and start a majority of the voters',
+        `check --bootstrap, and start a majority of the voters; ${IF_MAJORITY_IS_LOST}`,
       ),
     ];
   return Promise.all(
@@ -151,8 +152,8 @@ async function checkCluster(
 }
 
 /** A cause is as severe as its worst consequence. It is no finding: scripts count those. */
-function grouped(observation: Observation | null, findings: readonly Finding[]): DoctorReport {
-  const { causes, consequences } = diagnose(observation, findings);
+function grouped(observation: Observation | null, found: readonly Finding[]): DoctorReport {
+  const { causes, consequences, findings } = diagnose(observation, found);
   const severity = consequences.some((each) => each.severity === 'error') ? 'error' : 'warning';
   return {
     causes: causes.flatMap(({ nodes, message, fix }) =>

@@ -13,7 +13,7 @@ import { asTyped, counted, PROGRAM, render } from '../output.ts';
 import type { Format } from '../output.ts';
 import { writeNote } from '../terminal-text.ts';
 import { STOP_ALL } from '../up/child-node.ts';
-import { restartNotes, upTable, warnAboutPlaintext } from './up.ts';
+import { restartNotes, upTable, warnAboutPlaintext, passwordNotes } from './up.ts';
 import type { UpLine } from './up.ts';
 
 const POLL_MS = 50;
@@ -103,6 +103,7 @@ export async function upDetached(options: DetachOptions): Promise<number> {
   const dataDir = options.temp === true ? null : resolve(expandHome(options.data ?? 'flotilla-data'));
   // The log is that of a cluster that runs: only `up` of a stopped one begins it anew.
   const before = dataDir === null ? null : readStoppedCluster(dataDir);
+  const notes = dataDir === null ? [] : await passwordNotes(dataDir, before);
   const logFile =
     dataDir === null ? join(tmpdir(), `flotilla-up-${randomUUID()}.log`) : join(dataDir, 'logs', 'up.log');
   mkdirSync(dirname(logFile), { recursive: true });
@@ -131,7 +132,7 @@ export async function upDetached(options: DetachOptions): Promise<number> {
   const line = JSON.parse(text) as UpLine;
   warnAboutPlaintext(line);
   const now = dataDir === null ? null : readLocalCluster(dataDir);
-  for (const note of now === null ? [] : restartNotes(before, now, options.nodes))
+  for (const note of now === null ? [] : [...restartNotes(before, now, options.nodes), ...notes])
     writeNote(`flotilla: ${asTyped(note)}`);
   // Piped, the table keeps the columns that scripts know.
   const controller = process.stdout.isTTY ? (line.controller ?? null) : null;

@@ -1,5 +1,6 @@
 /** `flotilla cluster voters add|remove`, `flotilla cluster elect` and `flotilla node replace|unregister`. */
 import { ClientError, refuseUnlessOk } from '../../client/index.ts';
+import { IF_MAJORITY_IS_LOST } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { ClusterStatusView } from '../../protocols/http/index.ts';
@@ -134,7 +135,10 @@ function requireReplaceable({ membership, featureLevel, controller }: ClusterSta
   throw new CliError(
     EXIT.data,
     `node ${node} cannot be replaced: ${reason}`,
-    'bring the other nodes back in sync, or add voters and replicas first',
+    controller === null
+      ? `start the missing voters; ${IF_MAJORITY_IS_LOST}`
+      : 'bring the other nodes back in sync, or add voters and replicas first; ' +
+          'if its disk is lost already, start an empty node with its id, then run `flotilla cluster elect --unclean`',
   );
 }
 

@@ -202,7 +202,7 @@ export async function decommissionNode(context: CliContext, node: number, option
     throw new CliError(
       EXIT.data,
       `removing node ${voter} would lose the quorum: ${up} of ${others.length} other voters are up`,
-      'start them, or run `flotilla cluster voters add` first',
+      'start them, or run `flotilla cluster voters add` first; if one is gone for good, decommission that one first',
     );
   const result = await drain(context, nodes, { ...options, mayShrink: true });
   const lines = [describeMoves(result)];

@@ -215,12 +215,17 @@ export function restartNotes(before: LocalCluster | null, now: LocalCluster, wan
   ];
 }
 
+/** It must be called before the start, which writes the missing file. */
+export async function passwordNotes(dataDir: string, before: LocalCluster | null): Promise<readonly string[]> {
+  return before?.secure === true ? (await import('../up/secure-cluster.ts')).securityNotes(dataDir) : [];
+}
+
 async function upIn(dataDir: string, options: UpOptions): Promise<number> {
   const before = readStoppedCluster(dataDir);
   const planned = await plan(options, dataDir, before);
   const hasGrown = planned.nodes.some(({ added }) => added === true);
   const cluster = hasGrown ? await (await import('../up/added-node.ts')).withUsablePorts(planned) : planned;
-  const notes = restartNotes(before, cluster, options.nodes);
+  const notes = [...restartNotes(before, cluster, options.nodes), ...(await passwordNotes(dataDir, before))];
   const note = (line: string): void => writeNote(`flotilla: ${asTyped(line)}`);
   for (const text of [...readEnvironment(process.env).warnings, ...notes]) note(text);
   prepareDataDirectory(dataDir);

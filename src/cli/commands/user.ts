@@ -1,10 +1,12 @@
 /** `flotilla user`: manages SCRAM credentials. The password is salted here and never sent to the cluster. */
-import { refuseUnlessOk } from '../../client/index.ts';
+import { ClientError, refuseUnlessOk } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { SCRAM_ITERATIONS, SCRAM_MECHANISMS, SECURITY_NAME_MAX } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import type { AlterUserScramCredentialsRequest, DescribeUserScramCredentialsResponse } from '../../kafka-wire/index.ts';
 import { absolutePath, NodeCrypto, readPassword } from '../../platform/runtime/index.ts';
 import { saltPassword } from '../../security/index.ts';
+import { LOST_PASSWORD_HELP } from '../certificates/secure-settings.ts';
 import { unknownName } from '../cluster-access.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
@@ -101,18 +103,47 @@ function requireUser(users: Users, name: string): Users[number] {
   return found;
 }
 
-async function describeUsers({ access }: CliContext): Promise<Users> {
-  const response = await access.kafka.any(API_TABLE.describeUserScramCredentials.schema, { users: null });
-  refuseUnlessOk(response.errorCode, 'list users', response.errorMessage);
-  return response.results;
+function describeUsers(context: CliContext): Promise<Users> {
+  return onAllowingNode(context, async (send) => {
+    const response = await send(API_TABLE.describeUserScramCredentials.schema, { users: null });
+    refuseUnlessOk(response.errorCode, 'list users', response.errorMessage);
+    return response.results;
+  });
 }
 
-async function alterUser(
-  { access }: CliContext,
-  action: string,
-  request: AlterUserScramCredentialsRequest,
-): Promise<void> {
-  const { results } = await access.kafka.any(API_TABLE.alterUserScramCredentials.schema, request);
-  for (const { user, errorCode, errorMessage } of results)
-    refuseUnlessOk(errorCode, `${action} user ${user}`, errorMessage);
+function alterUser(context: CliContext, action: string, request: AlterUserScramCredentialsRequest): Promise<void> {
+  return onAllowingNode(context, async (send) => {
+    const { results } = await send(API_TABLE.alterUserScramCredentials.schema, request);
+    for (const { user, errorCode, errorMessage } of results)
+      refuseUnlessOk(errorCode, `${action} user ${user}`, errorMessage);
+  });
+}
+
+const isDenial = (error: unknown): error is ClientError =>
+  error instanceof ClientError && error.code === 'CLUSTER_AUTHORIZATION_FAILED';
+
+/** Each node has its own `super.users`. After a lost password only one of them lists the new user, so a denial is not final. */
+async function onAllowingNode<Result>(
+  { access: { kafka } }: CliContext,
+  work: (send: KafkaClient['any']) => Promise<Result>,
+): Promise<Result> {
+  let denial: ClientError;
+  try {
+    return await work((api, body) => kafka.any(api, body));
+  } catch (error) {
+    if (!isDenial(error)) throw error;
+    denial = error;
+  }
+  const outcomes: string[] = [];
+  for (const node of [...(await kafka.refresh([])).brokers.keys()].sort((left, right) => left - right)) {
+    const [link] = await Promise.allSettled([kafka.link(node)]);
+    try {
+      if (link.status === 'fulfilled') return await work((api, body) => kafka.on(node, api, body));
+    } catch (error) {
+      if (!isDenial(error)) throw error;
+    }
+    outcomes.push(`node ${node} ${link.status === 'fulfilled' ? 'denied it' : 'could not be asked'}`);
+  }
+  const next = `check the credentials and their permissions; for a lost password, ${LOST_PASSWORD_HELP}`;
+  throw new CliError(EXIT.denied, `${denial.message}; ${outcomes.join(', ')}`, next, { cause: denial });
 }

@@ -71,7 +71,10 @@ function explanations(
     'no-machine': [`no other ${unit} can take its replica`, `add a ${unit}${replicas.length > 1 ? lower : ''}`],
     'no-space': [`no other ${unit} has ${bytesText(bytes)} free for its replica`, `free disk space, or add a ${unit}`],
     'no-leader': ['the partition has no leader', noLeaderAdvice(layout, partition)],
-    'too-few-live': ['too few of its nodes are running', `start its nodes (${hosts.join(', ')})`],
+    'too-few-live': [
+      'too few of its nodes are running',
+      `start its nodes (${hosts.join(', ')}); if one is gone for good, start an empty node with its id`,
+    ],
     pinned: ['it was placed by hand', 'move it with `flotilla partition move`'],
   };
 }

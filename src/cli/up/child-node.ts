@@ -58,14 +58,15 @@ export class ChildNode {
     mkdirSync(join(dataDir, 'logs'), { recursive: true });
     const log = openSync(logFileOf(dataDir, node.id), 'a');
     const { launch } = options;
-    const args = [...nodeArguments(cluster, node), ...(launch?.args ?? [])];
+    const environment = nodeEnvironment({ ...process.env, ...options.variables });
+    const args = [...nodeArguments(cluster, node, environment), ...(launch?.args ?? [])];
     const variables = startVariables();
     this.#child = spawn(
       process.execPath,
       [launch?.program ?? nodeScript(), ...args, ...(options.detached ? ['--stay'] : [])],
       {
         stdio: ['ignore', log, log, 'ipc'],
-        env: { ...nodeEnvironment({ ...process.env, ...options.variables }), ...launch?.environment, ...variables },
+        env: { ...environment, ...launch?.environment, ...variables },
         detached: options.detached,
         windowsHide: true,
       },

@@ -3,6 +3,7 @@
  *
  *   kafka  base, base + 1, …      peer  base + 100, …      admin  base + 552, …      (9092 → 9192 and 9644)
  */
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import {
   enabledProtocols,
@@ -36,6 +37,8 @@ export interface PlanOptions {
   /** As many as {@link freePortsNeeded} says. */
   readonly freePorts: readonly number[];
 }
+
+type Environment = Readonly<Record<string, string | undefined>>;
 
 export const DEFAULT_NODES = 3;
 export const DEFAULT_BASE_PORT = 9092;
@@ -273,7 +276,7 @@ export function planCluster(options: PlanOptions, before: LocalCluster | null): 
 }
 
 /** `key=value` of everything that one node is told. */
-function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
+function settingsOf(cluster: LocalCluster, node: LocalNode, environment: Environment = {}): readonly string[] {
   const founders = cluster.nodes.filter(({ added }) => added !== true);
   const voters = founders.map(({ id, peerPort }) => `${id}@${addressOf(cluster, peerPort)}`).join(',');
   // Once the cluster has grown, any node may be a voter, and none may found a new cluster.
@@ -291,7 +294,11 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
   ];
   const secure =
     cluster.secure === true
-      ? secureNodeSettings(securityDirectoryOf(dirname(node.dataDir)), `node-${node.id}.pem`)
+      ? secureNodeSettings(securityDirectoryOf(dirname(node.dataDir)), `node-${node.id}.pem`, {
+          // On its first start, a cluster must create the admin.
+          bootstrapUser: existsSync(node.dataDir) ? environment['FLOTILLA_BOOTSTRAP_USER'] : undefined,
+          superUsers: environment['FLOTILLA_SUPER_USERS'],
+        })
       : [];
   return [
     ...secure.map((setting) => setting.join('=')),
@@ -306,19 +313,21 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
 }
 
 /** The command line of one node's process, behind the script. */
-export function nodeArguments(cluster: LocalCluster, node: LocalNode): readonly string[] {
-  return settingsOf(cluster, node).flatMap((setting) => ['-X', setting]);
+export function nodeArguments(
+  cluster: LocalCluster,
+  node: LocalNode,
+  environment: Environment = {},
+): readonly string[] {
+  return settingsOf(cluster, node, environment).flatMap((setting) => ['-X', setting]);
 }
 
 /** The FLOTILLA_* variables that are settings. */
-export function settingVariables(environment: Readonly<Record<string, string | undefined>>): Record<string, string> {
+export function settingVariables(environment: Environment): Record<string, string> {
   return Object.fromEntries(readEnvironment(environment).values.map(({ place }) => [place, environment[place] ?? '']));
 }
 
 /** The environment of a node: FLOTILLA_* variables that are no settings stay with the CLI. */
-export function nodeEnvironment(
-  environment: Readonly<Record<string, string | undefined>>,
-): Record<string, string | undefined> {
+export function nodeEnvironment(environment: Environment): Record<string, string | undefined> {
   const known = new Set(readEnvironment(environment).values.map(({ place }) => place));
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith('FLOTILLA_') || known.has(name)),

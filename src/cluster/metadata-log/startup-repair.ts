@@ -11,7 +11,7 @@ import type { LogSink } from '../../platform/ports/index.ts';
 import type { PeerTransport, Registration } from '../../replication/peer/index.ts';
 import type { LogRepairs } from '../../replication/repair/index.ts';
 import type { Streams } from '../../replication/rpc/index.ts';
-import { decodeImage } from '../metadata/index.ts';
+import { decodeImage, IF_MAJORITY_IS_LOST } from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 import { DamagedMetadata } from './damaged-metadata.ts';
 import type { MetadataGroup } from './metadata-group.ts';
@@ -214,7 +214,7 @@ export class StartupRepair {
     this.#warnAt = clock.now() + WARNING_INTERVAL_MS;
     sink.log('error', 'waiting for an intact copy of the metadata log', {
       reason,
-      next: 'start all other nodes; if they are lost, stop this one and see `flotilla cluster salvage --help`',
+      next: `start all other nodes; ${IF_MAJORITY_IS_LOST}`,
     });
   }
 }

@@ -45,6 +45,11 @@ export function gapsOf(topic: HasGaps | undefined, partition: number): readonly 
   return topic?.gaps?.filter((gap) => gap.partition === partition) ?? [];
 }
 
+/** Where the gaps begin that reach up to `end`. `end` itself if there is none. */
+export function endBeforeGaps(topic: HasGaps, partition: number, end: number): number {
+  return gapsOf(topic, partition).reduceRight((at, gap) => (gap.end === at ? gap.base : at), end);
+}
+
 export function withGaps<Topic extends HasGaps>(
   { gaps: before = [], ...topic }: Topic,
   record: GapsSet,

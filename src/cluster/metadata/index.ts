@@ -63,6 +63,7 @@ export { topicChanges, TopicChanges } from './topic-changes.ts';
 export type { TopicChange } from './topic-changes.ts';
 export type { ReportedVoters } from './image.ts';
 export { countMachines, machineOf, sharedMachine, siblingIn, withoutSiblings } from './machines.ts';
+export { IF_MAJORITY_IS_LOST, ifGoneForGood } from './lost-nodes.ts';
 export { hasVote, isQuorumTopic, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
 export {
   availableVoters,
@@ -205,7 +206,7 @@ export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
 export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';
 export type { LayeredConfigs } from './config-layers.ts';
 export { deadLetterSources, deadLetterTopicsOf, forwardingTargets, HeldNames } from './held-names.ts';
-export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, gapsOf, PARTITION_GAPS_MAX } from './gaps.ts';
+export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, endBeforeGaps, gapsOf, PARTITION_GAPS_MAX } from './gaps.ts';
 export type { Gap } from './gaps.ts';
 export { isInRacks, preferredRacks, preferredReplicas } from './preferred-leaders.ts';
 export { PREFERRED_RACKS } from './rack-list.ts';

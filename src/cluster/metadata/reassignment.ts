@@ -89,7 +89,7 @@ export function invalidTarget(facts: TargetFacts, target: readonly number[]): st
   for (const node of added) {
     const state = availability(node);
     if (state === 'unregistered') return `node ${node} is not registered`;
-    if (state === 'down') return `node ${node} is not serving; start it first`;
+    if (state === 'down') return `node ${node} is not serving; start it first, or choose another node`;
     if (state === 'cordoned') return `node ${node} is drained; run \`flotilla node drain ${node} --cancel\` first`;
   }
   return added.length === 0 && target.length === replicas.length ? null : unsafeTarget(facts, target);
@@ -98,7 +98,10 @@ export function invalidTarget(facts: TargetFacts, target: readonly number[]): st
 function unsafeTarget(facts: TargetFacts, target: readonly number[]): string | null {
   const { configuredMinimum, isQuorum } = facts;
   if (!facts.hasLeader)
-    return `the partition has no leader; start its nodes (${facts.replicas.join(', ')}), or see \`flotilla doctor\``;
+    return (
+      `the partition has no leader; start its nodes (${facts.replicas.join(', ')}), or see \`flotilla doctor\`; ` +
+      `if they are gone for good, accept the loss with \`flotilla partition elect --unclean\``
+    );
   const down = target.filter((node) => ['down', 'unregistered'].includes(facts.availability(node)));
   const shrinks = target.length < facts.replicationFactor;
   if (shrinks && !isQuorum && target.length < (configuredMinimum ?? 0))

@@ -6,7 +6,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { BrokerLifecycle, Controller, HealthReport } from '../../cluster/controller/index.ts';
-import { FailureDomains } from '../../cluster/metadata/index.ts';
+import { FailureDomains, IF_MAJORITY_IS_LOST } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { HealthFacts } from '../../cluster/serving/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
@@ -224,7 +224,10 @@ export class HealthMonitor implements NodeHealth {
     const voters = this.#voters();
     const isIsolated = !hasController && 2 * voters.filter((node) => silent.includes(node)).length >= voters.length;
     if (isIsolated && !this.facts.isIsolated)
-      options.ports.log.log('warn', 'this node reaches no majority of the voters', { silent: silent.join() });
+      options.ports.log.log('warn', 'this node reaches no majority of the voters', {
+        silent: silent.join(),
+        next: IF_MAJORITY_IS_LOST,
+      });
     this.silent = silent;
     const views = [...this.#views.values()];
     const isOutdated = !hasController && views.some(({ isCallerOut }) => isCallerOut);

@@ -44,7 +44,8 @@ const CHECKS_WAIT_MS = 20_000;
 const REBUILDS_WAIT_MS = 12_000;
 /** Between two requests to a leader that is changing. */
 const RETRY_WAIT_MS = 1000;
-const NEEDS_MAJORITY = 'a quorum partition needs a majority, so start or recover its other replicas';
+const NEEDS_MAJORITY =
+  'a quorum partition needs a majority, so start or recover its other replicas; if they are gone for good, see `flotilla partition elect --unclean`';
 
 export class LossAcceptance {
   readonly #ports: LossAcceptancePorts;

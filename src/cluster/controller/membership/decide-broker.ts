@@ -220,7 +220,10 @@ function whyNeeded(image: MetadataImage, node: NodeId): string | null {
   for (const { name, partitions } of image.topicsById.values()) {
     const last = partitions.find((partition) => eligibleReplicas(partition).join() === String(node));
     if (last !== undefined)
-      return `node ${node} holds the last in-sync replica of ${name}-${last.index}; start it, or delete the topic`;
+      return (
+        `node ${node} holds the last in-sync replica of ${name}-${last.index}; start it, or delete the topic; ` +
+        `if it is gone for good, accept the loss with \`flotilla partition elect ${name} ${last.index} --unclean\``
+      );
   }
   return null;
 }

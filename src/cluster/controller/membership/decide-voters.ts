@@ -94,7 +94,9 @@ function refuseAdd(image: MetadataImage, { node, directory }: ChangeVoter): Refu
       'unsafe-change',
       `node ${sibling} already votes for machine ${machineOf(image, node)}; choose a node of another machine`,
     );
-  return isLive(broker) ? null : refusal('unsafe-change', `node ${node} is not serving; start it and retry`);
+  return isLive(broker)
+    ? null
+    : refusal('unsafe-change', `node ${node} is not serving; start it and retry, or choose another node`);
 }
 
 function refuseRemove(

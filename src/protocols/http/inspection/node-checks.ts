@@ -1,7 +1,14 @@
 /** The checks of `flotilla doctor` that a node runs on itself. docs/operate/troubleshooting.md lists the thresholds. */
 import type { NodeId } from '../../../../raft/index.ts';
 import type { UnrepairableLoss } from '../../../cluster/controller/index.ts';
-import { countMachines, isLive, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
+import {
+  countMachines,
+  isLive,
+  topicConfigFlag,
+  userNames,
+  IF_MAJORITY_IS_LOST,
+  ifGoneForGood,
+} from '../../../cluster/metadata/index.ts';
 import { isLoopback, openListeners, plaintextLogins, settingWarnings } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
@@ -103,6 +110,8 @@ function fileLimit({ options: { config, store }, clients }: ObservedNode, limit:
 }
 
 function peers(node: ObservedNode): readonly Result[] {
+  const otherwise = (peer: NodeId): string =>
+    node.metadataLeader === null ? IF_MAJORITY_IS_LOST : ifGoneForGood([peer]);
   return [...node.image().brokers.values()]
     .filter(
       (broker) => broker.node !== node.options.config.node && node.transport.status(broker.node)?.connected !== true,
@@ -110,7 +119,7 @@ function peers(node: ObservedNode): readonly Result[] {
     .map((broker) => ({
       severity: 'error',
       message: `no connection to node ${broker.node} at ${formatAddress(broker.peer)}`,
-      fix: `start node ${broker.node}, or correct its advertised.host and open its peer port to the other nodes`,
+      fix: `start node ${broker.node}, or correct its advertised.host and open its peer port to the other nodes; ${otherwise(broker.node)}`,
     }));
 }
 
@@ -318,7 +327,7 @@ function damage(node: ObservedNode): readonly Result[] {
   const fix = (problem: string): string =>
     problem.includes(COPIES_DIFFER)
       ? 'find the wrong copy and remove its replica; see "When valid copies differ" in docs/operate/scrub.md'
-      : 'start any missing replicas, then run `flotilla partition verify TOPIC --repair`';
+      : 'start any missing replicas that still exist, then run `flotilla partition verify TOPIC --repair`';
   const repaired = warning(
     `damaged ranges repaired since the node started: ${repairedRanges}`,
     'check the kernel log and the SMART data, and replace the disk if the damage recurs',
@@ -356,7 +365,7 @@ function scrub(node: ObservedNode): Result {
     ageMs > Math.max(2 * intervalMs, DAY_MS),
     false,
     `the oldest scrub is ${(ageMs / DAY_MS).toFixed(1)} days old`,
-    'bring offline replicas back, or raise log.scrub.bytes.per.second',
+    'bring offline replicas back or replace their nodes, or raise log.scrub.bytes.per.second',
   );
 }
 

@@ -5,7 +5,12 @@ import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
 import { GroupAdmin } from '../../../../client/index.ts';
 import { assessHealth } from '../../../../cluster/health/index.ts';
 import type { TimelineEvent } from '../../../../cluster/metadata-log/index.ts';
-import { countingReplicas, countReassignments } from '../../../../cluster/metadata/index.ts';
+import {
+  countingReplicas,
+  countReassignments,
+  ifGoneForGood,
+  IF_MAJORITY_IS_LOST,
+} from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import {
   byQueueName,
@@ -273,7 +278,12 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
     checkImports(checking),
   ]);
   const silent = missingNodes.map((id) => ({
-    ...finding('addresses', 'error', 'node checks skipped: no response', 'start the node, or check its network'),
+    ...finding(
+      'addresses',
+      'error',
+      'node checks skipped: no response',
+      `start the node, or check its network; ${node.metadataLeader === null ? IF_MAJORITY_IS_LOST : ifGoneForGood([id])}`,
+    ),
     node: id,
   }));
   const status = await currentStatus(view);

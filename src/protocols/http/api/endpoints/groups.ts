@@ -2,6 +2,8 @@
 import { Type } from '@sinclair/typebox';
 import { ClientError, GroupAdmin, groupLag, refuseUnlessOk } from '../../../../client/index.ts';
 import type { KafkaClient, PartitionLag } from '../../../../client/index.ts';
+import { endBeforeGaps } from '../../../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import { GROUP_REASONS, planSeek } from '../../../../operations/index.ts';
@@ -78,9 +80,24 @@ async function readersOf<Row extends { readonly group: string }>(
   });
 }
 
-async function progressOf(kafka: KafkaClient, group: string, only: string | undefined) {
+async function progressOf(
+  kafka: KafkaClient,
+  { topicsByName }: MetadataImage,
+  group: string,
+  only: string | undefined,
+) {
   const described = await new GroupAdmin(kafka).describe(group);
-  const lags = (await groupLag(kafka, described, { seconds: false })).filter(({ topic }) => topic === (only ?? topic));
+  const lags = (await groupLag(kafka, described, { seconds: false }))
+    .filter(({ topic }) => topic === (only ?? topic))
+    .map((row) => {
+      const { topic, partition, offset, end, lag } = row;
+      const isAtGap =
+        lag !== null &&
+        offset !== null &&
+        end !== null &&
+        offset >= endBeforeGaps(topicsByName.get(topic) ?? {}, partition, end);
+      return isAtGap ? { ...row, lag: 0 } : row;
+    });
   const unknown = lags.filter(({ lag }) => lag === null).length;
   return {
     members: described.members.length,
@@ -133,7 +150,7 @@ const list = endpoint({
       const unknown = { ...row, members: null, topics: [], lag: null };
       if (!call.query.lag) return { ...unknown, error: null };
       if (call.request.isGone?.() === true) return { ...unknown, error: 'the client has gone' };
-      const progress = await orClientError(progressOf(kafka, row.group, only));
+      const progress = await orClientError(progressOf(kafka, call.node.image(), row.group, only));
       return progress instanceof ClientError ? { ...unknown, error: progress.message } : { ...row, ...progress };
     });
     return {
