@@ -66,7 +66,7 @@ const slowStage = [
     tests('drills'),
     online(tests('package')),
     // After the real processes, whose timeouts suffer when two simulations share the cores with them.
-    tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'),
+    tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
     online({ ...tool('compare', 'run', 'compare'), program: 'npm' }),
   ],
   [background(tests('simulation', 'campaigns', 'pairs'))],

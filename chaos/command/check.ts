@@ -2,9 +2,9 @@
  * `chaos check`: what CI runs of this suite.
  *
  * ```
- *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ seeds of this commit: default, then every other profile
+ *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ seeds: default, then every other profile
  * ```
- * All three parts use the same workers. Exit codes as of `chaos run`.
+ * The seeds begin at `--from`, or else depend on the commit. All three parts use the same workers. Exit codes as of `chaos run`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,9 +32,9 @@ const OTHER_PROFILES = [...PROFILE_NAMES, ...Object.keys(OWN_PROFILES)].filter(
 
 export async function check(args: readonly string[], cores: number, parts: RunParts): Promise<number> {
   const started = performance.now();
-  const values = parsed(args, { seeds: { type: 'string' }, jobs: { type: 'string' } });
+  const values = parsed(args, { seeds: { type: 'string' }, from: { type: 'string' }, jobs: { type: 'string' } });
   const seeds = String(values['seeds'] ?? SEEDS);
-  const from = seedOfBuild();
+  const from = String(values['from'] ?? seedOfBuild());
   const optionsWith = (...more: readonly string[]): RunOptions =>
     readRunOptions([...more, '--from', from, '--no-canaries', '--jobs', String(values['jobs'] ?? cores)], cores);
   const options = optionsWith('--seeds', seeds);

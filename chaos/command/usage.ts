@@ -79,8 +79,9 @@ const COMMANDS: Readonly<Record<string, string>> = {
   live: `${LIVE_USAGE}\n\n${HOSTS_USAGE}`,
   damage: DAMAGE_USAGE,
   explore: EXPLORE_USAGE,
-  check: `flotilla chaos check  run the regression replays, the canaries, and seeds derived from this commit
+  check: `flotilla chaos check  run the regression replays, the canaries, and seeds of every profile
   --seeds N  number of seeds (default 24); the log profile then runs as many, up to 8
+  --from HEX  the first of these seeds (default: derived from this commit)
   --jobs N  processes at a time (default: one per core)`,
 };
 

@@ -3,6 +3,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { expectWithinBaseline } from '../baselines.ts';
 import {
   CLIENT_PACKAGE,
   compile,
@@ -67,9 +68,9 @@ beforeAll(async () => {
 });
 
 describe('the tarball', () => {
-  it('installs with npm in at most 55 MB', async () => {
+  it('installs with npm within its baseline size', async () => {
     const project = await installTwice('npm', tarball);
-    expect(installedMegabytes(project)).toBeLessThanOrEqual(55);
+    expectWithinBaseline('installedMegabytes', installedMegabytes(project));
     await expectWorking(project);
   });
 

@@ -4,10 +4,11 @@
  */
 import { Session } from 'node:inspector/promises';
 import { expect, test } from 'vitest';
+import { expectWithinBaseline } from '../baselines.ts';
 import { startRig } from '../simulation/steps/rig.ts';
 
 const [QUEUES, SENDERS, EACH] = [30, 6, 100];
-const BUDGETS = { calls: 10_000, headers: 11, turns: 3, clockReads: 55 };
+const BUDGETS = { headers: 11, turns: 3, clockReads: 55 };
 const ROOT = new URL('../..', import.meta.url).pathname;
 
 test('a message stays within its budgets of work', async () => {
@@ -46,6 +47,7 @@ test('a message stays within its budgets of work', async () => {
     clockReads: count(/cluster-clock\.\w+ (now|#machineTime|#clusterTime)$/),
   };
   if (process.env['STEPS'] !== undefined) console.log(counts);
+  expectWithinBaseline('callsPerMessage', counts.calls);
   for (const [name, budget] of Object.entries(BUDGETS)) {
     expect(counts[name], name).toBeGreaterThan(budget / 3);
     expect(counts[name], name).toBeLessThanOrEqual(budget);
