@@ -25,3 +25,26 @@ export async function forEachConcurrently<Item>(
   await Promise.allSettled(workers);
   await Promise.all(workers);
 }
+
+/** Runs work that arrives over time in order, at most `limit` at once. */
+export class ConcurrencyLimit {
+  #free: number;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(limit: number) {
+    this.#free = limit;
+  }
+
+  /** `work` must not wait for other work of the same limit. */
+  async run<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#free > 0) this.#free -= 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#free += 1;
+      else next();
+    }
+  }
+}

@@ -59,7 +59,7 @@ export { openStore } from './data/open.ts';
 export { describeFailure, lastingFailure } from './log-failure.ts';
 export { failureOf, LogClosed, LogFailed, RangeDamaged } from './log/log-failed.ts';
 export * from './log-integrity.ts';
-export { forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
+export { ConcurrencyLimit, forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
 export { eachRow, inSlices, inSlicesIfFew, inSlicesIfLong, mapRows, sortRows } from './in-slices.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';

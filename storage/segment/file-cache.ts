@@ -8,6 +8,7 @@
  * only, and must not be lost with it. Such an error is kept and given to the next user of the path.
  */
 import { assert } from '../../raft/index.ts';
+import { ConcurrencyLimit } from '../concurrently.ts';
 import { datasyncFailed } from '../disk.ts';
 import type { Disk, DiskFile, OpenMode } from '../disk.ts';
 import { BatchBoundaries } from './batch-boundaries.ts';
@@ -53,9 +54,7 @@ export class FileCache {
   /** Being synced before they are closed. */
   readonly #closing = new Map<string, Promise<void>>();
   readonly #failed = new Map<string, unknown>();
-  /** Reads that may begin now. */
-  #turns: number;
-  readonly #waiting: (() => void)[] = [];
+  readonly #reads: ConcurrencyLimit;
 
   /** @param onUnlinked called before a file without a name is evicted; true keeps it open until {@link forget} */
   constructor(disk: Disk, openMax: number, onUnlinked: (path: string) => boolean = () => false) {
@@ -63,23 +62,15 @@ export class FileCache {
     this.#disk = disk;
     this.#onUnlinked = onUnlinked;
     this.#openMax = openMax;
-    this.#turns = Math.min(READS_MAX, Math.ceil(openMax / 2));
+    this.#reads = new ConcurrencyLimit(Math.min(READS_MAX, Math.ceil(openMax / 2)));
   }
 
   /**
    * Runs `read`, of one file, when few enough others run: each holds that file open, and a buffer, and there may be one for each of
    * thousands of partitions. `read` must not ask for another turn.
    */
-  async inTurn<Found>(read: () => Promise<Found>): Promise<Found> {
-    if (this.#turns > 0) this.#turns -= 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      return await read();
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#turns += 1;
-      else next();
-    }
+  inTurn<Found>(read: () => Promise<Found>): Promise<Found> {
+    return this.#reads.run(read);
   }
 
   get openFiles(): number {

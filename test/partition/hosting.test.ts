@@ -484,3 +484,16 @@ describe('hosting', () => {
     expect(logDirectory({ name: 'orders', id: 'abc' } as never, 2)).toBe('orders-2.abc');
   });
 });
+
+it('deletes the logs of a wide topic a few at a time', async () => {
+  const rig = new HostingRig();
+  rig.apply(...created(1, 'wide', Array(100).fill(1)));
+  await rig.clock.advance(1);
+  rig.slowness = 10;
+  rig.apply({ kind: 'topic-removed', topicId: topicIdOf(1) });
+  const count = (verb) => rig.work.filter((step) => step.startsWith(`${verb} `)).length;
+  await rig.clock.advance(5);
+  expect(count('delete')).toBe(16);
+  await rig.clock.advance(100);
+  expect(count('deleted')).toBe(100);
+});

@@ -21,7 +21,7 @@ import type {
   RecoveredLog,
   Term,
 } from '../../../raft/index.ts';
-import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../../storage/index.ts';
+import { ConcurrencyLimit, describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../../storage/index.ts';
 import type {
   LogFailure,
   LogLife,
@@ -124,6 +124,8 @@ export function partitionOf(group: GroupId): [topicId: string, index: number] {
 /** Names of files end at 255 bytes; a topic's may have 249 of them, its id 22, the number of a partition 10. */
 const TOPIC_CHARACTERS_MAX = 200;
 const REMOVED_PER_LINE = 500;
+/** Deletions share their syncs, so all that are in progress continue in the same turn of the event loop. */
+const DELETIONS_MAX = 16;
 
 /** Name of the log directory below `logs/`: readable first (a very long topic name only in part), unique by the topic's id. */
 export function logDirectory(topic: Topic, index: number): string {
@@ -142,6 +144,7 @@ export class Hosting {
   readonly #deferred: DeferredAssignments;
   /** Openings and deletions of each group's log under way: one after the other, since a partition may leave and come back. */
   readonly #work = new Map<GroupId, Promise<void>>();
+  readonly #deletions = new ConcurrencyLimit(DELETIONS_MAX);
   readonly #loads = new BackgroundLoads();
   readonly #unchecked = new UncheckedLogs(this.#loads, (group) => this.refreshStage(group));
   #opening = 0;
@@ -516,7 +519,7 @@ export class Hosting {
     const left = this.#logDiskError(group, 'cannot delete log files');
     // After a close, the next start deletes it.
     const remove = async (): Promise<void> => (this.#closed ? undefined : this.#options.store.deleteLog(group));
-    this.#after(group, () => this.#inTurn(remove).then(undefined, left));
+    this.#after(group, () => this.#deletions.run(() => this.#inTurn(remove)).then(undefined, left));
   }
 
   /** One change of the metadata can open or delete thousands of logs. */
