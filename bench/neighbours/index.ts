@@ -78,13 +78,19 @@ async function capacityOf(run: Run): ReturnType<typeof rates> {
   return capacity;
 }
 
+/** The node still appends what the producers have left behind. */
+async function untilIdle(run: Run): Promise<void> {
+  for (let before = -Infinity; run.cpuMs() - before > 100; await sleep(1000)) before = run.cpuMs();
+}
+
 /** A machine's speed drifts, so the capacity is the mean of one measurement before and one after. */
-async function overload(run: Run): Promise<void> {
+async function overload(run: Run, isIdempotent: boolean): Promise<void> {
   const before = await capacityOf(run);
-  const offered = await offer(run.cluster, 2 * before.wall);
+  const offered = await offer(run.cluster, 2 * before.wall, isIdempotent);
   await sleep(run.durationMs / 2);
   const useful = await rates(run, () => offered.acknowledged(), sleep(run.durationMs));
   await offered.stop();
+  await untilIdle(run);
   const after = await capacityOf(run);
   const capacity = { wall: (before.wall + after.wall) / 2, cpu: (before.cpu + after.cpu) / 2 };
   run.add('capacity', capacity.wall, 'batches/s');
@@ -129,7 +135,8 @@ const SCENARIOS: readonly (readonly [string, string, (run: Run) => Promise<void>
     'a job every 20 ms beside an AMQP publisher without confirms',
     (run) => quietJob(run, amqpPublisher, 'message'),
   ],
-  ['overload', '200 producers offer twice the capacity, with timeouts of 1 s', overload],
+  ['overload', '200 producers offer twice the capacity, with timeouts of 1 s', (run) => overload(run, false)],
+  ['overload-idempotent', 'the same with idempotent producers, which retry', (run) => overload(run, true)],
   ['turns', 'the longest turn of the event loop during each large operation', turns],
 ];
 

@@ -7,7 +7,7 @@
  */
 import { Scheduler } from '../../../../storage/index.ts';
 import type { Steps } from '../../../../storage/index.ts';
-import type { PartitionRefusal } from '../../../partition/index.ts';
+import type { Partition, PartitionRefusal, SequencedBatch } from '../../../partition/index.ts';
 import type { RequestContext } from '../server/index.ts';
 import type { BrokerView } from './broker-view.ts';
 
@@ -36,6 +36,13 @@ export function refuseOverload({ broker, context, isRetried }: Send): PartitionR
   if (!sends.areStopped) sends.stop(ABANDONED.reason);
   Scheduler.of(broker.clock).stats.refused += 1;
   return ABANDONED;
+}
+
+/** True for a batch that its client has left behind and has sent again, if that copy has been appended first. */
+export function isStaleCopy({ context }: Send, partition: Partition, batch: SequencedBatch | null): boolean {
+  if (batch === null || context.isGone?.() !== true || !partition.producers.ready) return false;
+  const checked = partition.producers.state.check(batch);
+  return checked.kind === 'duplicate' || (checked.kind === 'out-of-order' && batch.lastSequence < checked.expected);
 }
 
 /** After its first step, a large batch waits for the large batches of other clients. So it is checked again. */

@@ -30,7 +30,7 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
-import { refuseOverload, unlessOverloaded } from './produce-overload.ts';
+import { isStaleCopy, refuseOverload, unlessOverloaded } from './produce-overload.ts';
 import { ProduceRefusals } from './produce-refusals.ts';
 import type { SentBatch } from './produce-refusals.ts';
 import { ProduceVerification } from './produce-verification.ts';
@@ -330,6 +330,8 @@ function produceOne(
     to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settleSent));
   };
   if (target.kind === 'failed') return append(target);
+  if (isStaleCopy(producing, target.partition, producer))
+    return settle(failed(index, errorCode('DUPLICATE_SEQUENCE_NUMBER')));
   const overload = refuseOverload(producing);
   if (overload !== null) return append(target, overload);
   const rules = target.partition.settings.admission;

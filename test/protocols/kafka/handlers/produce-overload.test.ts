@@ -101,6 +101,19 @@ it.each([
   },
 );
 
+it("skips a left batch that was appended before, but not its producer's next one", async () => {
+  const { rig, client, produce, sendAndStarve, settle, logEnd } = await node();
+  const [first, second] = [produce({ sequence: 0 }), produce({ sequence: 1 })];
+  client.send(Buffer.from(first));
+  await settle();
+  const handed = vi.spyOn([...rig.hosted.values()][0].partition(1), 'produce');
+  const giveTurn = sendAndStarve(first, second);
+  gone(client, 'ended');
+  giveTurn();
+  await settle();
+  expect([handed.mock.calls.length, logEnd()]).toEqual([1, 2]);
+});
+
 it('drops the batches behind a dropped one, although they have waited less', async () => {
   const { client, clock, produce, sendAndStarve, settle, logEnd } = await node();
   const giveTurn = sendAndStarve(produce());
