@@ -17,6 +17,8 @@ import { AdminClient } from './admin-client.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { BACKOFF_MAX_MS } from './client-options.ts';
 import type { KafkaClient } from './kafka-client.ts';
+import { groupBy } from './leader-requests.ts';
+import type { TopicPartition } from './leader-requests.ts';
 import type { OffsetPlace } from './log-offsets.ts';
 import { openBatches } from './open-batches.ts';
 import type { OpenOptions } from './open-batches.ts';
@@ -57,7 +59,7 @@ export interface ConsumerOptions extends Pick<OpenOptions, 'isVerified'> {
   /** Of one answer, and of one partition in it. */
   readonly bytesMax?: number;
   readonly partitionBytesMax?: number;
-  /** Most that one batch may decompress to. */
+  /** Most that one batch may decompress to; default: 128 MiB, the most that a node accepts. */
   readonly batchBytesMax?: number;
   /** `committed`: nothing of transactions that are open or were aborted; default `uncommitted`. */
   readonly isolation?: 'committed' | 'uncommitted';
@@ -66,6 +68,8 @@ export interface ConsumerOptions extends Pick<OpenOptions, 'isVerified'> {
   readonly onOutage?: (error: ClientError) => void;
   /** A paused partition is not fetched. Call `wake` when one may have resumed. */
   readonly isPaused?: (partition: number, topic: string) => boolean;
+  /** Gets an error of one partition that cannot be retried. True: the caller pauses the partition, and `poll` does not reject. */
+  readonly toleratesUnreadable?: (error: ClientError, place: TopicPartition) => boolean;
 }
 
 export interface ConsumedRecords {
@@ -99,6 +103,8 @@ interface Reading {
   isRemoved: boolean;
   /** Null while its fetches succeed. */
   failingSince: number | null;
+  /** The first offset that was fetched and is not handed out yet. */
+  readyFrom: number | null;
 }
 
 type FetchAnswer = Decoded<typeof API_TABLE.fetch.schema.response>;
@@ -118,14 +124,18 @@ export class Consumer {
   readonly #client: KafkaClient;
   readonly #admin: AdminClient;
   readonly #options: Required<
-    Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'onOutage' | 'isVerified' | 'isPaused'>
+    Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'onOutage' | 'isVerified' | 'isPaused' | 'toleratesUnreadable'>
   >;
   readonly #isPaused: (reading: Reading) => boolean;
   #wake: (() => void) | null = null;
   readonly #onOutage: ConsumerOptions['onOutage'];
   readonly #isVerified: OpenOptions['isVerified'];
   /** Whoever gave records goes to the end: an answer is bounded, and those behind must get their share. */
-  readonly #readings: Reading[] = [];
+  readonly #readings = new Set<Reading>();
+  /** The same by topic and partition. */
+  readonly #byTopic = new Map<string, Map<number, Reading>>();
+  readonly #toleratesUnreadable: ConsumerOptions['toleratesUnreadable'];
+  #partitionBytesLimit: number | null = null;
   readonly #onEvent: (event: ConsumerEvent) => void;
   /** What is on its way: one fetch per node, or (of {@link NOBODY}) the question who leads. */
   readonly #fetches = new Map<number, Promise<number>>();
@@ -143,6 +153,7 @@ export class Consumer {
     this.#admin = new AdminClient(client);
     this.#onEvent = options.onEvent ?? ((): void => undefined);
     this.#onOutage = options.onOutage;
+    this.#toleratesUnreadable = options.toleratesUnreadable;
     this.#isVerified = options.isVerified;
     this.#isPaused = ({ partition, topic }): boolean => options.isPaused?.(partition, topic) === true;
     this.#options = {
@@ -151,7 +162,7 @@ export class Consumer {
       minBytes: options.minBytes ?? 1,
       bytesMax: options.bytesMax ?? 8 << 20,
       partitionBytesMax: options.partitionBytesMax ?? 1 << 20,
-      batchBytesMax: options.batchBytesMax ?? 64 << 20,
+      batchBytesMax: options.batchBytesMax ?? 128 << 20,
       isolation: options.isolation ?? 'uncommitted',
     };
     for (const assignment of options.assignments) this.add(assignment);
@@ -159,7 +170,7 @@ export class Consumer {
 
   /** Reads one partition more, which is not assigned yet, from the next poll on. */
   add({ topic, partition, from, until = Number.POSITIVE_INFINITY }: ConsumerAssignment): void {
-    this.#readings.push({
+    const reading: Reading = {
       topic,
       partition,
       from,
@@ -173,24 +184,33 @@ export class Consumer {
       fetching: false,
       isRemoved: false,
       failingSince: null,
-    });
+      readyFrom: null,
+    };
+    this.#readings.add(reading);
+    this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Map<number, Reading>()).set(partition, reading));
   }
 
   /** Drops what was fetched of a partition, and what is still on its way. */
   remove(topic: string, partition: number): void {
-    const isOther = (one: { readonly topic: string; readonly partition: number }): boolean =>
-      one.topic !== topic || one.partition !== partition;
-    this.#ready = this.#ready.filter(isOther);
-    const at = this.#readings.findIndex((reading) => !isOther(reading));
-    if (at >= 0) for (const reading of this.#readings.splice(at, 1)) reading.isRemoved = true;
+    const ofTopic = this.#byTopic.get(topic);
+    const reading = ofTopic?.get(partition);
+    if (ofTopic === undefined || reading === undefined) return;
+    reading.isRemoved = true;
+    this.#readings.delete(reading);
+    ofTopic.delete(partition);
+    if (ofTopic.size === 0) this.#byTopic.delete(topic);
+    if (reading.readyFrom !== null) this.#ready = this.#ready.filter((each) => this.#readingOf(each) !== undefined);
   }
 
   /** Offset behind what was handed out; null before it is found. */
   position(topic: string, partition: number): number | null {
-    const isAsked = (one: { readonly topic: string; readonly partition: number }): boolean =>
-      one.topic === topic && one.partition === partition;
-    const waiting = this.#ready.find(isAsked)?.records[0];
-    return waiting?.offset ?? this.#readings.find(isAsked)?.position ?? null;
+    const reading = this.#byTopic.get(topic)?.get(partition);
+    return reading?.readyFrom ?? reading?.position ?? null;
+  }
+
+  /** Lowers `partitionBytesMax` for the next fetches. Null restores it. */
+  limitPartitionBytes(bytes: number | null): void {
+    this.#partitionBytesLimit = bytes;
   }
 
   /** True when every partition was read up to its high watermark (or what is decided, where isolated), as of the last answers. */
@@ -201,7 +221,7 @@ export class Consumer {
       isolated && lastStableOffset >= 0 ? lastStableOffset : highWatermark;
     return (
       this.#ready.length === 0 &&
-      this.#readings.every((reading) => reading.position !== null && reading.position >= endOf(reading))
+      [...this.#readings].every((reading) => reading.position !== null && reading.position >= endOf(reading))
     );
   }
 
@@ -222,7 +242,7 @@ export class Consumer {
         this.#unknownSince = null;
         this.#startFetches();
         if (this.#isFinished()) return this.#takeReady();
-        if (this.#fetches.size === 0 && this.#readings.some(this.#isPaused)) return this.#takeReady();
+        if (this.#fetches.size === 0 && [...this.#readings].some(this.#isPaused)) return this.#takeReady();
         if (this.#fetches.size === 0) throw refusal(errorCode('LEADER_NOT_AVAILABLE'), 'fetch');
         const woken = new Promise<void>((resolve) => (this.#wake = resolve));
         const node = await Promise.race([...this.#fetches.values(), woken]);
@@ -246,13 +266,21 @@ export class Consumer {
   }
 
   #isFinished(): boolean {
-    return this.#readings.length > 0 && this.#readings.every(({ position, until }) => (position ?? -1) >= until);
+    return this.#readings.size > 0 && [...this.#readings].every(({ position, until }) => (position ?? -1) >= until);
   }
 
   #takeReady(): readonly ConsumedRecords[] {
     const ready = this.#ready;
     this.#ready = [];
+    for (const each of ready) {
+      const reading = this.#readingOf(each);
+      if (reading !== undefined) reading.readyFrom = null;
+    }
     return ready;
+  }
+
+  #readingOf({ topic, partition }: TopicPartition): Reading | undefined {
+    return this.#byTopic.get(topic)?.get(partition);
   }
 
   async #onTrouble(error: unknown, started: number): Promise<void> {
@@ -266,7 +294,7 @@ export class Consumer {
   }
 
   #topics(): readonly string[] {
-    return [...new Set(this.#readings.map(({ topic }) => topic))];
+    return [...this.#byTopic.keys()];
   }
 
   /** Finds the positions that are not known; resolves to what went wrong. */
@@ -296,7 +324,7 @@ export class Consumer {
       if (reading.fetching || (reading.position ?? -1) >= reading.until || this.#isPaused(reading)) continue;
       const leader = this.#client.leaderOf(reading.topic, reading.partition)?.leader ?? NOBODY;
       if (this.#fetches.has(leader)) continue;
-      byLeader.set(leader, [...(byLeader.get(leader) ?? []), reading]);
+      if (byLeader.get(leader)?.push(reading) === undefined) byLeader.set(leader, [reading]);
     }
     for (const [node, readings] of byLeader)
       this.#fetches.set(node, node === NOBODY ? this.#askForLeaders(readings) : this.#fetch(node, readings));
@@ -361,12 +389,12 @@ export class Consumer {
         currentLeaderEpoch: this.#client.leaderOf(topic, partition)?.term ?? -1,
         fetchOffset: position ?? 0,
         lastFetchedEpoch: lastTerm,
-        partitionMaxBytes: partitionBytesMax,
+        partitionMaxBytes: Math.min(partitionBytesMax, this.#partitionBytesLimit ?? Infinity),
       };
       return { topic, topicId: reading.topicId ?? undefined, partitions: [asked] };
     });
     const body = {
-      maxWaitMs: this.#readings.some(this.#isPaused) ? Math.min(maxWaitMs, PAUSED_WAIT_MS) : maxWaitMs,
+      maxWaitMs: [...this.#readings].some(this.#isPaused) ? Math.min(maxWaitMs, PAUSED_WAIT_MS) : maxWaitMs,
       minBytes,
       maxBytes: bytesMax,
       isolationLevel: isolation === 'committed' ? 1 : 0,
@@ -377,10 +405,10 @@ export class Consumer {
     const filled = answer.responses.flatMap(({ partitions }) => partitions.filter(({ records }) => records?.length));
     const inflatedBytesMax = Math.min(PARTITION_INFLATED_BYTES_MAX, INFLATED_BYTES_MAX / filled.length);
     let isFresh = true;
+    const asked = groupBy(readings, ({ partition }) => partition);
     for (const { topic, topicId, partitions } of answer.responses) {
-      const ofTopic = readings.filter((reading) => reading.topic === topic || reading.topicId === topicId);
       for (const each of partitions) {
-        const reading = ofTopic.find(({ partition }) => partition === each.partitionIndex);
+        const reading = asked.get(each.partitionIndex)?.find((one) => one.topic === topic || one.topicId === topicId);
         if (reading !== undefined && !(await this.#take(reading, each, inflatedBytesMax))) isFresh = false;
       }
     }
@@ -405,8 +433,7 @@ export class Consumer {
     if (answer.errorCode === UNKNOWN_TOPIC_ID) return this.#followName(reading, position);
     if (answer.errorCode !== 0) {
       const error = refusal(answer.errorCode, `fetch ${topic}-${partition}`);
-      if (!error.retriable) this.#failure = error;
-      return false;
+      return !error.retriable && this.#onUnreadable(reading, error);
     }
     reading.failingSince = null;
     const { divergingEpoch } = answer;
@@ -421,9 +448,16 @@ export class Consumer {
     reading.lastStableOffset = answer.lastStableOffset;
     if (answer.records !== null && answer.records.length > 0) {
       this.#open(reading, answer.records, answer.abortedTransactions ?? [], inflatedBytesMax);
-      this.#readings.push(...this.#readings.splice(this.#readings.indexOf(reading), 1));
+      if (this.#readings.delete(reading)) this.#readings.add(reading);
     }
     return true;
+  }
+
+  /** Returns whether the other partitions go on. */
+  #onUnreadable(reading: Reading, error: ClientError): boolean {
+    if (this.#toleratesUnreadable?.(error, reading) === true) return true;
+    this.#failure = error;
+    return false;
   }
 
   /** The topic was deleted. One that was made again under its name is another log: it is read from its beginning. */
@@ -460,10 +494,14 @@ export class Consumer {
       isVerified: this.#isVerified,
     });
     if (unreadable !== null)
-      this.#failure = new ClientError('protocol', `${topic}-${partition} at offset ${position}: ${unreadable}`);
+      this.#onUnreadable(
+        reading,
+        new ClientError('protocol', `${topic}-${partition} at offset ${position}: ${unreadable}`),
+      );
     reading.lastTerm = lastTerm ?? reading.lastTerm;
     reading.position = position;
-    if (records.length === 0) return;
+    if (records[0] === undefined) return;
+    reading.readyFrom ??= records[0].offset;
     const { highWatermark, lastStableOffset } = reading;
     this.#ready.push({ topic, partition, records, position, highWatermark, lastStableOffset });
   }

@@ -41,6 +41,7 @@ export interface CommittedOffset {
   readonly metadata: string | null;
 }
 
+const TOPIC_DENIED = errorCode('TOPIC_AUTHORIZATION_FAILED');
 const NOT_FOUND = errorCode('GROUP_ID_NOT_FOUND');
 
 function checkPartitions(
@@ -138,7 +139,15 @@ export class GroupAdmin {
   }
 
   /** Everything that the group has committed. It waits for the pending transactional commits of the partitions in `stable`. */
-  offsets(group: string, stable: boolean | readonly TopicPartition[] = false): Promise<readonly CommittedOffset[]> {
+  async offsets(
+    group: string,
+    stable: boolean | readonly TopicPartition[] = false,
+  ): Promise<readonly CommittedOffset[]> {
+    return (await this.commits(group, stable)).filter(({ offset }) => offset >= 0);
+  }
+
+  /** Like {@link offsets}, with the negative offsets that some tools commit for a reset. A partition without a commit is absent. */
+  commits(group: string, stable: boolean | readonly TopicPartition[]): Promise<readonly CommittedOffset[]> {
     const requireStable = stable !== false;
     // Other members may always have a transaction open in one of theirs.
     const awaited = typeof stable === 'boolean' ? null : new Set(stable.map(partitionName));
@@ -160,7 +169,7 @@ export class GroupAdmin {
       if (requireStable) checkPartitions(`fetch the offset of group ${group}`, checked);
       return found.topics.flatMap(({ name, partitions }) =>
         partitions
-          .filter(({ errorCode, committedOffset }) => errorCode === 0 && committedOffset >= 0)
+          .filter(({ errorCode }) => errorCode === 0)
           .map(({ partitionIndex, committedOffset, metadata }) => ({
             topic: name,
             partition: partitionIndex,
@@ -194,13 +203,15 @@ export class GroupAdmin {
 
   /**
    * Without `member`, rejects with UNKNOWN_MEMBER_ID unless the group is empty. An offset with a `topicId` is left out once that
-   * topic is gone. `onLost` hears of each request that got no response, and so may still arrive.
+   * topic is gone. `onLost` hears of each request that got no response, and so may still arrive. With `skipsDenied`, a
+   * topic that the user may not read is no error.
    */
   commit(
     group: string,
     offsets: readonly (PartitionOffset & { readonly metadata?: string | null; readonly topicId?: string | null })[],
     member = { id: '', generation: -1 },
     onLost: () => void = () => undefined,
+    skipsDenied = false,
   ): Promise<void> {
     return this.#client.retry(async () => {
       const known = this.#client.metadata.topics;
@@ -223,7 +234,8 @@ export class GroupAdmin {
         });
       const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
       const results = response.topics.map((each) => ({ ...each, name: names.get(each.topicId) ?? each.name }));
-      checkPartitions(`commit the offset of group ${group}`, results);
+      const checked = results.filter(({ partitions }) => !skipsDenied || partitions[0]?.errorCode !== TOPIC_DENIED);
+      checkPartitions(`commit the offset of group ${group}`, checked);
     });
   }
 

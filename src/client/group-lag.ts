@@ -8,13 +8,14 @@ import { byTopic, onLeaders, partitionName, resultOrNull, topicsOf } from './lea
 import type { PartitionOffset, PartitionResults, TopicPartition } from './leader-requests.ts';
 import { listOffsets } from './log-offsets.ts';
 import { openBatches } from './open-batches.ts';
+import { storedCounts } from './partition-counts.ts';
 
 export interface PartitionLag extends TopicPartition {
-  /** The committed offset; null if the partition is assigned but has no commit. */
+  /** The committed offset; null if the partition is assigned or new, and has no commit. */
   readonly offset: number | null;
   /** The high watermark; null, like both lags, if the leader is unavailable. */
   readonly end: number | null;
-  /** Offsets from the commit to the end. Without a commit, from the log start. In a share group: unfinished records. */
+  /** Offsets from the commit or the log start, whichever is later, to the end. In a share group: unfinished records. */
   readonly lag: number | null;
   /** Age of the next record to consume; 0 if there is none, null if it was not measured. */
   readonly lagSeconds: number | null;
@@ -133,7 +134,7 @@ async function backlogAges(
   return ages;
 }
 
-/** The lag of every partition that is assigned in the group or has a commit, sorted by topic and partition. */
+/** The lag of every partition that is assigned, has a commit or is beyond the group's stored count, sorted by topic and partition. */
 export async function groupLag(
   client: KafkaClient,
   { group, members, protocolType }: Pick<GroupDescription, 'group' | 'members'> & { readonly protocolType?: string },
@@ -155,13 +156,16 @@ export async function groupLag(
     rows.set(name, Object.assign(row, fields));
   };
   const [admin, isShare] = [new GroupAdmin(client), protocolType === 'share'];
-  for (const commit of await (isShare ? admin.shareOffsets(group) : admin.offsets(group)))
+  const commits = isShare ? [] : await admin.offsets(group);
+  for (const commit of isShare ? await admin.shareOffsets(group) : commits)
     update(commit.topic, commit.partition, commit);
   for (const { member, assignment } of members)
     for (const { topic, partitions } of assignment)
       for (const partition of partitions) update(topic, partition, { member });
+  const { topics } = await client.refresh(topicsOf([...rows.values()]));
+  for (const [topic, count] of storedCounts(commits))
+    for (const { index } of topics.get(topic)?.partitions.slice(count) ?? []) update(topic, index, {});
   const all = [...rows.values()];
-  await client.refresh(topicsOf(all));
   const [starts, ends] = await Promise.all([
     listOffsets(client, all, 'earliest', options),
     listOffsets(client, all, 'latest', options),
@@ -173,8 +177,8 @@ export async function groupLag(
     if (start === undefined || end === undefined) continue;
     row.end = end;
     if (isShare && row.lag === null) continue;
-    row.lag ??= Math.max(0, end - (row.offset ?? start));
     const offset = Math.max(start, row.offset ?? start);
+    row.lag ??= Math.max(0, end - offset);
     if (offset < end && row.lag > 0) backlogs.push({ topic: row.topic, partition: row.partition, offset, end });
     else row.lagSeconds = 0;
   }

@@ -1,7 +1,9 @@
 /** Membership in a consumer group: the classic protocol with the range assignor. */
 import { API_TABLE, errorCode, errorName } from '../kafka-wire/index.ts';
 import type { ErrorName } from '../kafka-wire/index.ts';
+import type { BrokerLink } from './broker-link.ts';
 import { ClientError, refuseUnlessOk } from './client-error.ts';
+import type { ClusterMetadata } from './cluster-metadata.ts';
 import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from './consumer-protocol.ts';
 import { GroupAdmin } from './group-admin.ts';
 import type { KafkaClient } from './kafka-client.ts';
@@ -16,6 +18,10 @@ const FAILOVER_MS = SESSION_TIMEOUT_MS / 2;
 export const REBALANCE_TIMEOUT_MS = 300_000;
 /** A coordinator that waits for the slowest member is as silent as a dead one. So a join is sent again, which keeps its place. */
 const JOIN_TIMEOUT_MS = SESSION_TIMEOUT_MS;
+/** Only the group leader can start a rebalance for new partitions, so it watches the other members' topics this often. */
+const WATCH_MS = 3000;
+const OTHER_ASSIGNOR =
+  'its members use another assignor than range, as kafkajs does by default. Stop them first, or choose another group';
 const REJOIN_ERRORS: readonly (ErrorName | null)[] = [
   'MEMBER_ID_REQUIRED',
   'UNKNOWN_MEMBER_ID',
@@ -29,6 +35,8 @@ interface Session {
   readonly generationId: number;
   node: number;
   heartbeatAt: number;
+  /** When the last heartbeat was sent that the coordinator has accepted. */
+  confirmedAt: number;
   /** When the first heartbeat was sent that has failed since the last success. */
   failingSince?: number | undefined;
 }
@@ -38,12 +46,21 @@ function nullIfTimeout(error: unknown): null {
   throw error;
 }
 
+export interface MembershipOptions {
+  /** Hears of a lost membership and of refused commits. */
+  readonly onError?: (error: ClientError) => void;
+  /** The member is no longer in doubt. */
+  readonly onConfirmed?: () => void;
+  /** Commits leave out the topics that the user may not read. */
+  readonly skipsDenied?: boolean;
+}
+
 export class GroupMembership {
   readonly #client: KafkaClient;
   readonly #groups: GroupAdmin;
   readonly #groupId: string;
   readonly #topics: () => readonly string[];
-  readonly #onError: (error: ClientError) => void;
+  readonly #options: MembershipOptions;
   #session: Session | null = null;
   #memberId = '';
   #generationId = -1;
@@ -53,15 +70,20 @@ export class GroupMembership {
   #lostCommitIn: number | null = null;
   /** Partition counts that the current assignment was computed from; empty unless this member is the group leader. */
   #assignedCounts: ReadonlyMap<string, number> = new Map();
+  /** What those counts were last compared with. */
+  #compared: ClusterMetadata | null = null;
+  /** Set while a join waits for the other members. */
+  #joinLink: BrokerLink | null = null;
+  #isJoinCancelled = false;
 
-  /** `topics` is asked at each join. `onError` hears of a lost membership and of refused commits. */
+  /** `topics` is asked at each join. */
   constructor(
     client: KafkaClient,
     groupId: string,
     topics: string | (() => readonly string[]),
-    onError: (error: ClientError) => void = () => undefined,
+    options: MembershipOptions = {},
   ) {
-    this.#onError = onError;
+    this.#options = options;
     this.#client = client;
     this.#groups = new GroupAdmin(client);
     this.#groupId = groupId;
@@ -70,7 +92,10 @@ export class GroupMembership {
 
   /** The assignment is outdated: stop reading and call {@link join}. */
   get mustRejoin(): boolean {
-    for (const [topic, count] of this.#assignedCounts) this.#isStable &&= this.#partitionCount(topic) === count;
+    if (this.#compared !== this.#client.metadata) {
+      this.#compared = this.#client.metadata;
+      for (const [topic, count] of this.#assignedCounts) this.#isStable &&= this.#partitionCount(topic) === count;
+    }
     const since = this.#session?.failingSince;
     if (since !== undefined) this.#isStable &&= this.#client.ports.clock.now() - since < FAILOVER_MS;
     return !this.#isStable;
@@ -79,6 +104,16 @@ export class GroupMembership {
   /** False once the group has gone on without this member, whose commits it then refuses. */
   get isMember(): boolean {
     return this.#session !== null;
+  }
+
+  /** Its session may have expired, as after a pause of the process. The next heartbeat decides. */
+  get isInDoubt(): boolean {
+    return this.#session !== null && this.#client.ports.clock.now() - this.#session.confirmedAt >= SESSION_TIMEOUT_MS;
+  }
+
+  /** It has not reached the coordinator for a whole session, so the group has probably gone on without it. */
+  get isCutOff(): boolean {
+    return this.isInDoubt && this.#session?.failingSince !== undefined && this.mustRejoin;
   }
 
   get credentials(): { readonly group: string; readonly memberId: string; readonly generation: number } {
@@ -111,15 +146,26 @@ export class GroupMembership {
         if (assigned !== null) return assigned;
       } catch (error) {
         this.#rejoinOrThrow(error);
+      } finally {
+        this.#joinLink = null;
       }
     }
   }
 
+  /** Makes this and every later join reject as `closed`. It closes the connection, where a leave would wait behind the join. */
+  cancelJoin(): void {
+    this.#isJoinCancelled = true;
+    this.#joinLink?.close();
+  }
+
   /** Resolves to false if a rebalance came first. The next owner then reads the records again. */
-  async commit(offsets: readonly (PartitionOffset & { readonly topicId?: string | null })[]): Promise<boolean> {
+  async commit(
+    offsets: readonly (PartitionOffset & { readonly topicId?: string | null; readonly metadata?: string })[],
+  ): Promise<boolean> {
     const member = { id: this.#memberId, generation: this.#generationId };
     try {
-      await this.#groups.commit(this.#groupId, offsets, member, () => (this.#lostCommitIn = member.generation));
+      const onLost = (): void => void (this.#lostCommitIn = member.generation);
+      await this.#groups.commit(this.#groupId, offsets, member, onLost, this.#options.skipsDenied);
       return true;
     } catch (error) {
       this.#lose(this.#rejoinOrThrow(error), `group ${this.#groupId} refused a commit`);
@@ -163,7 +209,7 @@ export class GroupMembership {
     const message =
       `${what} (${code}), so messages since the last commit may be handled again. A member is removed when it is cut off or ` +
       `blocks the event loop for ${SESSION_TIMEOUT_MS / 1000} s, or delays a rebalance for ${REBALANCE_TIMEOUT_MS / 1000} s`;
-    this.#onError(new ClientError('refused', message, { code }));
+    this.#options.onError?.(new ClientError('refused', message, { code }));
   }
 
   #partitionCount(topic: string): number {
@@ -183,10 +229,13 @@ export class GroupMembership {
       protocols: [{ name: PROTOCOL.protocolName, metadata: encodeSubscription(topics) }],
     };
     const link = await this.#client.link(node);
+    if (this.#isJoinCancelled) throw new ClientError('closed', 'the consumer has stopped');
+    this.#joinLink = link;
     const joined = await link.request(API_TABLE.joinGroup.schema, request, JOIN_TIMEOUT_MS).catch(nullIfTimeout);
     if (joined === null) return null;
     if (joined.memberId !== '') this.#memberId = joined.memberId;
-    refuseUnlessOk(joined.errorCode, `join group ${groupId}`);
+    const isInconsistent = joined.errorCode === errorCode('INCONSISTENT_GROUP_PROTOCOL');
+    refuseUnlessOk(joined.errorCode, `join group ${groupId}`, isInconsistent ? OTHER_ASSIGNOR : null);
     const { memberId, generationId } = joined;
     const sync = { groupId, memberId, generationId, ...PROTOCOL, assignments: await this.#assign(joined.members) };
     const synced = await link.request(API_TABLE.syncGroup.schema, sync, JOIN_TIMEOUT_MS).catch(nullIfTimeout);
@@ -194,8 +243,11 @@ export class GroupMembership {
     refuseUnlessOk(synced.errorCode, `sync group ${groupId}`);
     this.#generationId = generationId;
     this.#isStable = true;
-    this.#session = { memberId, generationId, node, heartbeatAt: this.#client.ports.clock.now() };
+    this.#compared = null;
+    const now = this.#client.ports.clock.now();
+    this.#session = { memberId, generationId, node, heartbeatAt: now, confirmedAt: now };
     void this.#keepAlive(this.#session);
+    void this.#watchOthers(this.#session, topics);
     return decodeAssignment(synced.assignment).flatMap(({ topic, partitions }) =>
       topics.includes(topic) ? partitions.map((partition) => ({ topic, partition })) : [],
     );
@@ -234,6 +286,16 @@ export class GroupMembership {
     }
   }
 
+  async #watchOthers(session: Session, own: readonly string[]): Promise<void> {
+    const others = [...this.#assignedCounts.keys()].filter((topic) => !own.includes(topic));
+    while (others.length > 0) {
+      await this.#client.sleep(WATCH_MS);
+      if (this.#session !== session || this.#client.closed) return;
+      // A failure that lasts is also met, and reported, by the members that read these topics.
+      await Promise.allSettled([this.#client.refresh(others)]);
+    }
+  }
+
   /** A failure that lasts asks for a new join, which reports it. Until then the member keeps its session alive. */
   async #heartbeat(session: Session): Promise<void> {
     const { memberId, generationId, node } = session;
@@ -244,9 +306,14 @@ export class GroupMembership {
       this.#client.on(node, API_TABLE.heartbeat.schema, { groupId, memberId, generationId }, SESSION_TIMEOUT_MS / 2),
     ]);
     const code = result.status === 'fulfilled' ? result.value.errorCode : null;
-    session.failingSince = code === 0 ? undefined : (session.failingSince ?? sentAt);
-    if (this.#session !== session || code === 0) return;
     const name = code === null ? null : errorName(code);
+    session.failingSince = code === 0 ? undefined : (session.failingSince ?? sentAt);
+    if (code === 0 || name === 'REBALANCE_IN_PROGRESS') {
+      const wasInDoubt = this.isInDoubt;
+      session.confirmedAt = Math.max(session.confirmedAt, sentAt);
+      if (wasInDoubt) this.#options.onConfirmed?.();
+    }
+    if (this.#session !== session || code === 0) return;
     if (REJOIN_ERRORS.includes(name)) this.#isStable = false;
     if (name === 'REBALANCE_IN_PROGRESS') return;
     if (name === 'UNKNOWN_MEMBER_ID' || name === 'ILLEGAL_GENERATION')

@@ -21,7 +21,7 @@ export const topicsOf = (partitions: readonly TopicPartition[]): readonly string
   ...new Set(partitions.map(({ topic }) => topic)),
 ];
 
-function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): ReadonlyMap<Key, Item[]> {
+export function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): ReadonlyMap<Key, Item[]> {
   const groups = new Map<Key, Item[]>();
   for (const item of items) {
     const key = keyOf(item);

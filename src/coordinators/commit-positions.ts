@@ -14,7 +14,8 @@ const NOT_A_MEMBER: readonly ErrorName[] = ['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERA
 async function prepare(groups: GroupCoordinator, request: PositionRequest): Promise<Result<'ok' | 'fenced'>> {
   const { transactionalId, producer, position } = request;
   const { group, memberId, generation, topic, topicId, partition, offset } = position;
-  const row = { partitionIndex: partition, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata: null };
+  const committedMetadata = position.metadata || null;
+  const row = { partitionIndex: partition, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata };
   const response = await txnOffsetCommit(
     groups,
     {

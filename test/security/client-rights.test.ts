@@ -56,3 +56,21 @@ it('moves the topics of a pattern exactly once with the rights of a consumer and
   expect(await run(ended)).toBe('GROUP_AUTHORIZATION_FAILED');
   expect(await codeOf(alice.groupLag('g'))).toBe('GROUP_AUTHORIZATION_FAILED');
 });
+
+it('reads the other topics of a pattern beside one that she may only describe, and that one once she may', async () => {
+  const { cluster, admin, alice, errors, run, codeOf } = await start();
+  await cluster.setAcls([...RIGHTS, acl('describe', 'topic', 'in.secret')]);
+  for (const topic of ['in.secret', 'in.mine']) await run(admin.produce(topic, topic));
+  const seen = [];
+  const consumer = await run(alice.consume(/^in\./, (message) => seen.push(message.text()), { group: 'g' }));
+  await cluster.run(25_000);
+  expect([seen, errors]).toMatchObject([
+    ['in.mine'],
+    [{ message: expect.stringContaining('may not read topic in.secret') }],
+  ]);
+  const alone = await run(alice.consume('in.secret', () => 0));
+  expect(await codeOf(alone.done)).toBe('TOPIC_AUTHORIZATION_FAILED');
+  await cluster.setAcls([...RIGHTS, acl('read', 'topic', 'in.secret')]);
+  await cluster.until(() => seen.includes('in.secret'), 11_000, 'the second topic');
+  await run(consumer.stop());
+});

@@ -1,6 +1,6 @@
 /** A virtual cluster with a client, for the tests of `consume`. */
 import { startCluster } from '../../chaos/testing.ts';
-import { GroupAdmin } from '../../src/client/index.ts';
+import { GroupAdmin, openClient } from '../../src/client/index.ts';
 
 export const upTo = (count: number, from = 0) => Array.from({ length: count }, (_, index) => from + index);
 
@@ -13,8 +13,13 @@ export async function startConsumerRig({ settings = {}, ...options } = {}) {
     settings: { 'group.initial.rebalance.delay.ms': 0, ...settings },
     ...options,
   });
-  const errors = [];
-  const connect = () => cluster.connect({ onError: (error) => errors.push(error) });
+  const [errors, warnings] = [[], []];
+  const connect = () =>
+    openClient(
+      cluster.client({ strictTimeouts: true }),
+      (error) => errors.push(error),
+      (text) => warnings.push(text),
+    );
   const [timer, client] = [cluster.client(), connect()];
   const run = (promise, limitMs?: number) => cluster.until(promise, limitMs);
   return {
@@ -22,6 +27,7 @@ export async function startConsumerRig({ settings = {}, ...options } = {}) {
     client,
     connect,
     errors,
+    warnings,
     run,
     sleep: (ms: number) => timer.sleep(ms),
     failure: (promise) => run(promise.then(() => null).catch((error) => error)),

@@ -48,7 +48,7 @@ export interface QueueInfo extends QueueListing {
 export interface PartitionLag {
   readonly topic: string;
   readonly partition: number;
-  /** The committed offset. Null if the partition is assigned but has no commit. */
+  /** The committed offset. Null if the partition is assigned or new, and has no commit. */
   readonly offset: number | null;
   /** Null, as is `lag`, while the partition's leader is unavailable. */
   readonly endOffset: number | null;
@@ -56,7 +56,7 @@ export interface PartitionLag {
 }
 
 export interface GroupLag {
-  /** The sum over the partitions. Null if one of them is unknown. */
+  /** The sum over the partitions. Null if one of them is unknown, and while a new group is joining. */
   readonly lag: number | null;
   readonly members: number;
   readonly partitions: readonly PartitionLag[];

@@ -151,8 +151,13 @@ export async function lagOf(kafka: KafkaClient, name: string): Promise<GroupLag 
   const group = await kafka.retry(() => admin.describe(text('group', name))).catch(nullIf('GROUP_ID_NOT_FOUND'));
   if (group === null) return null;
   const rows = await kafka.retry(() => groupLag(kafka, group, { seconds: false }));
+  // The coordinator names no topics during a rebalance, and a new group has no commits that would.
+  const isJoining = rows.length === 0 && group.state.endsWith('Rebalance');
   return {
-    lag: rows.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
+    lag: rows.reduce<number | null>(
+      (sum, { lag }) => (sum === null || lag === null ? null : sum + lag),
+      isJoining ? null : 0,
+    ),
     members: group.members.length,
     partitions: rows.map(({ topic, partition, offset, end, lag }) => ({
       topic,

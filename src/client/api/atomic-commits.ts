@@ -48,6 +48,7 @@ export class AtomicCommits {
       const value = await build(new AtomicDraft(this.#context, content));
       content.isOpen = false;
       if (content.errors.length > 0) throw content.errors[0];
+      for (const position of content.positions) position.check();
       if (content.sends.length + content.acks.length + content.positions.size === 0) return value;
       const committing = this.#commit(content);
       this.#running.add(committing);

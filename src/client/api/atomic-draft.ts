@@ -85,8 +85,8 @@ export class AtomicDraft implements AtomicTransaction {
 
   #addPosition(message: ConsumedMessage, result: unknown): void {
     const { positions } = this.#content;
-    if (result !== undefined) throw new TypeError("tx.ack stores a result only for a job, not for a topic's message");
     ConsumedMessage.enlist(message, this.#context, positions);
+    if (result !== undefined) throw new TypeError("tx.ack stores a result only for a job, not for a topic's message");
     if (positions.size > QUEUE_LIMITS.positions)
       throw new RangeError(`a transaction acknowledges messages of at most ${QUEUE_LIMITS.positions} partitions`);
   }

@@ -11,8 +11,8 @@ export interface AtomicTransaction {
   /** If the transaction fails, the job stays locked. Its worker then retries it, unless the handler settles it. */
   ack<Result>(job: QueueMessage<unknown, Result>, options?: { readonly result?: Result | undefined }): void;
   /**
-   * Commits the position of a `consume` group behind this message, which covers the earlier messages of its batch. If the
-   * transaction fails, the message is handled again. It fails if the consumer has lost the partition.
+   * Commits the position of a `consume` group behind this message. If the transaction fails, the message is handled again.
+   * It fails if the consumer has lost the partition, or if it would skip a message: see the `commit` option of `consume`.
    */
   ack(message: Message): void;
 }

@@ -1,5 +1,5 @@
 /**
- * What a job tells a wrapper of its handler. The key is a registered symbol, because the job may come from another copy of the
+ * What a message tells a wrapper of its handler. The key is a registered symbol, because it may come from another copy of the
  * client: that of `flotilla/testing`, or the one that started this worker thread.
  */
 import type { JobAbortedError } from './job-aborted-error.ts';
@@ -13,7 +13,7 @@ export interface Attempt {
   onAbort(listener: (reason: JobAbortedError) => void): void;
 }
 
-/** Undefined for a topic's message. */
+/** Undefined for a message that no worker or consumer has delivered. */
 export function attemptOf(message: object): Attempt | undefined {
   return (message as { readonly [ATTEMPT]?: Attempt })[ATTEMPT];
 }

@@ -10,10 +10,10 @@ import type {
   Duration,
   ErrorListener,
   Handler,
-  Message,
   ProduceOptions,
   Sent,
   StopOptions,
+  TopicMessage,
   TopicOptions,
   Topics,
 } from './topics/topic-types.ts';
@@ -63,14 +63,14 @@ export interface Client extends Administration {
   /** Calls the handler with batches. */
   consume<Data = unknown>(
     topics: Topics,
-    handler: BatchHandler<Message<Data>>,
+    handler: BatchHandler<TopicMessage<Data>>,
     options: BatchConsumeOptions,
   ): Promise<ConsumerRunner>;
   /** Resolves once the start position is fixed. A message whose handler throws is retried in place. */
   consume<Data = unknown>(
     topics: Topics,
-    handler: Handler<Message<Data>>,
-    options?: ConsumeOptions,
+    handler: Handler<TopicMessage<Data>>,
+    options?: ConsumeOptions & { readonly batch?: undefined },
   ): Promise<ConsumerRunner>;
   /** Creates the queue if it is missing, and applies the policy in `options`. */
   queue<Data = unknown, Result = unknown>(name: string, options?: QueueOptions): Promise<Queue<Data, Result>>;

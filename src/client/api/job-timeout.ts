@@ -1,24 +1,28 @@
-/** Limits how long a handler may run: at the timeout its job fails and its signal is aborted. */
+/** Limits how long a handler may run: at the timeout its job or call fails and its signal is aborted. */
 import { millis } from '../../../raft/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
-import type { HeldMessage } from './jobs/held-message.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
-import type { ErrorListener, Handler } from './topics/topic-types.ts';
+
+/** A job, or a consumer's call. */
+interface Abortable {
+  abort(reason: JobAbortedError): void;
+  hasReported?(error: unknown): boolean;
+}
 
 /** Node's own functions wrap the reason of a signal in an `AbortError`. */
-function isCausedBy(error: unknown, reason: JobAbortedError): boolean {
+export function isCausedBy(error: unknown, reason: JobAbortedError): boolean {
   return (
     error === reason || (typeof error === 'object' && error !== null && 'cause' in error && error.cause === reason)
   );
 }
 
 /** The result rejects after `timeoutMs`, also if `handler` ignores its signal. `onError` gets what it throws after that. */
-export function withTimeout(
-  handler: Handler<HeldMessage>,
+export function withTimeout<Input extends Abortable>(
+  handler: (message: Input) => unknown,
   timeoutMs: number,
-  clock: Clock,
-  onError: ErrorListener,
-): Handler<HeldMessage> {
+  clock: Pick<Clock, 'setTimer'>,
+  onError: (error: unknown, message: Input) => void,
+): (message: Input) => unknown {
   return (message) =>
     new Promise((resolve, reject) => {
       let timeout: JobAbortedError | null = null;
@@ -29,7 +33,7 @@ export function withTimeout(
       });
       const fail = (error: unknown): void => {
         if (timeout === null) reject(error);
-        else if (!isCausedBy(error, timeout) && !message.hasReported(error)) onError(error, message);
+        else if (!isCausedBy(error, timeout) && message.hasReported?.(error) !== true) onError(error, message);
       };
       void new Promise((done) => done(handler(message))).then(resolve, fail).finally(() => timer.cancel());
     });

@@ -1,6 +1,8 @@
 /** The names of the topics that the broker creates for dead letters, retries, delays and half messages. */
 import type { Topic } from './image.ts';
 
+export { DEAD_LETTER_CONFIGS, defaultDeadLetterTopic } from '../../message/index.ts';
+
 export const HALF_TOPIC_PREFIX = '__half.';
 
 /** Holds the undecided messages of one producer group. Clients cannot read it. */
@@ -16,15 +18,6 @@ const GROUP_TOPIC = /^q---25(?:RETRY|DLQ)-25/;
 /** Such a topic holds messages for other topics, whose size limits apply instead of its own. */
 export function isHoldingTopic({ name = '', internal, configs }: Partial<Topic> & Pick<Topic, 'configs'>): boolean {
   return configs.has('queue.mode') && (internal === true || GROUP_TOPIC.test(name));
-}
-
-/** A dead letter stays until somebody deals with it. */
-export const DEAD_LETTER_CONFIGS = { 'queue.dead.letter': 'bury', 'queue.delivery.limit': '-1' };
-
-/** `group` is empty for a queue. */
-export function defaultDeadLetterTopic(topic: string, group: string): string {
-  const stem = group === '' ? topic : `${topic}.${group.replace(/[^\w.-]/g, '-')}`;
-  return `${stem.slice(0, 245)}.dlq`;
 }
 
 /** True for a default name, and for RocketMQ's `%DLQ%GROUP`. */

@@ -238,6 +238,8 @@ export const queueCommit = {
       topic: 'string',
       topicId: 'uuid',
       ...POSITION,
+      /** Stored with the offset. Older nodes ignore it. */
+      metadata: 'string 2+ tag 0',
     }),
   },
   response: {

@@ -16,6 +16,7 @@ import { describeError } from '../../queue/thrown-error.ts';
 import { checkOptions, invalid, milliseconds } from '../arguments.ts';
 import { ATTEMPT } from '../attempt.ts';
 import type { Attempt } from '../attempt.ts';
+import { HandlerAbort } from '../handler-abort.ts';
 import { JobAbortedError } from '../job-aborted-error.ts';
 import { RecordMessage } from '../message.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
@@ -120,7 +121,6 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   /** The handler has read a true `lockLost`, or got false from `renew` or `progress`. */
   #sawLockLost = false;
   #settledBy: SettleAction | null = null;
-  #abortListeners: ((reason: JobAbortedError) => void)[] | null = null;
   readonly #received: ReceivedMessage;
   readonly #holder: Holder;
   #transaction: JobTransaction | null = null;
@@ -128,9 +128,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   #result: Promise<boolean> | null = null;
   /** One report is sent at a time. The next takes the latest value. */
   #progress: { report: Uint8Array; isSent: boolean; readonly stored: Promise<boolean> } | null = null;
-  /** Made on first use, since most handlers never ask for it. */
-  #controller: AbortController | null = null;
-  #abortReason: JobAbortedError | null = null;
+  #aborts: HandlerAbort | null = null;
 
   constructor(topic: string, received: ReceivedMessage, holder: Holder) {
     super(topic, received.origin.topicId, received);
@@ -181,10 +179,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   get signal(): AbortSignal {
-    // oxlint-disable-next-line no-restricted-globals -- handlers expect a signal; no real timer is involved
-    this.#controller ??= new AbortController();
-    if (this.#abortReason !== null) this.#controller.abort(this.#abortReason);
-    return this.#controller.signal;
+    return (this.#aborts ??= new HandlerAbort()).signal;
   }
 
   get lockLost(): boolean {
@@ -203,37 +198,33 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
 
   get isUnfinished(): boolean {
     if (this.#settledBy !== null) return this.#settledBy !== 'ack';
-    return this.#transaction !== null || this.#sawLockLost || (this.usesSignal && this.#abortReason !== null);
+    return this.#transaction !== null || this.#sawLockLost || (this.usesSignal && this.isAborted);
   }
 
   onAbort(listener: (reason: JobAbortedError) => void): void {
-    (this.#abortListeners ??= []).push(listener);
-    if (this.#abortReason !== null) listener(this.#abortReason);
+    (this.#aborts ??= new HandlerAbort()).onAbort(listener);
   }
 
   get usesSignal(): boolean {
-    return this.#controller !== null;
+    return this.#aborts?.usesSignal === true;
   }
 
-  /** Its handler was told to give up through no fault of its own, so even a normal return may leave the work unfinished. */
   get wasInterrupted(): boolean {
-    return this.#controller !== null && this.#abortReason !== null && this.#abortReason.kind !== 'timeout';
+    return this.#aborts?.wasInterrupted === true;
   }
 
-  /** Whether its handler was ended with the reason of such an interruption, as a thread is. */
+  /** Whether its handler was ended with the reason of an interruption, as a thread is. */
   isInterruption(thrown: unknown): boolean {
-    return this.#abortReason !== null && thrown === this.#abortReason && this.#abortReason.kind !== 'timeout';
+    const reason = this.#aborts?.reason ?? null;
+    return reason !== null && thrown === reason && reason.kind !== 'timeout';
   }
 
   get isAborted(): boolean {
-    return this.#abortReason !== null;
+    return this.#aborts !== null && this.#aborts.reason !== null;
   }
 
-  /** The signal keeps the first reason. Listeners get each, since a timeout can follow a lost lock. */
   abort(reason: JobAbortedError): void {
-    this.#abortReason ??= reason;
-    this.#controller?.abort(this.#abortReason);
-    for (const listener of this.#abortListeners ?? []) listener(reason);
+    (this.#aborts ??= new HandlerAbort()).abort(reason);
   }
 
   /** Whether `onFailure` got this error. It compares texts, because a handler in a thread throws a copy. */

@@ -9,10 +9,13 @@ import { REBALANCE_TIMEOUT_MS } from '../../group-membership.ts';
 import type { GroupMembership } from '../../group-membership.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import { partitionName } from '../../leader-requests.ts';
+import { countMetadata } from '../../partition-counts.ts';
 import type { CommitPosition } from '../../queue/commit-call.ts';
 import { CommitError } from '../../queue/commit-error.ts';
+import { positionRefused } from './handler-call.ts';
 import type { Failure, PositionOwner } from './handler-call.ts';
 import type { PartitionRunner } from './partition-runner.ts';
+import type { RunningCalls } from './running-calls.ts';
 import type { ErrorListener } from './topic-types.ts';
 import type { Wakeup } from '../wakeup.ts';
 
@@ -23,6 +26,9 @@ export interface PositionsContext {
   readonly member: GroupMembership;
   readonly wakeup: Wakeup;
   readonly onError: ErrorListener;
+  readonly running: RunningCalls;
+  /** By topic, the partition count to store with each commit. */
+  readonly counts: ReadonlyMap<string, number>;
   isReading(): boolean;
   isStopping(): boolean;
 }
@@ -69,10 +75,11 @@ export class GroupPositions {
     const { kafka, member, wakeup } = context;
     const { clock } = kafka.ports;
     let readAt = clock.now();
+    // A call that hung before the rebalance began would only stop the whole group for another five minutes.
+    const isLate = (): boolean =>
+      clock.now() - readAt > REBALANCE_TIMEOUT_MS || context.running.wereAllOverdueAt(readAt);
     const isOver = (): boolean =>
-      !context.isReading() &&
-      ([...this.#started].every(({ isIdle }) => isIdle) ||
-        (!context.isStopping() && clock.now() - readAt > REBALANCE_TIMEOUT_MS));
+      !context.isReading() && ([...this.#started].every(({ isIdle }) => isIdle) || (!context.isStopping() && isLate()));
     const isDue = (): boolean =>
       isOver() || this.#runners.some((runner) => (runner.isIdle || this.#sought.has(runner)) && this.#hasMoved(runner));
     try {
@@ -95,9 +102,14 @@ export class GroupPositions {
   #hasMoved(runner: PartitionRunner): boolean {
     return (
       (runner.position !== runner.committed || this.#sought.has(runner)) &&
+      runner.lookup === null &&
       !this.#inTransaction.has(runner) &&
       this.#context.kafka.metadata.topics.get(runner.topic)?.id === runner.topicId
     );
+  }
+
+  #metadataOf(topic: string): string {
+    return countMetadata(this.#context.counts.get(topic) ?? 0);
   }
 
   async #commit(): Promise<void> {
@@ -109,6 +121,7 @@ export class GroupPositions {
       topicId,
       partition,
       offset,
+      metadata: this.#metadataOf(topic),
     }));
     this.#committing = new Map(runners.map((runner) => [runner, this.#sought.delete(runner)]));
     let isCommitted = false;
@@ -134,10 +147,9 @@ export class GroupPositions {
     if (!this.#hasEnded && member.hasLostCommit) member.fence();
     const isLost = this.#hasEnded || !member.isMember || kafka.closed;
     if (!isLost && !runner.isMoved && topicId !== null)
-      return { ...this.#credentials, topic, topicId, partition, offset };
+      return { ...this.#credentials, topic, topicId, partition, offset, metadata: this.#metadataOf(topic) };
     const reason = isLost ? 'is being reassigned' : 'was moved by a seek';
-    const code = 'INVALID_RECORD_STATE';
-    throw new CommitError('aborted', new ClientError('refused', `${partitionName(runner)} ${reason}`, { code }));
+    throw positionRefused(`${partitionName(runner)} ${reason}`);
   }
 
   #end(runner: PartitionRunner, offset: number, failure: Failure | null): void {

@@ -1,7 +1,20 @@
-/** One call of a consumer's handler with its retries, and the transactions that acknowledge its messages. */
+/**
+ * One call of a consumer's handler with its retries, and the transactions that acknowledge its messages.
+ *
+ * A position covers all earlier messages, so a transaction is checked before it is sent. It must not pass the last message of a
+ * failed transaction without naming it. With `commit: 'transaction'` it must name every message that it passes.
+ */
+import { ClientError } from '../../client-error.ts';
 import type { CommitPosition } from '../../queue/commit-call.ts';
+import { CommitError } from '../../queue/commit-error.ts';
+import { ATTEMPT } from '../attempt.ts';
+import type { Attempt } from '../attempt.ts';
+import { HandlerAbort } from '../handler-abort.ts';
+import type { JobAbortedError } from '../job-aborted-error.ts';
 import { RecordMessage } from '../message.ts';
 import type { StoredRecord } from '../message.ts';
+import type { AckPolicy } from './ack-policy.ts';
+import type { TopicMessage } from './topic-types.ts';
 
 /** Commits one partition's position in transactions, for as long as its member has the partition. */
 export interface PositionOwner {
@@ -21,64 +34,129 @@ export interface CallSource {
   readonly partition: number;
   /** What the tasks of its client share. */
   readonly host: object;
+  readonly acks: AckPolicy;
   /** Or why its messages cannot be acknowledged in a transaction. */
   readonly owner: PositionOwner | string;
 }
 
+export function positionRefused(reason: string): CommitError {
+  return new CommitError('aborted', new ClientError('refused', reason, { code: 'INVALID_RECORD_STATE' }));
+}
+
 export class HandlerCall {
   readonly source: CallSource;
+  /** Those of the current attempt. */
+  messages: readonly ConsumedMessage[];
+  attempts = 1;
   /** Transactions have committed the messages before this offset. */
   committedTo = 0;
-  /** Of the last transaction, unless a later one has made up for it. The handler counts as failed even if it catches the error. */
-  failure: (Failure & { readonly offset: number }) | null = null;
+  /** By their last offsets, the failed transactions that no later one has made up for. They count even if they are caught. */
+  failures: Map<number, Failure> | null = null;
   open: PositionAck | null = null;
   isOver = false;
+  aborts: HandlerAbort | null = null;
+  /** Links of `RunningCalls`. */
+  previous: HandlerCall | null = null;
+  next: HandlerCall | null = null;
 
-  constructor(source: CallSource) {
+  constructor(source: CallSource, records: readonly StoredRecord[]) {
     this.source = source;
+    this.messages = records.map((record) => new ConsumedMessage(this, record));
+  }
+
+  /** The first of `failures`. */
+  get failure(): Failure | null {
+    return this.failures?.values().next().value ?? null;
   }
 
   /** Before each attempt. */
-  begin(): void {
-    this.failure = null;
+  begin(attempts: number): void {
+    this.attempts = attempts;
+    this.failures = null;
+    this.aborts = null;
     this.isOver = false;
+  }
+
+  abort(reason: JobAbortedError): void {
+    if (reason.kind === 'timeout') {
+      this.isOver = true;
+      this.open?.abandon(reason);
+    }
+    (this.aborts ??= new HandlerAbort()).abort(reason);
+  }
+
+  fail(offset: number, failure: Failure): void {
+    (this.failures ??= new Map()).set(offset, failure);
   }
 }
 
 /** A transaction's acknowledgement of a call's messages before `offset`. */
 export class PositionAck {
-  offset: number;
   readonly ended: Promise<void>;
   readonly #call: HandlerCall;
   readonly #owner: PositionOwner;
+  readonly #named = new Set<number>();
+  #offset = 0;
   #resolve = (): void => undefined;
-  #hasBegun = false;
+  #state: 'open' | 'committing' | 'ended' = 'open';
 
-  constructor(call: HandlerCall, owner: PositionOwner, offset: number) {
+  constructor(call: HandlerCall, owner: PositionOwner) {
     this.#call = call;
     this.#owner = owner;
-    this.offset = offset;
     this.ended = new Promise((resolve) => (this.#resolve = resolve));
   }
 
+  add({ offset }: ConsumedMessage): void {
+    this.#named.add(offset);
+    this.#offset = Math.max(this.#offset, offset + 1);
+  }
+
+  /** Throws a `CommitError` if the transaction must not be sent. */
+  check(): void {
+    const { source, failures } = this.#call;
+    if (this.#state === 'ended') throw positionRefused(`its handler of ${source.topic} has timed out`);
+    const skipped = this.#passed().find(({ offset }) => source.acks.isRequired || failures?.has(offset) === true);
+    if (skipped === undefined) return;
+    const reason = source.acks.isRequired ? 'which has no tx.ack' : 'whose transaction has failed';
+    throw positionRefused(`it would skip message ${skipped.id}, ${reason}; acknowledge that message first`);
+  }
+
   begin(): Promise<CommitPosition> {
-    this.#hasBegun = true;
-    return this.#owner.begin(this.offset);
+    this.#state = 'committing';
+    return this.#owner.begin(this.#offset);
+  }
+
+  /** Its callback may hang with the handler, so the call does not wait for it. */
+  abandon(error: unknown): void {
+    if (this.#state === 'open') this.end({ error });
   }
 
   end(failure: Failure | null): void {
-    const [call, { offset }] = [this.#call, this];
-    if (this.#hasBegun) this.#owner.end(offset, failure);
-    const owed = call.failure?.offset ?? 0;
-    if (failure !== null) call.failure = { ...failure, offset: Math.max(offset, owed) };
-    else call.committedTo = offset;
-    if (call.committedTo >= (call.failure?.offset ?? 0)) call.failure = null;
+    const call = this.#call;
+    if (this.#state === 'ended') return;
+    if (this.#state === 'committing') this.#owner.end(this.#offset, failure);
+    this.#state = 'ended';
+    if (failure === null) this.#onCommitted();
+    else call.fail(this.#offset - 1, failure);
     call.open = null;
     this.#resolve();
   }
+
+  #onCommitted(): void {
+    const call = this.#call;
+    call.source.acks.onCommitted(this.#passed()[0]);
+    call.committedTo = this.#offset;
+    for (const offset of call.failures?.keys() ?? []) if (offset < this.#offset) call.failures?.delete(offset);
+  }
+
+  /** The messages that it covers without naming them. */
+  #passed(): readonly ConsumedMessage[] {
+    const { messages, committedTo } = this.#call;
+    return messages.filter(({ offset }) => offset >= committedTo && offset < this.#offset && !this.#named.has(offset));
+  }
 }
 
-export class ConsumedMessage extends RecordMessage {
+export class ConsumedMessage extends RecordMessage implements TopicMessage {
   readonly #call: HandlerCall;
 
   constructor(call: HandlerCall, record: StoredRecord) {
@@ -86,21 +164,45 @@ export class ConsumedMessage extends RecordMessage {
     this.#call = call;
   }
 
+  get attempts(): number {
+    return this.#call.attempts;
+  }
+
+  get signal(): AbortSignal {
+    return (this.#call.aborts ??= new HandlerAbort()).signal;
+  }
+
+  get [ATTEMPT](): Attempt {
+    const [call, { offset }] = [this.#call, this];
+    const aborts = (call.aborts ??= new HandlerAbort());
+    return {
+      get isUnfinished(): boolean {
+        const needsAck = call.source.acks.isRequired || call.open !== null || call.failure !== null;
+        return offset >= call.committedTo && (needsAck || (aborts.usesSignal && aborts.reason !== null));
+      },
+      onAbort: (listener) => aborts.onAbort(listener),
+    };
+  }
+
   /** Adds the message to `acks`, those of one transaction, which has one for each partition. */
   static enlist(message: ConsumedMessage, host: object, acks: Set<PositionAck>): void {
     const call = message.#call;
     const { owner } = call.source;
-    const refuse = (reason: string): never => {
-      throw new TypeError(`tx.ack cannot take message ${message.id}: ${reason}`);
+    const refusal = (reason: string): TypeError => new TypeError(`tx.ack cannot take message ${message.id}: ${reason}`);
+    const failure = (reason: string): TypeError => {
+      const error = refusal(reason);
+      call.fail(message.offset, { error });
+      return error;
     };
-    if (call.source.host !== host) return refuse('another client has received it');
-    if (typeof owner === 'string') return refuse(owner);
-    if (call.isOver) return refuse('its handler has returned; await the transaction in the handler');
-    if (message.offset < call.committedTo) return refuse('an earlier transaction has committed it');
+    if (typeof owner === 'string') throw refusal(owner);
+    if (call.aborts?.reason?.kind === 'timeout') throw refusal('its handler has timed out');
+    if (call.isOver) throw refusal('its handler has returned; await the transaction in the handler');
+    if (message.offset < call.committedTo) throw refusal('an earlier transaction has committed it');
+    if (call.source.host !== host) throw failure('another client has received it');
     if (call.open !== null && !acks.has(call.open))
-      return refuse('a transaction for its partition is still open; await one after the other');
-    call.open ??= new PositionAck(call, owner, 0);
-    call.open.offset = Math.max(call.open.offset, message.offset + 1);
+      throw failure('a transaction for its partition is still open; await one after the other');
+    call.open ??= new PositionAck(call, owner);
+    call.open.add(message);
     acks.add(call.open);
   }
 }

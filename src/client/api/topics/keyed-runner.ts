@@ -8,7 +8,8 @@
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
 import { bytesOf } from '../../open-batches.ts';
-import { BUFFERED_BYTES_MAX, PartitionRunner } from './partition-runner.ts';
+import { BUFFERED_BYTES_MAX } from './fetch-buffer.ts';
+import { PartitionRunner } from './partition-runner.ts';
 import type { RunnerContext } from './partition-runner.ts';
 
 const WINDOW_BYTES = 16 << 20;
@@ -50,8 +51,8 @@ export class KeyedRunner extends PartitionRunner {
   }
 
   get isFull(): boolean {
-    const bytesMax = this.isIdle ? BUFFERED_BYTES_MAX : WINDOWS_BYTES;
-    return this.#bytes >= WINDOW_BYTES || this.context.bufferedBytes >= bytesMax;
+    const { buffer } = this.context;
+    return this.isIdle ? !buffer.admitsIdle : this.#bytes >= WINDOW_BYTES || buffer.bytes >= WINDOWS_BYTES;
   }
 
   push(records: readonly LogRecord[]): void {
@@ -75,7 +76,7 @@ export class KeyedRunner extends PartitionRunner {
 
   #count(bytes: number): void {
     this.#bytes += bytes;
-    this.context.bufferedBytes += bytes;
+    this.context.buffer.add(bytes);
   }
 
   #step(): void {

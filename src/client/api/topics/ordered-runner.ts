@@ -2,7 +2,7 @@
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
 import { bytesOf } from '../../open-batches.ts';
-import { BUFFERED_BYTES_MAX, PartitionRunner } from './partition-runner.ts';
+import { PartitionRunner } from './partition-runner.ts';
 import type { RunnerContext } from './partition-runner.ts';
 
 /** Of all partitions. Below it, a busy partition is fetched once ahead. */
@@ -23,13 +23,13 @@ export class OrderedRunner extends PartitionRunner {
   }
 
   get isFull(): boolean {
-    const bytesMax = this.isIdle ? BUFFERED_BYTES_MAX : READ_AHEAD_BYTES;
-    return this.#fetched.length > 1 || this.context.bufferedBytes >= bytesMax;
+    const { buffer } = this.context;
+    return this.isIdle ? !buffer.admitsIdle : this.#fetched.length > 1 || buffer.bytes >= READ_AHEAD_BYTES;
   }
 
   push(records: readonly LogRecord[]): void {
     const bytes = records.reduce((sum, record) => sum + bytesOf(record), 0);
-    this.context.bufferedBytes += bytes;
+    this.context.buffer.add(bytes);
     if (this.#fetched.push({ records, bytes }) === 1) void this.#run();
   }
 
@@ -41,7 +41,7 @@ export class OrderedRunner extends PartitionRunner {
         this.handledTo = (records.at(-1)?.offset ?? 0) + 1;
       }
       this.#fetched.shift();
-      this.context.bufferedBytes -= next.bytes;
+      this.context.buffer.add(-next.bytes);
       this.context.onDrained();
     }
   }

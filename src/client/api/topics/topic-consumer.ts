@@ -5,29 +5,44 @@
  * An offset is committed only after the handler has succeeded, so a crash can repeat records but cannot skip any.
  * A long pause, a seek and a rebalance all cancel a partition's runner, which starts again from its position once it is idle.
  */
+import { millis } from '../../../../raft/index.ts';
+import type { Timer } from '../../../platform/ports/index.ts';
 import { ClientError } from '../../client-error.ts';
 import type { KnownTopic } from '../../cluster-metadata.ts';
-import { Consumer } from '../../consumer.ts';
-import type { ConsumerEvent } from '../../consumer.ts';
 import { GroupAdmin } from '../../group-admin.ts';
 import { GroupMembership } from '../../group-membership.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
-import { partitionName, topicsOf } from '../../leader-requests.ts';
+import { partitionName } from '../../leader-requests.ts';
 import type { PartitionOffset, TopicPartition } from '../../leader-requests.ts';
+import { countMetadata } from '../../partition-counts.ts';
+import type { Producer } from '../../producer.ts';
 import { BackgroundTask } from '../background-task.ts';
 import type { TaskHost } from '../background-task.ts';
+import { JobAbortedError } from '../job-aborted-error.ts';
+import { withTimeout } from '../job-timeout.ts';
+import { AckPolicy } from './ack-policy.ts';
+import { AssignmentReader } from './assignment-reader.ts';
+import type { ReaderContext } from './assignment-reader.ts';
 import type { ConsumerPlan } from './consumer-plan.ts';
+import { DeadLetters } from './dead-letters.ts';
+import { FetchBuffer } from './fetch-buffer.ts';
 import { GroupPositions } from './group-positions.ts';
-import type { CallSource } from './handler-call.ts';
+import { groupStarts } from './group-starts.ts';
+import type { HandlerCall } from './handler-call.ts';
 import { HandlerSlots } from './handler-slots.ts';
+import { PartitionHooks } from './partition-hooks.ts';
 import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
+import { OVERDUE_MS, RunningCalls } from './running-calls.ts';
 import { seekOffsets, seekTarget } from './seek-offsets.ts';
+import type { Start } from './start-offsets.ts';
 import { MISSING_TOPIC_MS, selects } from './topic-selection.ts';
-import type { ConsumerRunner, PartitionSelector, SeekTarget } from './topic-types.ts';
+import type { AssignedPartition, ConsumerRunner, PartitionSelector, SeekTarget } from './topic-types.ts';
 
-const IDLE_MS = 250;
-/** How often it looks for new topics and partitions. */
-const WATCH_MS = 5000;
+/** How often it looks for new topics and partitions. With the rebalance, they are read within 5 seconds. */
+const WATCH_MS = 3000;
+const REVIEW_MS = 1000;
+/** A stop waits this long for the first join, which commits where the group starts. */
+const FIRST_JOIN_MS = 5000;
 /** A node that lags behind may deny that a topic exists, so the position in a missing topic is kept for this long. */
 const FORGET_MS = 600_000;
 const NO_GROUP = 'its consumer has no group, and so commits no position';
@@ -45,10 +60,10 @@ const shapeOf = (topics: readonly KnownTopic[]): string =>
 
 export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   readonly #plan: ConsumerPlan;
-  /** A fetch that waits for records would delay heartbeats and commits on the same connection. */
   readonly #fetcher: KafkaClient;
   readonly #member: GroupMembership | null;
   readonly #context: RunnerContext;
+  readonly #hooks: PartitionHooks;
   /** They outlive an assignment, because a handler may. */
   readonly #runners = new Map<string, PartitionRunner>();
   readonly #missingSince = new Map<PartitionRunner, number>();
@@ -56,32 +71,47 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   #topics: readonly KnownTopic[] = [];
   #reported: readonly string[] = [];
   #assignment: Assignment | null = null;
-  #consumer: Consumer | null = null;
+  #reader: AssignmentReader | null = null;
+  /** Seeks that were called before any partition had started. None starts until they have ended. */
+  #earlySeeks = 0;
+  #hasStarted = false;
   #isOutdated = false;
   /** Of the last join. */
   #memberId = '';
 
-  constructor(host: TaskHost, plan: ConsumerPlan) {
+  constructor(host: TaskHost & { readonly producer: Producer }, plan: ConsumerPlan) {
     super(host, plan.onError);
-    const { selection, group, handle } = plan;
+    const { selection, group } = plan;
     const { kafka, onError, pacer, wakeup } = this;
     this.#plan = plan;
     this.#fetcher = kafka.fork();
     const names = (): readonly string[] => this.#topics.map(({ name }) => name);
-    this.#member = group === null ? null : new GroupMembership(kafka, group, names, onError);
+    const options = { onError, onConfirmed: () => wakeup.notify(), skipsDenied: !selection.isOneTopic };
+    const member = group === null ? null : new GroupMembership(kafka, group, names, options);
+    const running = new RunningCalls();
+    this.#member = member;
     this.#context = {
       host,
-      handle,
+      handle: this.#timed(plan),
       onError,
       pacer,
       wakeup,
+      running,
       slots: new HandlerSlots(plan.concurrency),
-      bufferedBytes: 0,
+      buffer: new FetchBuffer(kafka.ports.clock),
+      acks: new AckPolicy(plan.needsAck, host.onWarning),
+      deadLetters: plan.deadLetters && new DeadLetters(plan.deadLetters, kafka, host.producer),
+      setTimer: (delayMs, callback) => this.#setTimer(delayMs, callback),
       isInterrupted: () => this.#interrupted(),
-      isPaused: (place) => selection.isPaused(place),
+      isHeld: (place) => selection.isPaused(place) || member?.isInDoubt === true,
       onDrained: () => this.#wake(),
     };
-    kafka.onClose(pacer.betweenHandlers(() => this.#member?.heartbeatIfDue()));
+    this.#hooks = new PartitionHooks(plan.hooks, this.#context);
+    kafka.onClose(pacer.betweenHandlers(() => member?.heartbeatIfDue()));
+    kafka.onClose(() => {
+      this.stopping = true;
+      running.abort(new JobAbortedError('shutdown', 'the consumer was stopped before the handler finished'));
+    });
   }
 
   pause(partitions: PartitionSelector = {}): void {
@@ -94,8 +124,22 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     this.#wake();
   }
 
-  /** If a rebalance comes before the commit, it starts over with the next assignment. */
   async seek(to: SeekTarget, partitions: PartitionSelector = {}): Promise<PartitionOffset[]> {
+    if (this.#hasStarted) return this.#seek(to, partitions);
+    this.#earlySeeks += 1;
+    try {
+      return await this.#seek(to, partitions);
+    } finally {
+      // The caller gets to make its next seek first.
+      this.kafka.ports.clock.defer(() => {
+        this.#earlySeeks -= 1;
+        this.#wake();
+      });
+    }
+  }
+
+  /** If a rebalance comes before the commit, it starts over with the next assignment. */
+  async #seek(to: SeekTarget, partitions: PartitionSelector): Promise<PartitionOffset[]> {
     const { kafka, wakeup } = this;
     const selector = this.#plan.selection.selector('seek', partitions);
     const target = seekTarget(to, selector);
@@ -130,6 +174,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
 
   protected async run(): Promise<void> {
     void this.#watch();
+    void this.#reviewCalls();
     try {
       await this.repeat(() => this.#readOnce());
     } finally {
@@ -142,11 +187,51 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
 
   #wake(): void {
     this.wakeup.notify();
-    this.#consumer?.wake();
+    this.#reader?.wake();
   }
 
   #interrupted(): boolean {
     return this.stopping || this.#member?.mustRejoin === true;
+  }
+
+  #setTimer(delayMs: number, callback: () => void): Timer {
+    const cancel = (): void => {
+      forget();
+      timer.cancel();
+    };
+    const forget = this.kafka.onClose(cancel);
+    const timer = this.kafka.ports.clock.setTimer(millis(delayMs), () => {
+      forget();
+      callback();
+    });
+    return { cancel };
+  }
+
+  /** The timeout also covers a transaction that the handler has not awaited. */
+  #timed({ handle, timeoutMs }: ConsumerPlan): RunnerContext['handle'] {
+    if (timeoutMs === undefined) return handle;
+    const whole = async (call: HandlerCall): Promise<void> => {
+      try {
+        await handle(call);
+      } finally {
+        call.isOver = true;
+        await call.open?.ended;
+      }
+    };
+    const clock = { setTimer: (delayMs: number, callback: () => void) => this.#setTimer(delayMs, callback) };
+    return withTimeout(whole, timeoutMs, clock, (error, { messages }) => this.onError(error, messages[0]));
+  }
+
+  async #reviewCalls(): Promise<void> {
+    const { kafka, onError } = this;
+    for (; !kafka.closed; await kafka.sleep(REVIEW_MS)) {
+      this.#context.running.review(kafka.ports.clock.now(), onError);
+      if (this.#member?.isCutOff === true) this.#abortLost();
+    }
+  }
+
+  #abortLost(): void {
+    this.#context.running.abort(new JobAbortedError('lock-lost', 'the consumer has lost the partition'));
   }
 
   /** After a failure that cannot be retried, the next assignment meets it again and ends the consumer. */
@@ -196,59 +281,86 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     this.#assignment = assignment;
     try {
       const reading = this.#read(assignment);
-      const committing = assignment.positions?.commitUntilHandover().catch((error: unknown) => {
-        this.stopping = true;
-        throw error;
-      });
+      const committing = assignment.positions
+        ?.commitUntilHandover()
+        .catch((error: unknown) => {
+          this.stopping = true;
+          throw error;
+        })
+        .finally(() => this.#abortLost());
       for (const result of await Promise.allSettled([reading, committing]))
         if (result.status === 'rejected') throw result.reason as unknown;
     } finally {
       this.#assignment = null;
       this.wakeup.notify();
+      // In a group, the handover has waited for the handlers.
+      if (member === null && this.#hooks.areSet)
+        await this.wakeup.until(
+          () => this.kafka.closed || assignment.runners.every(({ isIdle }) => isIdle),
+          OVERDUE_MS,
+        );
+      if (!this.kafka.closed) await this.#hooks.revoke();
     }
   }
 
-  #startOf(topicId: string, partition: number): number {
-    return this.#plan.starts.get(topicId)?.[partition] ?? 0;
-  }
-
   /** If nobody has moved the group's offset, what this member handled but could not commit is not repeated. */
-  #assign(place: TopicPartition, topicId: string, committed: number | null): PartitionRunner {
+  #assign(place: AssignedPartition, start: Start, committed: number | null): PartitionRunner {
     const runner = this.#runners.get(partitionName(place)) ?? this.#plan.newRunner(this.#context, place);
     this.#runners.set(partitionName(place), runner);
-    if (runner.topicId !== topicId || committed !== runner.committed)
-      runner.moveTo(committed ?? this.#startOf(topicId, place.partition));
-    runner.topicId = topicId;
+    if (runner.topicId !== place.topicId || committed !== runner.committed) runner.moveTo(start);
+    runner.topicId = place.topicId;
     runner.committed = committed;
     return runner;
   }
 
   #assignAll(): Assignment {
     const runners = this.#topics.flatMap(({ name, id, partitions }) =>
-      partitions.map(({ index }) => this.#assign({ topic: name, partition: index }, id, null)),
+      partitions.map(({ index }) =>
+        this.#assign({ topic: name, topicId: id, partition: index }, this.#plan.starts.of(id, index), null),
+      ),
     );
     return { runners, positions: null };
+  }
+
+  /** Null at a stop. A join waits for the slowest member of the group, and a stop does not. */
+  async #joinUnlessStopped(member: GroupMembership): Promise<readonly TopicPartition[] | null> {
+    const { kafka, wakeup } = this;
+    const state = { hasEnded: false };
+    const joining = member.join();
+    void Promise.allSettled([joining]).then(() => {
+      state.hasEnded = true;
+      wakeup.notify();
+    });
+    while (!state.hasEnded && !this.stopping) await wakeup.wait();
+    const graceMs = this.#memberId === '' ? FIRST_JOIN_MS : 0;
+    if (await wakeup.until(() => state.hasEnded || kafka.closed, graceMs)) return joining;
+    member.cancelJoin();
+    await Promise.allSettled([joining]);
+    return null;
   }
 
   /** Null if the group or the topics have changed again. */
   async #join(member: GroupMembership): Promise<Assignment | null> {
     const { kafka, wakeup, onError } = this;
     const ids = new Map(this.#topics.map(({ name, id }) => [name, id]));
-    const assigned = (await member.join()).map((place) => ({ ...place, topicId: ids.get(place.topic) ?? '' }));
+    const joined = await this.#joinUnlessStopped(member);
+    if (joined === null) return null;
+    const assigned = joined.map((place) => ({ ...place, topicId: ids.get(place.topic) ?? '' }));
     this.#forgetLost(assigned, member.credentials.memberId);
-    const committed = await new GroupAdmin(kafka).offsets(member.credentials.group, assigned);
-    const offsets = new Map(committed.map((each) => [partitionName(each), each.offset]));
+    const commits = await new GroupAdmin(kafka).commits(member.credentials.group, assigned);
+    const starts = groupStarts(assigned, commits, this.#plan);
     // Without this commit, the next owner of a partition would look up "latest" again and skip records.
-    const starts = assigned.flatMap((place) =>
-      offsets.has(partitionName(place)) ? [] : { ...place, offset: this.#startOf(place.topicId, place.partition) },
+    const unstored = starts.flatMap(({ start, count, isStored, ...place }) =>
+      isStored || typeof start !== 'number' ? [] : { ...place, offset: start, metadata: countMetadata(count) },
     );
-    if (starts.length > 0 && !(await member.commit(starts))) return null;
-    for (const start of starts) offsets.set(partitionName(start), start.offset);
-    const runners = assigned.map((place) =>
-      this.#assign(place, place.topicId, offsets.get(partitionName(place)) ?? null),
+    if (unstored.length > 0 && !(await member.commit(unstored))) return null;
+    const runners = starts.map((each) =>
+      this.#assign(each, each.start, typeof each.start === 'number' ? each.start : null),
     );
-    const states = { isReading: () => this.#consumer !== null, isStopping: () => this.stopping };
-    return { runners, positions: new GroupPositions({ kafka, member, wakeup, onError, ...states }, runners) };
+    const counts = new Map(starts.map(({ topic, count }) => [topic, count]));
+    const states = { isReading: () => this.#reader !== null, isStopping: () => this.stopping };
+    const context = { kafka, member, wakeup, onError, counts, running: this.#context.running, ...states };
+    return { runners, positions: new GroupPositions(context, runners) };
   }
 
   /** Another owner may repeat a key's earlier messages, so its later ones must be repeated too. */
@@ -259,57 +371,30 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   }
 
   /** Feeds the runners until a stop, a rebalance, a change of the topics or an error. Their last handlers may still run afterwards. */
-  async #read(assignment: Assignment): Promise<void> {
-    const { runners } = assignment;
-    const runnerOf = (place: TopicPartition): PartitionRunner | undefined => this.#runners.get(partitionName(place));
-    const onEvent = ({ kind, topic, partition, from, to }: ConsumerEvent): void =>
-      this.onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`));
-    const takesNothing = (runner: PartitionRunner | undefined): boolean =>
-      runner !== undefined && (runner.isFull || this.#plan.selection.isPaused(runner));
-    const consumer = new Consumer(this.#fetcher, {
-      assignments: [],
-      isolation: 'committed',
-      onEvent,
-      isPaused: (partition, topic) => takesNothing(runnerOf({ topic, partition })),
-      onOutage: this.onError,
-    });
-    const hasOtherTopic = (): boolean =>
-      runners.some(({ topic, topicId }) => this.#fetcher.metadata.topics.get(topic)?.id !== topicId);
-    const active = new Set<PartitionRunner>();
-    this.#consumer = consumer;
+  async #read({ runners, positions }: Assignment): Promise<void> {
+    const context: ReaderContext = {
+      fetcher: this.#fetcher,
+      kafka: this.kafka,
+      selection: this.#plan.selection,
+      shared: this.#context,
+      ownerOf: (runner) => {
+        this.#hasStarted = true;
+        const owner = positions?.ownerOf(runner) ?? NO_GROUP;
+        return this.#plan.isKeyed ? PARALLEL_KEYS : owner;
+      },
+      mustEnd: () => this.#interrupted() || this.#isOutdated,
+      isWaiting: () => this.#earlySeeks > 0,
+    };
+    const reader = new AssignmentReader(context, runners);
+    this.#reader = reader;
     this.wakeup.notify();
     try {
-      await this.#fetcher.retry(() => this.#fetcher.refresh(topicsOf(runners)));
-      // Two nodes disagree about a topic, and one of them will soon catch up.
-      if (hasOtherTopic()) return await this.kafka.sleep(IDLE_MS);
-      while (!this.#interrupted() && !this.#isOutdated) {
-        this.#restart(assignment, consumer, active);
-        const isFull = [...active].every(takesNothing);
-        if (isFull) await this.wakeup.wait(IDLE_MS);
-        const polled = isFull ? [] : await consumer.poll();
-        if (hasOtherTopic()) return;
-        for (const each of polled) runnerOf(each)?.push(each.records);
-        for (const runner of active) runner.skipTo(consumer.position(runner.topic, runner.partition) ?? 0);
-      }
+      await this.#hooks.assign(runners);
+      await reader.run();
     } finally {
-      this.#consumer = null;
+      this.#reader = null;
       for (const runner of runners) runner.cancel();
       this.wakeup.notify();
-    }
-  }
-
-  /** Stops fetching for the cancelled and paused runners, and starts those that have become idle. */
-  #restart({ runners, positions }: Assignment, consumer: Consumer, active: Set<PartitionRunner>): void {
-    for (const runner of runners) {
-      const { topic, partition, isIdle } = runner;
-      const isPaused = this.#plan.selection.isPaused(runner);
-      if (isPaused && isIdle) runner.cancel();
-      if (runner.isCancelled && active.delete(runner)) consumer.remove(topic, partition);
-      if (!runner.isCancelled || !isIdle || isPaused) continue;
-      const owner: CallSource['owner'] = positions?.ownerOf(runner) ?? NO_GROUP;
-      runner.start(this.#plan.isKeyed ? PARALLEL_KEYS : owner);
-      active.add(runner);
-      consumer.add({ topic, partition, from: { offset: runner.position } });
     }
   }
 }

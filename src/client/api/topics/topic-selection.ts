@@ -1,17 +1,13 @@
-/** Which topics and partitions a consumer reads: its names or its pattern, where it starts, and what is paused. */
+/** Which topics and partitions a consumer reads: its names or its pattern, and what is paused. */
 import type { KnownTopic } from '../../cluster-metadata.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
-import { resolveOffsets } from '../../log-offsets.ts';
 import type { OffsetPlace } from '../../log-offsets.ts';
 import { checkOptions, instant, integer, invalid, oneOf, text } from '../arguments.ts';
 import type { PartitionSelector } from './topic-types.ts';
 
 const TOPICS_MAX = 1000;
 export const MISSING_TOPIC_MS = 1000;
-
-/** By topic id and partition: where to start without a committed offset. All other partitions start at their beginning. */
-export type StartOffsets = ReadonlyMap<string, readonly number[]>;
 
 /** Not `instanceof`: under Jest, a pattern may come from another realm. */
 const isPattern = (value: unknown): value is RegExp => Object.prototype.toString.call(value) === '[object RegExp]';
@@ -28,15 +24,26 @@ export class TopicSelection {
   /** Null with a pattern. */
   readonly #names: readonly string[] | null;
   readonly #pattern: RegExp | null;
+  readonly #isExcluded: (name: string) => boolean;
   /** The last rule that selects a partition decides. */
   #pauses: readonly { readonly selector: PartitionSelector; readonly isPaused: boolean }[] = [];
 
-  constructor(topics: unknown) {
+  /** @param isExcluded a pattern does not select these topics */
+  constructor(topics: unknown, isExcluded: (name: string) => boolean) {
+    this.#isExcluded = isExcluded;
     const names: readonly unknown[] = Array.isArray(topics) ? topics : [topics];
     if (names.length === 0 || names.length > TOPICS_MAX)
       throw invalid('topics', `a name, a RegExp, or 1 to ${TOPICS_MAX} names`, names.length);
     this.#pattern = isPattern(topics) ? topics : null;
     this.#names = this.#pattern === null ? [...new Set(names.map((name) => text('topic', name)))] : null;
+  }
+
+  get isOneTopic(): boolean {
+    return this.#names?.length === 1;
+  }
+
+  includes(name: string): boolean {
+    return this.#names?.includes(name) ?? this.#matches(name);
   }
 
   async refresh(kafka: KafkaClient): Promise<void> {
@@ -60,23 +67,19 @@ export class TopicSelection {
   }
 
   /** A topic that was just created may not be known on every node, so a missing one is asked for twice. */
-  async startOffsets(kafka: KafkaClient, from: OffsetPlace): Promise<StartOffsets> {
+  async find(kafka: KafkaClient): Promise<readonly KnownTopic[]> {
     const refresh = (): Promise<void> => kafka.retry(() => this.refresh(kafka));
     await refresh();
     if (this.missing(kafka).length > 0) await kafka.sleep(MISSING_TOPIC_MS).then(refresh);
-    const topics = this.topics(kafka);
-    const all = topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ index }) => ({ topic: name, partition: index })),
-    );
-    const offsets = (await resolveOffsets(kafka, all, from, { isolation: 'committed' })).map(({ offset }) => offset);
-    return new Map(topics.map(({ id, partitions }) => [id, offsets.splice(0, partitions.length)]));
+    return this.topics(kafka);
   }
 
   /** Throws a `TypeError` unless `given` can select partitions of this consumer. */
   selector(call: string, given: PartitionSelector): PartitionSelector {
-    checkOptions(call, given, ['topic', 'partition']);
+    // A message or a position has more fields. With both of these given, none can be a misspelling that selects too much.
+    if (given?.topic === undefined || given.partition === undefined) checkOptions(call, given, ['topic', 'partition']);
     const { topic, partition } = given;
-    if (topic !== undefined && !(this.#names?.includes(text('topic', topic)) ?? this.#matches(text('topic', topic))))
+    if (topic !== undefined && !this.includes(text('topic', topic)))
       throw invalid('topic', 'a topic of this consumer', topic);
     return { topic, partition: partition === undefined ? undefined : integer('partition', partition, 0, 0x7fff_ffff) };
   }
@@ -94,6 +97,6 @@ export class TopicSelection {
 
   /** `search` ignores the `lastIndex` of a global pattern. */
   #matches(name: string): boolean {
-    return this.#pattern === null || name.search(this.#pattern) >= 0;
+    return this.#pattern === null || (name.search(this.#pattern) >= 0 && !this.#isExcluded(name));
   }
 }

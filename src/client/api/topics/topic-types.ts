@@ -27,6 +27,14 @@ export interface Message<Data = unknown> {
   json<T = Data>(): T;
 }
 
+/** What a handler of `consume` gets. The messages of a batch share both fields. */
+export interface TopicMessage<Data = unknown> extends Message<Data> {
+  /** 1 for the first call. Each member counts in memory. */
+  readonly attempts: number;
+  /** Aborts with a `JobAbortedError` at the consumer's `timeout`, at the timeout of its `stop`, and when the partition is lost. */
+  readonly signal: AbortSignal;
+}
+
 /** May return a promise. A throw or a rejection means that the message was not processed. */
 export type Handler<M extends Message = Message> = (message: M) => unknown;
 
@@ -74,8 +82,33 @@ export interface ConsumeOptions {
    * equal keys one at a time. Default: one handler for each partition.
    */
   readonly concurrency?: number | undefined;
+  /**
+   * What finishes a message: the return of its handler (default), or only a `tx.ack`. With `'transaction'`, a transaction must
+   * name every message that it passes, and what a call leaves unacknowledged is handled again.
+   */
+  readonly commit?: 'handler' | 'transaction' | undefined;
+  /** A call that runs for longer has its `signal` aborted, and is retried. Default: none. */
+  readonly timeout?: Duration | undefined;
+  /** Failed calls before a message moves to the group's dead-letter queue. Default: `Infinity`. */
+  readonly maxAttempts?: number | undefined;
+  /** Default: `TOPIC.GROUP.dlq`. */
+  readonly deadLetterTopic?: string | undefined;
+  /** Gets all partitions of each new assignment, and may return where to start. No message is handled before it has succeeded. */
+  readonly onAssigned?: ((partitions: AssignedPartition[]) => StartPositions | PromiseLike<StartPositions>) | undefined;
+  /** Gets the same partitions once their last handlers have finished, or once they are lost. */
+  readonly onRevoked?: ((partitions: AssignedPartition[]) => unknown) | undefined;
   readonly onError?: ErrorListener | undefined;
 }
+
+export interface AssignedPartition {
+  readonly topic: string;
+  /** Differs for a topic that was deleted and created again. */
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+/** A partition that is left out starts at the group's offset. */
+export type StartPositions = readonly Position[] | undefined | void;
 
 export interface BatchConsumeOptions extends ConsumeOptions {
   /** The most messages for one call of the handler. The consumer does not wait for a batch to fill. */
@@ -85,7 +118,7 @@ export interface BatchConsumeOptions extends ConsumeOptions {
 /** One name, several, or a pattern that also selects the topics that are created later. */
 export type Topics = string | readonly string[] | RegExp;
 
-/** A field that is left out selects all topics, or all partitions. */
+/** A field that is left out selects all topics, or all partitions. A message or a position selects its partition. */
 export interface PartitionSelector {
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;

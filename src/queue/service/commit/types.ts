@@ -58,6 +58,8 @@ export interface GroupPosition {
   readonly topicId: string;
   readonly partition: number;
   readonly offset: number;
+  /** Stored with the offset. The group's coordinator limits its length. */
+  readonly metadata?: string;
 }
 
 export interface QueueTransaction {

@@ -1,0 +1,177 @@
+/** Fetches the partitions of one assignment and feeds their runners. A partition that cannot be read holds up no other. */
+import { ClientError } from '../../client-error.ts';
+import { Consumer } from '../../consumer.ts';
+import type { ConsumedRecords } from '../../consumer.ts';
+import type { KafkaClient } from '../../kafka-client.ts';
+import { groupBy, partitionName, topicsOf } from '../../leader-requests.ts';
+import type { TopicPartition } from '../../leader-requests.ts';
+import { headOf } from './fetch-buffer.ts';
+import type { CallSource } from './handler-call.ts';
+import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
+import { lookUpStarts } from './start-offsets.ts';
+import type { TopicSelection } from './topic-selection.ts';
+
+const IDLE_MS = 250;
+const UNREADABLE_RETRY_MS = 10_000;
+/** Each turn of the loop visits all partitions. With more than these, it does not run for each one that has finished. */
+const FEW_PARTITIONS = 64;
+
+export interface ReaderContext {
+  /** For fetches alone: one that waits for records would delay heartbeats and commits on the same connection. */
+  readonly fetcher: KafkaClient;
+  readonly kafka: KafkaClient;
+  readonly selection: TopicSelection;
+  readonly shared: RunnerContext;
+  ownerOf(runner: PartitionRunner): CallSource['owner'];
+  /** A stop, a rebalance or a change of the topics is due. */
+  mustEnd(): boolean;
+  /** No partition may start yet. */
+  isWaiting(): boolean;
+}
+
+export class AssignmentReader {
+  readonly #context: ReaderContext;
+  readonly #runners: readonly PartitionRunner[];
+  readonly #byTopic = new Map<string, PartitionRunner[]>();
+  readonly #consumer: Consumer;
+  readonly #active = new Set<PartitionRunner>();
+  /** When each unreadable partition is fetched again. */
+  readonly #retryAt = new Map<PartitionRunner, number>();
+  readonly #reported = new Set<string>();
+  #isWaking = false;
+  #hasEnded = false;
+
+  constructor(context: ReaderContext, runners: readonly PartitionRunner[]) {
+    const { onError } = context.shared;
+    this.#context = context;
+    this.#runners = runners;
+    for (const runner of runners) {
+      const ofTopic = this.#byTopic.get(runner.topic) ?? [];
+      ofTopic[runner.partition] = runner;
+      this.#byTopic.set(runner.topic, ofTopic);
+    }
+    this.#consumer = new Consumer(context.fetcher, {
+      assignments: [],
+      isolation: 'committed',
+      onEvent: ({ kind, topic, partition, from, to }) =>
+        onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`)),
+      isPaused: (partition, topic) => this.#takesNothing(this.#byTopic.get(topic)?.[partition]),
+      onOutage: onError,
+      toleratesUnreadable: (error, place) => this.#tolerates(error, place),
+    });
+  }
+
+  /** A runner has room, or was paused, resumed or moved. */
+  wake(): void {
+    if (this.#runners.length <= FEW_PARTITIONS) return this.#consumer.wake();
+    if (this.#isWaking) return;
+    this.#isWaking = true;
+    this.#context.kafka.ports.clock.defer(() => {
+      this.#isWaking = false;
+      this.#consumer.wake();
+    });
+  }
+
+  /** Returns when the assignment must end. The last handlers may still run afterwards. */
+  async run(): Promise<void> {
+    const [context, consumer, active] = [this.#context, this.#consumer, this.#active];
+    const { fetcher, kafka, shared } = context;
+    try {
+      await fetcher.retry(() => fetcher.refresh(topicsOf(this.#runners)));
+      // Two nodes disagree about a topic, and one of them will soon catch up.
+      if (this.#hasOtherTopic()) return await kafka.sleep(IDLE_MS);
+      void this.#findStarts();
+      while (!context.mustEnd()) {
+        this.#restart();
+        const isFull = [...active].every((runner) => this.#takesNothing(runner));
+        if (isFull) await shared.wakeup.wait(IDLE_MS);
+        consumer.limitPartitionBytes(shared.buffer.share(this.#runners.length));
+        const polled = isFull ? [] : await consumer.poll();
+        if (this.#hasOtherTopic()) return;
+        for (const each of polled) this.#push(each);
+        for (const runner of active) runner.skipTo(consumer.position(runner.topic, runner.partition) ?? 0);
+      }
+    } finally {
+      this.#hasEnded = true;
+    }
+  }
+
+  #hasOtherTopic(): boolean {
+    const { topics } = this.#context.fetcher.metadata;
+    return this.#runners.some(({ topic, topicId }) => topics.get(topic)?.id !== topicId);
+  }
+
+  #takesNothing(runner: PartitionRunner | undefined): boolean {
+    if (runner === undefined) return false;
+    return runner.isFull || this.#context.selection.isPaused(runner) || this.#retryAt.has(runner);
+  }
+
+  #push({ topic, partition, records }: ConsumedRecords): void {
+    const runner = this.#byTopic.get(topic)?.[partition];
+    const share = runner?.isIdle === true ? this.#context.shared.buffer.share(this.#runners.length) : null;
+    const kept = share === null ? records : headOf(records, share);
+    runner?.push(kept);
+    const dropped = records[kept.length];
+    if (dropped === undefined) return;
+    this.#consumer.remove(topic, partition);
+    this.#consumer.add({ topic, partition, from: { offset: dropped.offset } });
+  }
+
+  /** Stops fetching for the cancelled and paused runners, and starts those that have become idle. */
+  #restart(): void {
+    const [context, consumer, active] = [this.#context, this.#consumer, this.#active];
+    for (const [runner, time] of this.#retryAt)
+      if (time <= context.kafka.ports.clock.now()) this.#retryAt.delete(runner);
+    const isWaiting = context.isWaiting();
+    for (const runner of this.#runners) {
+      const { topic, partition, isIdle } = runner;
+      const isPaused = context.selection.isPaused(runner);
+      if (isPaused && isIdle) runner.cancel();
+      if (runner.isCancelled && active.delete(runner)) consumer.remove(topic, partition);
+      if (!runner.isCancelled || !isIdle || isPaused || isWaiting || runner.lookup !== null) continue;
+      runner.start(context.ownerOf(runner));
+      active.add(runner);
+      consumer.add({ topic, partition, from: { offset: runner.position } });
+    }
+  }
+
+  #tolerates(error: ClientError, place: TopicPartition): boolean {
+    const { kafka, selection } = this.#context;
+    const isDenied = error.code === 'TOPIC_AUTHORIZATION_FAILED';
+    const runner = this.#byTopic.get(place.topic)?.[place.partition];
+    if (runner === undefined || (isDenied && selection.isOneTopic)) return false;
+    this.#retryAt.set(runner, kafka.ports.clock.now() + UNREADABLE_RETRY_MS);
+    const reason = isDenied ? `the user may not read topic ${place.topic}` : error.message;
+    const message = `${reason}; the consumer reads its other partitions, and tries again every ${UNREADABLE_RETRY_MS / 1000} s`;
+    this.#reportOnce(new ClientError(error.kind, message, { cause: error, ...(error.code && { code: error.code }) }));
+    return true;
+  }
+
+  #reportOnce(error: Error): void {
+    if (this.#reported.has(error.message)) return;
+    this.#reported.add(error.message);
+    this.#context.shared.onError(error);
+  }
+
+  /** For the partitions that were unavailable when `consume` was called. */
+  async #findStarts(): Promise<void> {
+    const { kafka, shared } = this.#context;
+    const onFound = (runner: PartitionRunner, offset: number): void => {
+      if (runner.lookup === null || this.#hasEnded) return;
+      runner.moveTo(offset);
+      shared.onDrained();
+    };
+    const unplaced = (): readonly PartitionRunner[] => this.#runners.filter(({ lookup }) => lookup !== null);
+    for (; unplaced().length > 0 && !this.#hasEnded && !kafka.closed; await kafka.sleep(IDLE_MS)) {
+      const lookups = [...groupBy(unplaced(), ({ lookup }) => lookup)].map(async ([place, runners]) => {
+        await kafka.refresh(topicsOf(runners));
+        if (place !== null) await lookUpStarts(kafka, runners, place, onFound);
+      });
+      const cause: unknown = (await Promise.allSettled(lookups)).find((each) => each.status === 'rejected')?.reason;
+      const [first] = unplaced();
+      if (first === undefined || this.#hasEnded || kafka.closed) return;
+      const message = `${partitionName(first)} is unavailable; the consumer reads its other partitions, and starts there later`;
+      this.#reportOnce(new ClientError('refused', message, { code: 'LEADER_NOT_AVAILABLE', cause }));
+    }
+  }
+}
