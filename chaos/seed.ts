@@ -34,6 +34,7 @@ import {
 } from './regions/index.ts';
 import { Recorder } from './report/index.ts';
 import type { NodeRecorder, SizeSeries } from './report/index.ts';
+import { drawReuseShape, REUSE_FAULT_NAMES, REUSE_MARKERS, reuseCampaign, smallerReuseShapes } from './reuse/index.ts';
 import { drawRotShape, ROT_FAULT_NAMES, ROT_MARKERS, rotCampaign, smallerRotShapes } from './rot/index.ts';
 import type { Decision, ReplayFile } from './schedule/index.ts';
 import { drawYearShape, smallerYearShapes, YEAR_FAULT_NAMES, YEAR_MARKERS, yearCampaign } from './year/index.ts';
@@ -88,6 +89,13 @@ export const OWN_PROFILES = {
     smallerShapes: smallerMirrorShapes,
     faults: MIRROR_FAULT_NAMES,
     markers: MIRROR_MARKERS,
+  },
+  reuse: {
+    run: reuseCampaign,
+    draw: drawReuseShape,
+    smallerShapes: smallerReuseShapes,
+    faults: REUSE_FAULT_NAMES,
+    markers: REUSE_MARKERS,
   },
   rot: {
     run: rotCampaign,

@@ -17,6 +17,7 @@ const ENDED_BY: Partial<Record<DecisionKind, DecisionKind>> = {
   fail: 'mend',
   freeze: 'thaw',
   twin: 'end-twin',
+  'old-twin': 'end-twin',
 };
 
 /** What is ended by the same kind, with these arguments. */
@@ -52,7 +53,10 @@ export function drawnDecisions(decisions: readonly Decision[], end: number): rea
 
 /** `node2`, or one direction of a link: `node1 → node3`. */
 function placeOf(decision: Decision): string {
-  const place = 'node' in decision ? `node${decision.node}` : `${decision.from} → ${decision.to}`;
+  const place =
+    'node' in decision
+      ? `node${decision.node}`
+      : `${decision.from} → ${'host' in decision ? decision.host : decision.to}`;
   return decision.cluster === undefined ? place : `${decision.cluster}: ${place}`;
 }
 
@@ -60,6 +64,7 @@ function placeOf(decision: Decision): string {
 function endOf(decision: Decision): DecisionKind | null {
   const { kind } = decision;
   if (kind === 'fail' && decision.times !== null) return null;
+  if (kind === 'resolve') return decision.to === decision.host ? null : kind;
   if (!(kind in AS_USUAL)) return ENDED_BY[kind] ?? null;
   const { at: _at, kind: _kind, ...deed } = decision;
   const values = Object.entries(deed).filter(([key]) => !['node', 'from', 'to', 'cluster'].includes(key));

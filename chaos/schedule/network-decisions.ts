@@ -13,6 +13,7 @@
  *   cut       connections are reset or ended when `after` bytes more have arrived, wherever that is in a frame; 0: now
  *   swallow   connections stand for ever, and nothing more of what `from` sends arrives: a firewall has forgotten them
  *   forget    `from` finds its connections with `to` reset, `to` hears nothing until it sends
+ *   resolve   what `from` dials as `host` leads to `to`, until `to` is `host` again. It takes the machines' own names.
  */
 import type { SimNodes } from '../cluster/index.ts';
 import type { CutKind, LinkTroubles, Machine } from '../sim/index.ts';
@@ -58,6 +59,17 @@ export interface Cut extends OnConnections {
   readonly after: number;
 }
 
+export interface Resolve extends OnLink {
+  readonly host: string;
+}
+
+function resolve({ world }: SimNodes, what: Resolve): string | null {
+  const [from, to] = [what.from, what.to].map((name) => world.machines().find((machine) => machine.name === name));
+  if (from === undefined || to === undefined) return `there is no machine ${from === undefined ? what.from : what.to}`;
+  world.network.resolve(from, what.host, to);
+  return null;
+}
+
 function trouble<Arguments extends OnLink>(troubles: (what: Arguments) => Partial<LinkTroubles>): Act<Arguments> {
   return onLink<Arguments>(({ world }, from, to, what) => world.network.trouble(from, to, troubles(what)));
 }
@@ -91,4 +103,5 @@ export const NETWORK_DECISIONS = {
   ),
   swallow: onConnections<OnConnections>(({ world }, from, to, { which }) => world.network.swallow(from, to, which)),
   forget: onConnections<OnConnections>(({ world }, from, to, { which }) => world.network.forget(from, to, which)),
+  resolve,
 } as const satisfies Readonly<Record<string, Act<never>>>;

@@ -9,6 +9,7 @@
  *   handles     nothing can be opened or accepted any more, or again
  *   configure   other settings from the next start on
  *   twin        a second process with the node's id, on an empty disk of its own; `end-twin` kills it
+ *   old-twin    the same, on the copy that `remember-disk` has made of the node's disk
  *   voter       an operator asks to add the node to the metadata voters (`on`) or to remove it
  *   request     an operator changes the members or the leader of an embedded log
  */
@@ -60,6 +61,13 @@ export const PROCESS_DECISIONS = {
   twin: onBroker<OnNode>((cluster, { node }) =>
     cluster.twin(node).running ? `node ${node} already has a twin` : cluster.launchTwin(node),
   ),
+  'old-twin': onBroker<OnNode>((cluster, { node }) => {
+    const [twin, { remembered }] = [cluster.twin(node), cluster.machine(node).disk];
+    if (twin.running) return `node ${node} already has a twin`;
+    if (remembered === null) return `there is no copy of the disk of node ${node}`;
+    twin.disk.restore(remembered);
+    return cluster.launchTwin(node);
+  }),
   'end-twin': onBroker<OnNode>((cluster, { node }) => cluster.twin(node).kill()),
   request: (cluster: SimNodes, request: GroupRequest) => cluster.request(request),
 } as const satisfies Readonly<Record<string, Act<never>>> & {

@@ -1,0 +1,36 @@
+/** What a seed of the `reuse` profile decides before anything happens. */
+import type { Random } from '../../raft/index.ts';
+import type { Load } from './application.ts';
+import { NAME_FAULT_NAMES, REUSE_FAULT_NAMES } from './faults.ts';
+import type { ReuseFaultName } from './faults.ts';
+
+export interface ReuseShape extends Load {
+  readonly profile: 'reuse';
+  /** Of each cluster. */
+  readonly nodes: number;
+  /** Both clusters draw from them. */
+  readonly faults: readonly ReuseFaultName[];
+  /** Mean virtual milliseconds between two faults in one cluster. */
+  readonly pace: number;
+  readonly milliseconds: number;
+}
+
+export function drawReuseShape(random: Random, fixed: Partial<ReuseShape> = {}): ReuseShape {
+  const isDrawn = (name: ReuseFaultName): boolean => name !== 'empty-node' && name !== 'old-directory';
+  const always = NAME_FAULT_NAMES.filter(isDrawn)[random.below(2)];
+  return {
+    profile: 'reuse',
+    nodes: 3,
+    everyMs: 80 + random.below(300),
+    recreateMs: random.below(4) === 0 ? null : 300 + random.below(3000),
+    faults: REUSE_FAULT_NAMES.filter(isDrawn).filter((name) => random.below(3) === 0 || name === always),
+    pace: 1500 + random.below(3000),
+    milliseconds: 6000 + random.below(6000),
+    ...fixed,
+  };
+}
+
+/** For the shrinker. */
+export function smallerReuseShapes(): readonly ((shape: ReuseShape) => Partial<ReuseShape>)[] {
+  return [() => ({ recreateMs: null }), () => ({ everyMs: 400 })];
+}
