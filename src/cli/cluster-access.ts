@@ -121,6 +121,16 @@ export class ClusterAccess {
     }
   }
 
+  /** Calls `listener` once if the cluster that responds is not this one. */
+  expectCluster(clusterId: string, listener: (found: string) => void): void {
+    const onFirst = (found: string): void => {
+      if (found === clusterId) return;
+      for (const binding of this.#bindings) binding.onFirst = null;
+      listener(found);
+    };
+    for (const binding of this.#bindings) binding.onFirst = onFirst;
+  }
+
   get #bindings(): readonly ClusterBinding[] {
     return [this.kafka.binding, this.#statusCheck.binding].filter((binding) => binding !== null);
   }

@@ -6,6 +6,8 @@ import { ClusterAccess, parseBootstrap } from './cluster-access.ts';
 import type { CliContext, LocalProcesses, Screen } from './context.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { adminAddress, findStarted, kafkaAddress } from './local-cluster.ts';
+import type { FoundCluster } from './local-cluster.ts';
+import { printable } from './output.ts';
 import type { Format } from './output.ts';
 import { shortened, terminalWidth, writeNote } from './terminal-text.ts';
 import { clientAccess, securityDirectoryOf } from './certificates/secure-settings.ts';
@@ -25,6 +27,8 @@ export interface CommonOptions extends SecurityOptions {
 interface Meant {
   /** Of a local cluster started with `--secure`. */
   readonly local?: ClientAccess;
+  /** The local cluster that the addresses are those of. */
+  readonly found?: FoundCluster;
   readonly bootstrap: readonly string[];
   readonly adminAddresses: readonly string[];
 }
@@ -38,6 +42,7 @@ function clusterMeant(given: string | undefined): Meant {
   if (found === null) return { bootstrap: DEFAULT_BOOTSTRAP, adminAddresses: [] };
   const { cluster } = found;
   return {
+    found,
     ...(cluster.secure === true && { local: clientAccess(securityDirectoryOf(found.dataDir)) }),
     bootstrap: cluster.nodes.map((node) => kafkaAddress(cluster, node)),
     adminAddresses: cluster.nodes.map((node) => adminAddress(cluster, node)),
@@ -53,7 +58,7 @@ async function configuredNode({ nodeConfig }: CommonOptions): Promise<string | u
 
 /** The caller closes `access`. */
 export async function openContext(options: CommonOptions): Promise<CliContext> {
-  const { local, ...addresses } = clusterMeant(options.bootstrap ?? (await configuredNode(options)));
+  const { local, found, ...addresses } = clusterMeant(options.bootstrap ?? (await configuredNode(options)));
   const { sockets, sasl, admin } = await connectionSecurity(
     local === undefined ? options : asLocalAdmin(local, options),
   );
@@ -72,6 +77,13 @@ export async function openContext(options: CommonOptions): Promise<CliContext> {
     ask: adminClient(options.timeout, admin),
     timeoutMs: options.timeout,
   });
+  // A stopped cluster's ports may have gone to another. Scripts rely on reaching that one, so this only warns.
+  if (found?.cluster.clusterId != null && options.admin === undefined)
+    access.expectCluster(found.cluster.clusterId, (other) =>
+      writeNote(
+        printable(`flotilla: warning: using cluster ${other}, which has the ports of the cluster in ${found.dataDir}`),
+      ),
+    );
   return { ...openTerminal(options.output), access, timeoutMs: options.timeout, localProcesses, afterUnregister };
 }
 

@@ -48,6 +48,8 @@ export function describeMove({ from, to, nodes }: ClusterMove): string {
 export class ClusterBinding {
   /** False for work that cannot continue in another cluster. */
   mayMove: boolean;
+  /** Hears of the first cluster id that a node names. */
+  onFirst: ((clusterId: string) => void) | null = null;
   readonly #options: BindingOptions;
   readonly #listeners = new Set<(move: ClusterMove) => void>();
   readonly #sleepers = new Set<() => void>();
@@ -89,6 +91,7 @@ export class ClusterBinding {
 
   /** Null if the node that responded at `address` may be used, or else the reason. The first cluster id binds the client. */
   check(address: string | null, view: ClusterView): string | null {
+    if (this.#id === null && view.clusterId !== null) this.onFirst?.(view.clusterId);
     this.#id ??= view.clusterId;
     if (view.clusterId === this.#id) {
       if (this.#id !== null) this.#remember(address, view);

@@ -295,6 +295,21 @@ describe('dead letters', () => {
     });
   });
 
+  it('of a queue that was created again are not moved by a redrive of the old one', async () => {
+    await story(async (rig) => {
+      const fill = async () => {
+        await rig.queue('letters', {});
+        for (const value of numbers(3)) await rig.ok(rig.send('letters', value));
+      };
+      const redrive = (cursor?: string) => rig.operations.run('redrive', { topic: 'letters' }, { max: 1, cursor });
+      await fill();
+      const { cursor } = await rig.ok(redrive());
+      await rig.stage.wait(rig.stage.admin.deleteTopic('letters'));
+      await fill();
+      expect(await rig.stage.wait(redrive(cursor))).toMatchObject({ code: 'conflict' });
+    });
+  });
+
   it('of a group go to its own topic, and only that group gets them back', async () => {
     await story(async (rig) => {
       await rig.topic('events', { configs: { 'queue.mode': 'subscriptions' } });

@@ -138,14 +138,19 @@ async function markOnce(subscription: Subscription, request: MarkRequest): Promi
   return (await subscription.forward(free, 'redrive')) && marked;
 }
 
-function decodeCursor(cursor: string): Result<readonly Range[]> {
-  const ranges = cursor.split(',').map((range) => /^(\d{1,9}):(\d{1,15})-(\d{1,15})$/.exec(range));
+function decodeCursor(cursor: string, topic: Call['topic']): Result<readonly Range[]> {
+  const [text = '', topicId = topic.id] = cursor.split('@', 2);
+  if (topicId !== topic.id) return queueError('conflict', `${topic.name} was deleted and created again meanwhile`);
+  const ranges = text.split(',').map((range) => /^(\d{1,9}):(\d{1,15})-(\d{1,15})$/.exec(range));
   if (ranges.includes(null)) return queueError('invalid', 'cursor must be the one that the previous call returned');
   return ok(ranges.map((match) => [Number(match?.[1]), Number(match?.[2]), Number(match?.[3])]));
 }
 
-function encodeCursor(ranges: readonly Range[]): string | null {
-  return ranges.length === 0 ? null : ranges.map(([partition, from, end]) => `${partition}:${from}-${end}`).join(',');
+/** @param topicId null below feature level 8, because any node must be able to read the cursor */
+function encodeCursor(ranges: readonly Range[], topicId: string | null): string | null {
+  if (ranges.length === 0) return null;
+  const text = ranges.map(([partition, from, end]) => `${partition}:${from}-${end}`).join(',');
+  return topicId === null ? text : `${text}@${topicId}`;
 }
 
 function invalidOptions({ max, ids = [], filter = '', step }: RedriveOptions): QueueError | null {
@@ -197,8 +202,10 @@ export class Redrive {
     const { error } = options;
     const { id: topicId, partitions } = topic;
     const wanted = [...new Set(options.ids?.map(({ partition }) => partition) ?? partitions.keys())];
-    const ranges = options.cursor === undefined ? await this.#ranges(topicId, wanted) : decodeCursor(options.cursor);
+    const ranges =
+      options.cursor === undefined ? await this.#ranges(topicId, wanted) : decodeCursor(options.cursor, topic);
     if (ranges.kind === 'error') return ranges;
+    const named = this.#context.image().featureLevel >= FeatureLevel.V8 ? topicId : null;
     const [range, ...rest] = ranges.value;
     if (range === undefined) return ok({ redriven: 0, skipped: 0, cursor: null });
     const [partition, from, end] = range;
@@ -225,7 +232,7 @@ export class Redrive {
     return mapResult(marked, ([redriven, skipped, ...unread]) => ({
       redriven,
       skipped,
-      cursor: encodeCursor(unread[0] >= unread[1] ? rest : [[partition, ...unread], ...rest]),
+      cursor: encodeCursor(unread[0] >= unread[1] ? rest : [[partition, ...unread], ...rest], named),
     }));
   }
 
