@@ -74,5 +74,7 @@ export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.t
 export { batchesOf, headerOf, storedBatchesOf } from './batches-of.ts';
 export type { FilePages, FileRegion, RegionLoss, Sendable, SocketSink } from './zero-copy.ts';
 export { DamagedDirectory } from './salvage/damaged-directory.ts';
+export { ownerOfDirectory, previewDirectory } from './salvage/directory-preview.ts';
+export { DirectoryReplacement } from './salvage/replacement.ts';
 export { asBuffer, viewOf } from './int64.ts';
 export { EventTime, eventTime } from './event-time.ts';

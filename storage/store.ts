@@ -10,6 +10,7 @@
  * ```
  */
 import type { DirectoryId, GroupId, Incarnation, NodeId, Offset, SnapshotMeta, Term, Voter } from '../raft/index.ts';
+import type { JsonObject } from './json.ts';
 import type { LogFailure, LogSettings, ReplicaLog } from './replica-log.ts';
 import type { SpaceAccount } from './space-account.ts';
 
@@ -23,6 +24,8 @@ export interface Identity {
   readonly bootstrapVoters: readonly Voter[] | null;
   /** The cluster that this node was a member of when the directory founded another one. */
   readonly claimedBy?: string;
+  /** What `cluster rescue` or `cluster salvage` has left for the node's next start. */
+  readonly rescue?: JsonObject | undefined;
 }
 
 /** What the previous life of this directory left (docs/internals/controller.md, "What a restart may have lost"). */
@@ -144,6 +147,7 @@ export interface Store {
   setFeatureLevel(level: number): Promise<void>;
   setClusterId(clusterId: string): Promise<void>;
   setClaimedBy(clusterId: string): Promise<void>;
+  setRescue(rescue: JsonObject | undefined): Promise<void>;
   /** Durable before it resolves: a crash before the first log entry must not forget who may vote. Once only. */
   setBootstrapVoters(voters: readonly Voter[]): Promise<void>;
   /** Durable before it resolves; called before asking the controller (`attempted`) and after its answer (`registered`). */

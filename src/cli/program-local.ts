@@ -1,6 +1,7 @@
 /** The commands of this machine: up, down, node, and the tools that need no cluster (wire, log, chaos). */
 import { Command } from 'commander';
 import type { RecoverOptions } from './commands/cluster-recover.ts';
+import type { RescueFlags } from './commands/cluster-rescue.ts';
 import type { SalvageOptions } from './commands/cluster-salvage.ts';
 import type { LocalNodeOptions } from './commands/local-nodes.ts';
 import { CliError, EXIT } from './exit-code.ts';
@@ -188,6 +189,28 @@ function addLocalNodeCommands(node: Command): void {
   });
 }
 
+export function rescueCommand(): Command {
+  return withOutput(
+    new Command('rescue').description('bring a cluster back from its surviving data directories (offline)'),
+  )
+    .argument('[directories...]', 'data.dir of each stopped survivor, or the directory of `up`; ID=DIR names its node')
+    .option('--accept-loss', 'apply the plan; without it, nothing is changed')
+    .option('--write-report <file>', 'describe these directories, for a plan that is made on another machine')
+    .option('--reports <files...>', 'make the plan from the reports of all machines')
+    .option('--write-plan <file>', 'save the plan, to apply it on each machine')
+    .option('--plan <file>', 'use this saved plan')
+    .option(
+      '--metadata-of <id>',
+      "after an earlier forced quorum: keep this node's side",
+      wholeNumber('--metadata-of', 0, 2 ** 31 - 1),
+    )
+    .option('--metadata-from <id=dir...>', "copies of other machines' metadata logs, if the plan asks for them")
+    .action(async (directories: readonly string[], flags: RescueFlags) => {
+      const failure = await (await import('./commands/tools.ts')).clusterRescue(directories, flags);
+      if (failure !== null) throw new CliError(failure.exitCode, failure.message, failure.next);
+    });
+}
+
 export function recoverCommand(): Command {
   const id = (name: string): ((text: string) => number) => wholeNumber(name, 0, 2 ** 31 - 1);
   return withOutput(new Command('recover').description('rebuild a lost quorum from the surviving nodes (offline)'))
@@ -210,6 +233,7 @@ export function salvageCommand(): Command {
     .option('--to <directory>', 'directory to create (default: the old name with .salvaged)')
     .option('--new-quorum', 'make it the only voter; use it on one node, and only if no node can start')
     .option('--metadata-from <dirs...>', 'with --new-quorum: data directories of other nodes, to complete the metadata')
+    .option('--accept-loss', 'let the node join a forced quorum that lacks some of its metadata')
     .action(async (flags: SalvageOptions) => {
       const failure = await (await import('./commands/tools.ts')).clusterSalvage(flags);
       if (failure !== null) throw new CliError(failure.exitCode, failure.message, failure.next);

@@ -12,7 +12,7 @@ import { addAccessCommands } from './program-access.ts';
 import { addBackupCommands } from './program-backup.ts';
 import { addDataCommands } from './program-data.ts';
 import { inspectCommands } from './program-inspect.ts';
-import { localCommands, recoverCommand, salvageCommand } from './program-local.ts';
+import { localCommands, recoverCommand, rescueCommand, salvageCommand } from './program-local.ts';
 import type { SetExitCode } from './program-local.ts';
 import { placementCommands, replicationFactorOptions } from './program-placement.ts';
 import {
@@ -340,7 +340,7 @@ function membershipCommands(program: Command, on: (command: Command, work: Work)
         .description(description)
         .argument('<id>', 'node id', wholeNumber('<id>', 0, 2 ** 31 - 1)),
     );
-  parent('cluster').addCommand(recoverCommand()).addCommand(salvageCommand());
+  parent('cluster').addCommand(rescueCommand()).addCommand(recoverCommand()).addCommand(salvageCommand());
   const elect = common(
     parent('cluster').command('elect').description('elect the preferred leader of every partition'),
   ).option('--unclean', 'instead, elect a live replica of every leaderless partition (may lose records)');

@@ -4619,6 +4619,348 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of an OffsetSpan.
+         * @deprecated Use flotilla.metadata.OffsetSpan.$Properties instead.
+         */
+        interface IOffsetSpan extends flotilla.metadata.OffsetSpan.$Properties {
+        }
+
+        /** Represents an OffsetSpan. */
+        class OffsetSpan {
+
+            /**
+             * Constructs a new OffsetSpan.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.OffsetSpan.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** OffsetSpan firstOffset. */
+            firstOffset: number;
+
+            /** OffsetSpan endOffset. */
+            endOffset: number;
+
+            /**
+             * Encodes the specified OffsetSpan message. Does not implicitly {@link flotilla.metadata.OffsetSpan.verify|verify} messages.
+             * @param message OffsetSpan message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.OffsetSpan.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an OffsetSpan message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.OffsetSpan & flotilla.metadata.OffsetSpan.$Shape} OffsetSpan
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.OffsetSpan & flotilla.metadata.OffsetSpan.$Shape;
+        }
+
+        namespace OffsetSpan {
+
+            /** Properties of an OffsetSpan. */
+            interface $Properties {
+
+                /** OffsetSpan firstOffset */
+                firstOffset?: (number|null);
+
+                /** OffsetSpan endOffset */
+                endOffset?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an OffsetSpan. */
+            type $Shape = flotilla.metadata.OffsetSpan.$Properties;
+        }
+
+        /**
+         * Properties of a RescuedPartition.
+         * @deprecated Use flotilla.metadata.RescuedPartition.$Properties instead.
+         */
+        interface IRescuedPartition extends flotilla.metadata.RescuedPartition.$Properties {
+        }
+
+        /** Represents a RescuedPartition. */
+        class RescuedPartition {
+
+            /**
+             * Constructs a new RescuedPartition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RescuedPartition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RescuedPartition topic. */
+            topic: string;
+
+            /** RescuedPartition topicId. */
+            topicId: string;
+
+            /** RescuedPartition partition. */
+            partition: number;
+
+            /** RescuedPartition hasBest. */
+            hasBest: boolean;
+
+            /** RescuedPartition best. */
+            best: number;
+
+            /** RescuedPartition logEnd. */
+            logEnd: number;
+
+            /** RescuedPartition mayLoseTail. */
+            mayLoseTail: boolean;
+
+            /** RescuedPartition damaged. */
+            damaged: flotilla.metadata.OffsetSpan.$Properties[];
+
+            /** RescuedPartition term. */
+            term: number;
+
+            /** RescuedPartition needsElection. */
+            needsElection: boolean;
+
+            /** RescuedPartition needsRepair. */
+            needsRepair: boolean;
+
+            /**
+             * Encodes the specified RescuedPartition message. Does not implicitly {@link flotilla.metadata.RescuedPartition.verify|verify} messages.
+             * @param message RescuedPartition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RescuedPartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RescuedPartition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RescuedPartition & flotilla.metadata.RescuedPartition.$Shape} RescuedPartition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RescuedPartition & flotilla.metadata.RescuedPartition.$Shape;
+        }
+
+        namespace RescuedPartition {
+
+            /** Properties of a RescuedPartition. */
+            interface $Properties {
+
+                /** RescuedPartition topic */
+                topic?: (string|null);
+
+                /** RescuedPartition topicId */
+                topicId?: (string|null);
+
+                /** RescuedPartition partition */
+                partition?: (number|null);
+
+                /** RescuedPartition hasBest */
+                hasBest?: (boolean|null);
+
+                /** RescuedPartition best */
+                best?: (number|null);
+
+                /** RescuedPartition logEnd */
+                logEnd?: (number|null);
+
+                /** RescuedPartition mayLoseTail */
+                mayLoseTail?: (boolean|null);
+
+                /** RescuedPartition damaged */
+                damaged?: (flotilla.metadata.OffsetSpan.$Properties[]|null);
+
+                /** RescuedPartition term */
+                term?: (number|null);
+
+                /** RescuedPartition needsElection */
+                needsElection?: (boolean|null);
+
+                /** RescuedPartition needsRepair */
+                needsRepair?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RescuedPartition. */
+            type $Shape = flotilla.metadata.RescuedPartition.$Properties;
+        }
+
+        /**
+         * Properties of a Rescue.
+         * @deprecated Use flotilla.metadata.Rescue.$Properties instead.
+         */
+        interface IRescue extends flotilla.metadata.Rescue.$Properties {
+        }
+
+        /** Represents a Rescue. */
+        class Rescue {
+
+            /**
+             * Constructs a new Rescue.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Rescue.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Rescue number. */
+            number: number;
+
+            /** Rescue known. */
+            known: number[];
+
+            /** Rescue lost. */
+            lost: number[];
+
+            /** Rescue awaited. */
+            awaited: number[];
+
+            /** Rescue vacant. */
+            vacant: number[];
+
+            /** Rescue retiring. */
+            retiring: number[];
+
+            /** Rescue partitions. */
+            partitions: flotilla.metadata.RescuedPartition.$Properties[];
+
+            /**
+             * Encodes the specified Rescue message. Does not implicitly {@link flotilla.metadata.Rescue.verify|verify} messages.
+             * @param message Rescue message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Rescue.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Rescue message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Rescue & flotilla.metadata.Rescue.$Shape} Rescue
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Rescue & flotilla.metadata.Rescue.$Shape;
+        }
+
+        namespace Rescue {
+
+            /** Properties of a Rescue. */
+            interface $Properties {
+
+                /** Rescue number */
+                number?: (number|null);
+
+                /** Rescue known */
+                known?: (number[]|null);
+
+                /** Rescue lost */
+                lost?: (number[]|null);
+
+                /** Rescue awaited */
+                awaited?: (number[]|null);
+
+                /** Rescue vacant */
+                vacant?: (number[]|null);
+
+                /** Rescue retiring */
+                retiring?: (number[]|null);
+
+                /** Rescue partitions */
+                partitions?: (flotilla.metadata.RescuedPartition.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Rescue. */
+            type $Shape = flotilla.metadata.Rescue.$Properties;
+        }
+
+        /**
+         * Properties of a ForcedQuorum.
+         * @deprecated Use flotilla.metadata.ForcedQuorum.$Properties instead.
+         */
+        interface IForcedQuorum extends flotilla.metadata.ForcedQuorum.$Properties {
+        }
+
+        /** Represents a ForcedQuorum. */
+        class ForcedQuorum {
+
+            /**
+             * Constructs a new ForcedQuorum.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.ForcedQuorum.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ForcedQuorum end. */
+            end: number;
+
+            /** ForcedQuorum term. */
+            term: number;
+
+            /** ForcedQuorum newTerm. */
+            newTerm: number;
+
+            /**
+             * Encodes the specified ForcedQuorum message. Does not implicitly {@link flotilla.metadata.ForcedQuorum.verify|verify} messages.
+             * @param message ForcedQuorum message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.ForcedQuorum.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForcedQuorum message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.ForcedQuorum & flotilla.metadata.ForcedQuorum.$Shape} ForcedQuorum
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.ForcedQuorum & flotilla.metadata.ForcedQuorum.$Shape;
+        }
+
+        namespace ForcedQuorum {
+
+            /** Properties of a ForcedQuorum. */
+            interface $Properties {
+
+                /** ForcedQuorum end */
+                end?: (number|null);
+
+                /** ForcedQuorum term */
+                term?: (number|null);
+
+                /** ForcedQuorum newTerm */
+                newTerm?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForcedQuorum. */
+            type $Shape = flotilla.metadata.ForcedQuorum.$Properties;
+        }
+
+        /**
          * Properties of a MirrorSasl.
          * @deprecated Use flotilla.metadata.MirrorSasl.$Properties instead.
          */
@@ -6403,8 +6745,11 @@ export namespace flotilla {
             /** MetadataRecord schemaChanged. */
             schemaChanged?: (flotilla.metadata.SchemaChange.$Properties|null);
 
+            /** MetadataRecord rescueSet. */
+            rescueSet?: (flotilla.metadata.Rescue.$Properties|null);
+
             /** MetadataRecord record. */
-            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged");
+            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged"|"rescueSet");
 
             /**
              * Encodes the specified MetadataRecord message. Does not implicitly {@link flotilla.metadata.MetadataRecord.verify|verify} messages.
@@ -6529,8 +6874,11 @@ export namespace flotilla {
                 /** MetadataRecord schemaChanged */
                 schemaChanged?: (flotilla.metadata.SchemaChange.$Properties|null);
 
+                /** MetadataRecord rescueSet */
+                rescueSet?: (flotilla.metadata.Rescue.$Properties|null);
+
                 /** MetadataRecord record */
-                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged");
+                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged"|"rescueSet");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6571,9 +6919,10 @@ export namespace flotilla {
               placementSet?: flotilla.metadata.PlacementSet.$Shape|null;
               backupsSet?: flotilla.metadata.Backups.$Shape|null;
               schemaChanged?: flotilla.metadata.SchemaChange.$Shape|null;
+              rescueSet?: flotilla.metadata.Rescue.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.BrokerUnfenced.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerSettingsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet: flotilla.metadata.BrokerSettingsSet.$Shape; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerDemoted"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted: flotilla.metadata.BrokerDemoted.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "overridesSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet: flotilla.metadata.OverridesSet.$Shape; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "gapsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet: flotilla.metadata.GapsSet.$Shape; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "idBaseRaised"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised: flotilla.metadata.IdBase.$Shape; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "clusterEvent"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent: flotilla.metadata.ClusterEvent.$Shape; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "autopilotSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet: flotilla.metadata.Autopilot.$Shape; placementSet?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "placementSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet: flotilla.metadata.PlacementSet.$Shape; backupsSet?: null; schemaChanged?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet: flotilla.metadata.Backups.$Shape; schemaChanged?: null }|{ record?: "schemaChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged: flotilla.metadata.SchemaChange.$Shape })
+              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.BrokerUnfenced.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerSettingsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet: flotilla.metadata.BrokerSettingsSet.$Shape; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerDemoted"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted: flotilla.metadata.BrokerDemoted.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "overridesSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet: flotilla.metadata.OverridesSet.$Shape; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "gapsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet: flotilla.metadata.GapsSet.$Shape; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "idBaseRaised"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised: flotilla.metadata.IdBase.$Shape; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "clusterEvent"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent: flotilla.metadata.ClusterEvent.$Shape; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "autopilotSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet: flotilla.metadata.Autopilot.$Shape; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "placementSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet: flotilla.metadata.PlacementSet.$Shape; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet: flotilla.metadata.Backups.$Shape; schemaChanged?: null; rescueSet?: null }|{ record?: "schemaChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged: flotilla.metadata.SchemaChange.$Shape; rescueSet?: null }|{ record?: "rescueSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet: flotilla.metadata.Rescue.$Shape })
             );
         }
 
@@ -7184,6 +7533,12 @@ export namespace flotilla {
             /** Image autopilot. */
             autopilot?: (flotilla.metadata.Autopilot.$Properties|null);
 
+            /** Image rescue. */
+            rescue?: (flotilla.metadata.Rescue.$Properties|null);
+
+            /** Image forcedQuorum. */
+            forcedQuorum?: (flotilla.metadata.ForcedQuorum.$Properties|null);
+
             /**
              * Encodes the specified Image message. Does not implicitly {@link flotilla.metadata.Image.verify|verify} messages.
              * @param message Image message or plain object to encode
@@ -7280,6 +7635,12 @@ export namespace flotilla {
                 /** Image autopilot */
                 autopilot?: (flotilla.metadata.Autopilot.$Properties|null);
 
+                /** Image rescue */
+                rescue?: (flotilla.metadata.Rescue.$Properties|null);
+
+                /** Image forcedQuorum */
+                forcedQuorum?: (flotilla.metadata.ForcedQuorum.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -7310,6 +7671,8 @@ export namespace flotilla {
               idBases?: flotilla.metadata.IdBase.$Shape[]|null;
               upgradedAt?: number|null;
               autopilot?: flotilla.metadata.Autopilot.$Shape|null;
+              rescue?: flotilla.metadata.Rescue.$Shape|null;
+              forcedQuorum?: flotilla.metadata.ForcedQuorum.$Shape|null;
               $unknowns?: Uint8Array[];
             };
         }

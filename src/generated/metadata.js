@@ -6796,6 +6796,578 @@ export const flotilla = $root.flotilla = (() => {
             return Backups;
         })();
 
+        metadata.OffsetSpan = (function() {
+            const OffsetSpan = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            OffsetSpan.prototype.firstOffset = 0;
+            OffsetSpan.prototype.endOffset = 0;
+            OffsetSpan.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.firstOffset != null && $Object.hasOwnProperty.call(message, "firstOffset") && (typeof message.firstOffset === "object" ? message.firstOffset.low || message.firstOffset.high : message.firstOffset !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.firstOffset);
+                if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.endOffset);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            OffsetSpan.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.OffsetSpan();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.firstOffset = value;
+                            else
+                                delete message.firstOffset;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.endOffset = value;
+                            else
+                                delete message.endOffset;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return OffsetSpan;
+        })();
+
+        metadata.RescuedPartition = (function() {
+            const RescuedPartition = function (properties) {
+                this.damaged = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            RescuedPartition.prototype.topic = "";
+            RescuedPartition.prototype.topicId = "";
+            RescuedPartition.prototype.partition = 0;
+            RescuedPartition.prototype.hasBest = false;
+            RescuedPartition.prototype.best = 0;
+            RescuedPartition.prototype.logEnd = 0;
+            RescuedPartition.prototype.mayLoseTail = false;
+            RescuedPartition.prototype.damaged = $util.emptyArray;
+            RescuedPartition.prototype.term = 0;
+            RescuedPartition.prototype.needsElection = false;
+            RescuedPartition.prototype.needsRepair = false;
+            RescuedPartition.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+                if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.topicId);
+                if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.partition);
+                if (message.hasBest != null && $Object.hasOwnProperty.call(message, "hasBest") && message.hasBest !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.hasBest);
+                if (message.best != null && $Object.hasOwnProperty.call(message, "best") && message.best !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.best);
+                if (message.logEnd != null && $Object.hasOwnProperty.call(message, "logEnd") && (typeof message.logEnd === "object" ? message.logEnd.low || message.logEnd.high : message.logEnd !== 0))
+                    writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.logEnd);
+                if (message.mayLoseTail != null && $Object.hasOwnProperty.call(message, "mayLoseTail") && message.mayLoseTail !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.mayLoseTail);
+                if (message.damaged != null && message.damaged.length)
+                    for (let i = 0; i < message.damaged.length; ++i)
+                        $root.flotilla.metadata.OffsetSpan.encode(message.damaged[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.term != null && $Object.hasOwnProperty.call(message, "term") && message.term !== 0)
+                    writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.term);
+                if (message.needsElection != null && $Object.hasOwnProperty.call(message, "needsElection") && message.needsElection !== false)
+                    writer.uint32(/* id 10, wireType 0 =*/80).bool(message.needsElection);
+                if (message.needsRepair != null && $Object.hasOwnProperty.call(message, "needsRepair") && message.needsRepair !== false)
+                    writer.uint32(/* id 11, wireType 0 =*/88).bool(message.needsRepair);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            RescuedPartition.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.RescuedPartition();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topic = value;
+                            else
+                                delete message.topic;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topicId = value;
+                            else
+                                delete message.topicId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.partition = value;
+                            else
+                                delete message.partition;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasBest = value;
+                            else
+                                delete message.hasBest;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.best = value;
+                            else
+                                delete message.best;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.logEnd = value;
+                            else
+                                delete message.logEnd;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.mayLoseTail = value;
+                            else
+                                delete message.mayLoseTail;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.damaged && message.damaged.length))
+                                message.damaged = [];
+                            message.damaged.push($root.flotilla.metadata.OffsetSpan.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.term = value;
+                            else
+                                delete message.term;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.needsElection = value;
+                            else
+                                delete message.needsElection;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.needsRepair = value;
+                            else
+                                delete message.needsRepair;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RescuedPartition;
+        })();
+
+        metadata.Rescue = (function() {
+            const Rescue = function (properties) {
+                this.known = [];
+                this.lost = [];
+                this.awaited = [];
+                this.vacant = [];
+                this.retiring = [];
+                this.partitions = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Rescue.prototype.number = 0;
+            Rescue.prototype.known = $util.emptyArray;
+            Rescue.prototype.lost = $util.emptyArray;
+            Rescue.prototype.awaited = $util.emptyArray;
+            Rescue.prototype.vacant = $util.emptyArray;
+            Rescue.prototype.retiring = $util.emptyArray;
+            Rescue.prototype.partitions = $util.emptyArray;
+            Rescue.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.number != null && $Object.hasOwnProperty.call(message, "number") && message.number !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.number);
+                if (message.known != null && message.known.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).uint32s(message.known);
+                if (message.lost != null && message.lost.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).uint32s(message.lost);
+                if (message.awaited != null && message.awaited.length)
+                    writer.uint32(/* id 4, wireType 2 =*/34).uint32s(message.awaited);
+                if (message.vacant != null && message.vacant.length)
+                    writer.uint32(/* id 5, wireType 2 =*/42).uint32s(message.vacant);
+                if (message.retiring != null && message.retiring.length)
+                    writer.uint32(/* id 6, wireType 2 =*/50).uint32s(message.retiring);
+                if (message.partitions != null && message.partitions.length)
+                    for (let i = 0; i < message.partitions.length; ++i)
+                        $root.flotilla.metadata.RescuedPartition.encode(message.partitions[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Rescue.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.Rescue();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.number = value;
+                            else
+                                delete message.number;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.known && message.known.length))
+                                    message.known = [];
+                                reader.uint32s(message.known);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.known && message.known.length))
+                                message.known = [];
+                            message.known.push(reader.uint32());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.lost && message.lost.length))
+                                    message.lost = [];
+                                reader.uint32s(message.lost);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.lost && message.lost.length))
+                                message.lost = [];
+                            message.lost.push(reader.uint32());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType === 2) {
+                                if (!(message.awaited && message.awaited.length))
+                                    message.awaited = [];
+                                reader.uint32s(message.awaited);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.awaited && message.awaited.length))
+                                message.awaited = [];
+                            message.awaited.push(reader.uint32());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType === 2) {
+                                if (!(message.vacant && message.vacant.length))
+                                    message.vacant = [];
+                                reader.uint32s(message.vacant);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.vacant && message.vacant.length))
+                                message.vacant = [];
+                            message.vacant.push(reader.uint32());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType === 2) {
+                                if (!(message.retiring && message.retiring.length))
+                                    message.retiring = [];
+                                reader.uint32s(message.retiring);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.retiring && message.retiring.length))
+                                message.retiring = [];
+                            message.retiring.push(reader.uint32());
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.partitions && message.partitions.length))
+                                message.partitions = [];
+                            message.partitions.push($root.flotilla.metadata.RescuedPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Rescue;
+        })();
+
+        metadata.ForcedQuorum = (function() {
+            const ForcedQuorum = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            ForcedQuorum.prototype.end = 0;
+            ForcedQuorum.prototype.term = 0;
+            ForcedQuorum.prototype.newTerm = 0;
+            ForcedQuorum.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.end != null && $Object.hasOwnProperty.call(message, "end") && (typeof message.end === "object" ? message.end.low || message.end.high : message.end !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.end);
+                if (message.term != null && $Object.hasOwnProperty.call(message, "term") && message.term !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.term);
+                if (message.newTerm != null && $Object.hasOwnProperty.call(message, "newTerm") && message.newTerm !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.newTerm);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            ForcedQuorum.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.ForcedQuorum();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.end = value;
+                            else
+                                delete message.end;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.term = value;
+                            else
+                                delete message.term;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.newTerm = value;
+                            else
+                                delete message.newTerm;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ForcedQuorum;
+        })();
+
         metadata.MirrorSasl = (function() {
             const MirrorSasl = function (properties) {
                 if (properties)
@@ -9397,11 +9969,12 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.placementSet = null;
             MetadataRecord.prototype.backupsSet = null;
             MetadataRecord.prototype.schemaChanged = null;
+            MetadataRecord.prototype.rescueSet = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerSettingsSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "idBaseRaised", "clusterEvent", "autopilotSet", "placementSet", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerSettingsSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "overridesSet", "gapsSet", "idBaseRaised", "clusterEvent", "autopilotSet", "placementSet", "backupsSet", "schemaChanged", "rescueSet"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -9477,6 +10050,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.MirrorRecord.encode(message.mirror, writer.uint32(/* id 80, wireType 2 =*/642).fork(), _depth + 1).ldelim();
                 if (message.schemaChanged != null && $Object.hasOwnProperty.call(message, "schemaChanged"))
                     $root.flotilla.metadata.SchemaChange.encode(message.schemaChanged, writer.uint32(/* id 90, wireType 2 =*/722).fork(), _depth + 1).ldelim();
+                if (message.rescueSet != null && $Object.hasOwnProperty.call(message, "rescueSet"))
+                    $root.flotilla.metadata.Rescue.encode(message.rescueSet, writer.uint32(/* id 110, wireType 2 =*/882).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9705,6 +10280,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.schemaChanged = $root.flotilla.metadata.SchemaChange.decode(reader, reader.size(), $undefined, _depth + 1, message.schemaChanged);
+                            continue;
+                        }
+                    case 110: {
+                            if (wireType !== 2)
+                                break;
+                            message.rescueSet = $root.flotilla.metadata.Rescue.decode(reader, reader.size(), $undefined, _depth + 1, message.rescueSet);
                             continue;
                         }
                     }
@@ -10586,6 +11167,8 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.idBases = $util.emptyArray;
             Image.prototype.upgradedAt = 0;
             Image.prototype.autopilot = null;
+            Image.prototype.rescue = null;
+            Image.prototype.forcedQuorum = null;
             Image.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -10650,6 +11233,10 @@ export const flotilla = $root.flotilla = (() => {
                         $root.flotilla.metadata.MirrorRecord.encode(message.mirrors[i], writer.uint32(/* id 80, wireType 2 =*/642).fork(), _depth + 1).ldelim();
                 if (message.schemas != null && $Object.hasOwnProperty.call(message, "schemas"))
                     $root.flotilla.metadata.SchemaState.encode(message.schemas, writer.uint32(/* id 90, wireType 2 =*/722).fork(), _depth + 1).ldelim();
+                if (message.rescue != null && $Object.hasOwnProperty.call(message, "rescue"))
+                    $root.flotilla.metadata.Rescue.encode(message.rescue, writer.uint32(/* id 110, wireType 2 =*/882).fork(), _depth + 1).ldelim();
+                if (message.forcedQuorum != null && $Object.hasOwnProperty.call(message, "forcedQuorum"))
+                    $root.flotilla.metadata.ForcedQuorum.encode(message.forcedQuorum, writer.uint32(/* id 111, wireType 2 =*/890).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10877,6 +11464,18 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.autopilot = $root.flotilla.metadata.Autopilot.decode(reader, reader.size(), $undefined, _depth + 1, message.autopilot);
+                            continue;
+                        }
+                    case 110: {
+                            if (wireType !== 2)
+                                break;
+                            message.rescue = $root.flotilla.metadata.Rescue.decode(reader, reader.size(), $undefined, _depth + 1, message.rescue);
+                            continue;
+                        }
+                    case 111: {
+                            if (wireType !== 2)
+                                break;
+                            message.forcedQuorum = $root.flotilla.metadata.ForcedQuorum.decode(reader, reader.size(), $undefined, _depth + 1, message.forcedQuorum);
                             continue;
                         }
                     }

@@ -98,6 +98,7 @@ import { Security } from '../security/index.ts';
 import { ClientServer, LoadMonitor } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
+import { RescueWatch } from './rescue/rescue-watch.ts';
 import { orderServices } from './service-order.ts';
 import { Services } from './services.ts';
 import { SpaceReports } from './space-reports.ts';
@@ -124,6 +125,7 @@ export class ClusterNode implements NodeServices {
   #hasHeardLeader = false;
   readonly losses: LossAcceptance;
   readonly queueHoles: QueueHoles;
+  readonly rescue: RescueWatch;
   readonly scrub: Scrubber;
   readonly #gaps: GapWriter;
   readonly backups: NodeBackups;
@@ -217,6 +219,7 @@ export class ClusterNode implements NodeServices {
     const recovery = new GapRecovery({ ...around, store, rpc: this.rpc, repairs: this.repairs, gaps: this.#gaps });
     this.losses = new LossAcceptance({ ...around, store, recovery, waiters: this.#waiters });
     this.queueHoles = new QueueHoles({ ...around, recovery, rpc: this.rpc });
+    this.rescue = new RescueWatch(this, recovery);
     this.#quorums = this.#makeQuorums(life);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = this.#makeCoordinators(producerIds);
@@ -333,6 +336,7 @@ export class ClusterNode implements NodeServices {
         versions: this.versions,
         suspectOf: (node) => suspectOf(this.transport, node),
         knownController: () => this.metadataLeader,
+        plannedRescue: () => this.rescue.planned(),
       },
       controllerSettings(config),
       emptyImage(),
@@ -494,7 +498,8 @@ export class ClusterNode implements NodeServices {
       settingsOf: (topic, image, index) =>
         partitionSettings(image, topic, { flush: config.flush, ...config.topics }, config.node, index),
       startReplica: (spec) => this.#startReplica(spec),
-      metadataTruncated: () => this.#metadata?.replica.hasQuarantined === true,
+      metadataTruncated: () => this.#metadata?.replica.hasQuarantined === true || this.rescue.keepsUnknownLogs,
+      onOrphansGone: () => this.rescue.onOrphansGone(),
       stopReplica: (group) => this.replicas.remove(group),
       onRecovering: () => this.failed.onChange(),
     });

@@ -34,7 +34,9 @@ export function makeBootstrap(node: FoundingNode, self: Voter): Bootstrap {
     self,
     store,
     address: formatAddress(config.peer.advertised),
-    configured: config.join.length > 0 ? [] : config.voters.map(({ node }) => node),
+    // A salvaged directory has no metadata, but its cluster exists.
+    configured:
+      config.join.length > 0 || store.identity.rescue !== undefined ? [] : config.voters.map(({ node }) => node),
     clusterId: config.clusterId,
     listenMs: config.foundingWaitMs ?? 2 * longestDialPause(config) + linkAllowance(config.timing),
     clock: ports.clock,

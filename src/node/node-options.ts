@@ -10,7 +10,7 @@ import type { ClusterPorts } from '../protocols/index.ts';
 export type NodeEnd =
   /** Another life of this node id has registered: two processes with one id. */
   | { readonly kind: 'superseded' }
-  /** It founded a cluster although it was a member of another. */
+  /** It founded a cluster although it was a member of another, or it must not join the one that it has found. */
   | { readonly kind: 'claimed'; readonly message: string; readonly next: string }
   /** It is new, and its settings would open a secured cluster. */
   | { readonly kind: 'insecure'; readonly message: string }

@@ -13,7 +13,7 @@ import type { NodeId, Term, Voter } from '../../raft/index.ts';
 import { lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { ReplicaLog, Store } from '../../storage/index.ts';
 import { replayMetadata } from '../cluster/metadata-log/index.ts';
-import { majorityOf, partitionVoters, targetVoters } from '../cluster/metadata/index.ts';
+import { majorityOf, partitionVoters, targetVoters, TERM_JUMP } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { forceVoters, partitionGroup } from '../partition/index.ts';
@@ -23,7 +23,6 @@ import { METADATA_LOG } from './node-groups.ts';
 import { openDataDirectory } from './start-node.ts';
 import type { StartRefused } from './start-node.ts';
 
-export const TERM_JUMP = 100_000;
 const PROBE_TIMEOUT = millis(2000);
 
 export interface RecoveryRequest {
@@ -98,10 +97,7 @@ async function recoverStore(
   request: RecoveryRequest,
 ): Promise<RecoveryReport | StartRefused> {
   const { log, image } = await replayMetadata(store, METADATA_LOG, (reason) =>
-    ports.host.exit(
-      65,
-      `${reason}; start all surviving nodes to repair it, or see \`flotilla cluster salvage --help\``,
-    ),
+    ports.host.exit(65, `${reason}; start all surviving nodes to repair it, or see \`flotilla cluster rescue --help\``),
   );
   const refusal = invalidSurvivors(store, image, request.survivors) ?? (await runningLostNode(ports, image, request));
   if (refusal !== null) return refusal;

@@ -17,6 +17,7 @@ import type { ClientServer } from '../server/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster } from './peer-wiring.ts';
 import { logQueueWarnings } from './queue-warnings.ts';
+import type { RescueWatch } from './rescue/rescue-watch.ts';
 import type { Service } from './services.ts';
 import { SettingsWatch } from './settings-watch.ts';
 
@@ -47,6 +48,7 @@ interface OrderedNode extends Readonly<Record<Listed, Service>> {
   readonly scrub: Scrubber;
   readonly clients: ClientServer;
   readonly lifecycle: BrokerLifecycle;
+  readonly rescue: RescueWatch;
 }
 
 /** The services that the node does not expose. */
@@ -88,6 +90,7 @@ export function orderServices(node: OrderedNode, own: PrivateServices): readonly
     node.routing,
     node.mirrors,
     node.failed,
+    node.rescue,
     own.quorums,
     {
       onImage: (image) => own.requests.onImage(image, node.hosting.quorumPartitions()),
@@ -96,7 +99,7 @@ export function orderServices(node: OrderedNode, own: PrivateServices): readonly
     node.clients,
     node.load,
     // These tell the controller, waiting requests and clients about an image, so every other service must have applied it.
-    { start: () => node.lifecycle.start(), onImage: () => node.lifecycle.onApplied() },
+    { start: () => node.rescue.whenAdmitted(() => node.lifecycle.start()), onImage: () => node.lifecycle.onApplied() },
     own.waiters,
     node.serving,
   ];

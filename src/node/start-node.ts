@@ -17,6 +17,7 @@ import type { ClusterPorts } from '../protocols/index.ts';
 import { ClusterClock } from '../replication/time/index.ts';
 import { AT_ONCE_MAX } from '../partition/index.ts';
 import { ClusterNode } from './cluster-node.ts';
+import { unfinishedRescue } from './rescue/note.ts';
 import type { NodeEnd } from './node-options.ts';
 
 export interface StartRefused {
@@ -100,8 +101,16 @@ export async function openDataDirectory(
   ports: Ports,
   isRepairable: () => boolean = () => false,
 ): Promise<Store | StartRefused> {
-  const opened = await openStore({ ...storeOptions(config, ports), isRepairable });
+  const opened = await tryDataDirectory(config, ports, isRepairable);
   return 'kind' in opened ? refusalOf(opened) : opened;
+}
+
+export function tryDataDirectory(
+  config: NodeConfig,
+  ports: Ports,
+  isRepairable: () => boolean,
+): Promise<Store | StoreRefusal> {
+  return openStore({ ...storeOptions(config, ports), isRepairable });
 }
 
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
@@ -142,7 +151,7 @@ async function damageAtStart(opened: Store | StoreRefusal, started: StartResult)
 
 async function startOn(config: NodeConfig, ports: ClusterPorts, opened: Store | StoreRefusal): Promise<StartResult> {
   if ('kind' in opened) return refusalOf(opened);
-  const claimed = claimRefusal(opened.identity, config);
+  const claimed = unfinishedRescue(opened.identity) ?? claimRefusal(opened.identity, config);
   if (claimed !== null) {
     await opened.close();
     return { kind: 'refused', exitCode: 65, ...claimed };
@@ -189,7 +198,7 @@ function run(config: NodeConfig, ports: ClusterPorts, store: Store): RunningNode
   return { node, store, ready, ended, stop };
 }
 
-function refusalOf(refusal: StoreRefusal): StartRefused {
+export function refusalOf(refusal: StoreRefusal): StartRefused {
   const refused = (exitCode: 65 | 78, message: string, next: string): StartRefused => ({
     kind: 'refused',
     exitCode,

@@ -6,6 +6,7 @@ export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   'node-down': 'The process exited or refused connections. Check its log and the kernel log for an out-of-memory kill.',
   'session-timeout': 'The node was silent for broker.session.timeout.ms. Check the network, and run `flotilla doctor`.',
   'node-restarted': 'The node registered as a new process.',
+  rescue: 'An operator ran `flotilla cluster rescue`. `flotilla explain cluster` lists what it may have lost.',
   'node-unfenced': 'The node is serving again.',
   'controlled-shutdown': 'The node handed over its partitions before stopping.',
   'disk-stalled': 'The leader completed no write for disk.stall.timeout.ms. Check its disk.',

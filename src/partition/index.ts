@@ -60,4 +60,4 @@ export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';
 export type { TransactionSpan } from './recovery/transaction-spans.ts';
 export { whyOutOfSync } from './quorum/quorum-in-sync.ts';
 export { QueueHoles } from './recovery/queue-holes.ts';
-export { forceVoters } from './recovery/reset-quorum.ts';
+export { forceVoters, resetTerm } from './recovery/reset-quorum.ts';

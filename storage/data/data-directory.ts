@@ -34,6 +34,8 @@ export const QUEUE_INDEX_DIRECTORY = 'queue-index';
 export const QUEUE_TRACE_DIRECTORY = 'queue-trace';
 /** Holds the data directories of the machine's further workers. Created from feature level 3. */
 export const WORKERS_DIRECTORY = 'workers';
+/** Exists while `cluster rescue` replaces the directory's contents. */
+export const RESCUE_DIRECTORY = 'rescue';
 const OWN = ['meta', 'journal', 'logs', QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY, WORKERS_DIRECTORY];
 
 export function metaPath(directory: string): string {
@@ -103,6 +105,7 @@ export async function quarantineDirectory(options: StoreOptions): Promise<StoreR
 async function unknownContent(disk: Disk, directory: string): Promise<string | null> {
   if (!(await disk.exists(directory))) return null;
   const names = (await listData(disk, directory)).map((entry) => entry.name);
+  if (names.includes(RESCUE_DIRECTORY)) return 'a rescue is unfinished; repeat `flotilla cluster rescue`';
   const unknown = names.find((name) => !OWN.includes(name));
   return unknown === undefined ? null : `it holds ${JSON.stringify(unknown)}, which is not Flotilla's`;
 }

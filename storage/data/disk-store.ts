@@ -10,6 +10,7 @@ import type { GroupId, Incarnation, Voter } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import type { Journal } from '../journal/journal.ts';
+import type { JsonObject } from '../json.ts';
 import type { KeyValueChange } from '../key-value.ts';
 import { DiskLog } from '../log/disk-log.ts';
 import { encodeGroupRecord, groupKey } from '../log/checkpoint/group-record.ts';
@@ -139,7 +140,8 @@ export class DiskStore implements Store {
     assert(level <= FORMAT_VERSION_MAX, () => `feature level ${level} has no directory format`);
     if (level <= this.#identity.formatVersion || this.#closing) return;
     this.#identity = { ...this.#identity, formatVersion: level };
-    const { meta, host } = this.#parts;
+    const { meta, host, sequences } = this.#parts;
+    sequences.useIdentity(this.#identity);
     await meta.apply([putJson('identity', this.#identity)], { sync: true });
     if (meta.gaveUp === null) host.useFormat(level);
   }
@@ -157,6 +159,11 @@ export class DiskStore implements Store {
 
   async setClaimedBy(clusterId: string): Promise<void> {
     this.#identity = { ...this.#identity, claimedBy: clusterId };
+    await this.#parts.meta.apply([putJson('identity', this.#identity)], { sync: true });
+  }
+
+  async setRescue(rescue: JsonObject | undefined): Promise<void> {
+    this.#identity = { ...this.#identity, rescue };
     await this.#parts.meta.apply([putJson('identity', this.#identity)], { sync: true });
   }
 

@@ -302,6 +302,7 @@ function constructMeta(
   onFull: (error: KeyValueError | null) => void,
 ): { readonly meta: MetaStore; readonly sequences: SequenceFile } {
   const sequences = new SequenceFile(identity.salt, life, warn);
+  sequences.useIdentity(identity);
   const onDurable = (sequence: number): void => sequences.recordMeta(sequence);
   const isInPlace = async (): Promise<boolean> => {
     const found = await readSequences(disk, sequencePath(directory));

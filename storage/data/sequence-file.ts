@@ -5,8 +5,11 @@
  * sync it reports, which makes it a lower bound: exact after a process crash, possibly older after a power loss. Losing the file
  * loses no data. The layout is in docs/internals/formats.md.
  */
+import { nodeId } from '../../raft/index.ts';
+import type { NodeId } from '../../raft/index.ts';
 import { DiskError, isUnreadable } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
+import { orDiskError } from '../history-file.ts';
 import { asBuffer, readInt64, writeInt64 } from '../int64.ts';
 import type { Warn } from '../open-store.ts';
 import { checksum } from '../segment/batch-header.ts';
@@ -15,6 +18,9 @@ import { removeIfThere } from '../segment/remove-file.ts';
 const MAGIC = 0x464c5351;
 const CRC_AT = 28;
 const FILE_BYTES = 32;
+/** From this format, the node id and its CRC follow. They tell whose directory it is when the key-value store is lost. */
+const OWNER_FORMAT = 8;
+const OWNER_BYTES = 8;
 
 export interface DurableSequences {
   /** The salt of the data directory that the file belongs to. */
@@ -53,8 +59,17 @@ export function decode(bytes: Buffer): DurableSequences | null {
   };
 }
 
-function encode({ salt, life, meta, journal }: DurableSequences): Buffer {
-  const bytes = Buffer.allocUnsafe(FILE_BYTES);
+/** Null when the file names no owner, or cannot be read. */
+export async function readOwner(disk: Disk, path: string): Promise<NodeId | null> {
+  const read = await orDiskError(disk.readFile(path));
+  if (read instanceof DiskError || read.length < FILE_BYTES + OWNER_BYTES) return null;
+  const owner = asBuffer(read).subarray(FILE_BYTES);
+  return checksum(owner.subarray(0, 4)) === owner.readUInt32BE(4) ? nodeId(owner.readUInt32BE(0)) : null;
+}
+
+function encode({ salt, life, meta, journal }: DurableSequences, owner: Buffer): Buffer {
+  const bytes = Buffer.allocUnsafe(FILE_BYTES + owner.length);
+  bytes.set(owner, FILE_BYTES);
   bytes.writeUInt32BE(MAGIC, 0);
   bytes.writeUInt32BE(salt, 4);
   bytes.writeUInt32BE(life, 8);
@@ -68,6 +83,7 @@ function encode({ salt, life, meta, journal }: DurableSequences): Buffer {
 export class SequenceFile {
   readonly #sequences: { salt: number; life: number; meta: number; journal: number };
   readonly #warn: Warn;
+  #owner = Buffer.alloc(0);
   #file: DiskFile | null = null;
   #writing: Promise<void> | null = null;
   #syncing: Promise<void> | null = null;
@@ -78,6 +94,14 @@ export class SequenceFile {
   constructor(salt: number, life: number, warn: Warn) {
     this.#sequences = { salt, life, meta: 0, journal: 0 };
     this.#warn = warn;
+  }
+
+  /** Takes effect with the next update. */
+  useIdentity({ node, formatVersion }: { readonly node: NodeId; readonly formatVersion: number }): void {
+    if (formatVersion < OWNER_FORMAT) return;
+    this.#owner = Buffer.alloc(OWNER_BYTES);
+    this.#owner.writeUInt32BE(node, 0);
+    this.#owner.writeUInt32BE(checksum(this.#owner.subarray(0, 4)), 4);
   }
 
   /** Call once the first checkpoint of this start is durable. Rejects with the disk's error. */
@@ -125,7 +149,7 @@ export class SequenceFile {
   #write(): void {
     this.#needsWrite = this.#writing !== null;
     if (this.#needsWrite) return;
-    const pending = this.#file?.write([encode(this.#sequences)], 0);
+    const pending = this.#file?.write([encode(this.#sequences, this.#owner)], 0);
     if (pending === undefined) return;
     this.#writing = this.#warnOnFailure(pending).then(() => {
       this.#writing = null;

@@ -48,6 +48,11 @@ export class DamagedDirectory {
     return (await disk.exists(path)) ? (await disk.list(path)).map(({ name }) => name) : [];
   }
 
+  /** The log start, if the journal has its last change. Otherwise 0. */
+  journaledStart(group: GroupId): number {
+    return this.#journal.get(group)?.start ?? 0;
+  }
+
   /** The newest intact snapshot of a log. */
   async snapshot(log: string): Promise<{ readonly meta: SnapshotMeta; readonly state: Buffer } | null> {
     for (const name of (await this.names(log)).filter((each) => each.endsWith('.snapshot')).reverse()) {

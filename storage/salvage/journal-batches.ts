@@ -15,6 +15,8 @@ export interface JournaledLog {
   readonly batches: readonly Buffer[];
   /** The log end, if the journal has a truncation. A list may still have the removed entries. */
   readonly truncatedEnd: number | null;
+  /** The records below it were deleted. 0 if the journal does not tell. */
+  readonly start: number;
 }
 
 /** The whole file, with zeros for unreadable sectors. A missing one is empty. */
@@ -65,5 +67,5 @@ function remainingBatches(steps: JournalStep[]): JournaledLog {
     if (truncatedEnd !== null) truncatedEnd = operation.position.end;
     if (bytes !== null) kept.push({ end: operation.position.end, bytes });
   }
-  return { batches: kept.filter(({ end }) => end > start).map(({ bytes }) => bytes), truncatedEnd };
+  return { batches: kept.filter(({ end }) => end > start).map(({ bytes }) => bytes), truncatedEnd, start };
 }

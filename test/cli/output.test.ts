@@ -70,6 +70,7 @@ describe('the command line', () => {
         ![
           'config describe',
           'cluster recover',
+          'cluster rescue',
           'cluster salvage',
           'backup list',
           'backup verify',

@@ -10,6 +10,7 @@ import { Reader, stepsOf } from './page-runner.ts';
 export const OPERATOR_PAGES = [
   'docs/operate/clusters.md',
   'docs/operate/operations.md',
+  'docs/operate/rescue.md',
   'docs/operate/scaling.md',
   'docs/operate/security.md',
   'docs/operate/tls.md',
@@ -104,7 +105,7 @@ async function threeMachines(operator) {
   await operator.type('cluster status --bootstrap');
   await operator.stopNodes();
   operator.machine = 1;
-  await operator.type('cluster recover');
+  await operator.type('cluster rescue');
 }
 
 /** Returns the command that starts a secured node. */

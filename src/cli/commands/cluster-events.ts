@@ -41,11 +41,13 @@ function fromTimeline(timeline: Timeline): readonly ShownEvent[] {
 }
 
 /** Oldest first. */
-export async function clusterEvents(context: CliContext): Promise<readonly ShownEvent[]> {
+export async function clusterHistory(
+  context: CliContext,
+): Promise<{ readonly events: readonly ShownEvent[] } & Pick<ClusterHistoryView, 'rescue'>> {
   const { access } = context;
   const { featureLevel, clusterId } = await access.status();
   if (featureLevel >= FeatureLevel.V5 || clusterId === null)
-    return ((await access.api('GET', '/v1/history/cluster')) as ClusterHistoryView).events;
+    return (await access.api('GET', '/v1/history/cluster')) as ClusterHistoryView;
   context.note(
     asTyped(
       `flotilla: feature level ${featureLevel} does not record the elected node or all causes; run \`flotilla cluster upgrade\``,
@@ -54,5 +56,5 @@ export async function clusterEvents(context: CliContext): Promise<readonly Shown
   const { events } = (await access.api('GET', apiPath(['cluster', 'events'], { limit: 1000 }))) as {
     readonly events: Timeline;
   };
-  return fromTimeline(events.toReversed());
+  return { events: fromTimeline(events.toReversed()) };
 }

@@ -73,12 +73,14 @@ function reportText({ applied, lostNodes, quorums, atRisk }: RecoveryReport): st
   );
   if (quorums.some(({ log }) => log === 'metadata'))
     parts.push(
-      'Topics, configuration and ISR changes that reached no survivor are lost, with the records that depend on them.',
+      'Changes to users, passwords, ACLs, topics, configs and ISRs that reached no survivor are lost, with the records that depend on them.\n' +
+        'If another node still has its directory, even a damaged one, it may have them: use `flotilla cluster rescue` instead.',
     );
   parts.push(
     applied
       ? 'Rebuilt. Run this on every survivor before you start any. Never start a lost node with its old data.\n' +
-          'When `flotilla cluster status` shows the lost nodes as fenced, run `flotilla cluster elect --unclean`.'
+          'When every node that has data serves, salvaged ones included, and `flotilla cluster status` shows the lost nodes as fenced,\n' +
+          'run `flotilla cluster elect --unclean`.'
       : 'Nothing was changed. Repeat with --accept-loss to rebuild these quorums.',
   );
   return parts.join('\n\n');

@@ -17,6 +17,7 @@ export interface SalvageOptions {
   readonly to?: string;
   readonly newQuorum?: boolean;
   readonly metadataFrom?: readonly string[];
+  readonly acceptLoss?: boolean;
   readonly output: Format;
 }
 
@@ -28,6 +29,8 @@ export async function clusterSalvage(options: SalvageOptions): Promise<CliError 
       EXIT.usage,
       `--metadata-from needs --new-quorum, and takes at most ${METADATA_SOURCES_MAX} directories`,
     );
+  if (newQuorum && options.acceptLoss === true)
+    return new CliError(EXIT.usage, '--accept-loss is for a node that joins a quorum, so it excludes --new-quorum');
   const config = offlineConfig(options.node, absolutePath(options.dataDir));
   if (config instanceof CliError) return config;
   const { ports } = realPorts({ level: 'warn', format: 'human' });
@@ -35,6 +38,7 @@ export async function clusterSalvage(options: SalvageOptions): Promise<CliError 
   const result = await salvageMachine(config, ports, {
     to,
     newQuorum,
+    acceptsLoss: options.acceptLoss === true,
     metadataFrom: metadataFrom.map((path) => absolutePath(path)),
   });
   if ('kind' in result) return new CliError(result.exitCode, result.message, result.next);
@@ -49,7 +53,7 @@ function metadataText({ metadata, newQuorum }: SalvageReport): string {
       `skipped: ${skippedRecords} records, ${skippedBytes} bytes`,
     newQuorum
       ? 'Missing and later metadata changes are lost: check users, ACLs and topic configs.'
-      : 'It was not copied. The node needs a running quorum; if no node can start, use --new-quorum on one.',
+      : 'It was not copied. The node needs a running quorum; without one, use `flotilla cluster rescue` instead.',
   ];
   if (recreatedTopics.length > 0)
     lines.push(`Recreated without their configs, with unlimited retention: ${recreatedTopics.join(', ')}`);

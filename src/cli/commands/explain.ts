@@ -12,10 +12,11 @@ import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, counted, facts, table } from '../output.ts';
 import type { Cell } from '../output.ts';
 import { parseTime } from '../units.ts';
-import { clusterEvents } from './cluster-events.ts';
+import { clusterHistory } from './cluster-events.ts';
 import { statusTable } from './cluster.ts';
 import { requirePartition } from './partition.ts';
 import { requireSource } from './queue.ts';
+import { lossTable, lossText } from './rescue-text.ts';
 
 interface Responses<View> {
   /** At least one; the controller's is first. */
@@ -48,7 +49,7 @@ function withLegend(text: string, reasons: readonly string[], descriptions: Read
 }
 
 export async function explainCluster(context: CliContext, limit: number): Promise<void> {
-  const all = await clusterEvents(context);
+  const { events: all, rescue } = await clusterHistory(context);
   const events = all.slice(-limit);
   const omitted = all.length - events.length;
   const text = (): string => {
@@ -66,7 +67,13 @@ export async function explainCluster(context: CliContext, limit: number): Promis
       CLUSTER_REASONS,
     );
   };
-  await show(context, { value: { events, omitted }, items: events, table: text });
+  const withRescue = (): string => {
+    if (rescue === undefined) return text();
+    const state = `The last rescue ${rescue.isFinished ? 'has finished' : 'is unfinished'}.`;
+    const losses = lossTable(rescue.losses) ?? 'It gave up no acknowledged record.';
+    return `${text()}\n\n${state} Lost nodes: ${rescue.lostNodes.join(', ') || 'none'}.\n${losses}`;
+  };
+  await show(context, { value: { events, omitted, ...(rescue && { rescue }) }, items: events, table: withRescue });
 }
 
 function eventRow({ time, before, after, reason, nodes, unclean }: PartitionEvent): readonly Cell[] {
@@ -90,7 +97,7 @@ export async function explainPartition(
     if (error instanceof CliError && error.exitCode === EXIT.data) await requirePartition(context, topic, partition);
     throw error;
   });
-  const [{ topicId, version }] = views;
+  const [{ topicId, version, rescue }] = views;
   const all = views.filter((view) => view.topicId === topicId).flatMap((view) => view.events);
   const events = [...new Map(all.map((event) => [event.version, event])).values()]
     .sort((left, right) => left.version - right.version)
@@ -109,7 +116,9 @@ export async function explainPartition(
       PARTITION_REASONS,
     );
   };
-  await show(context, { value: { topic, partition, events, omitted, missingNodes }, items: events, table: text });
+  const loss = rescue === undefined ? '' : `\n\nThe last rescue may have lost ${lossText(rescue)}.`;
+  const value = { topic, partition, events, omitted, missingNodes, ...(rescue && { rescue }) };
+  await show(context, { value, items: events, table: () => text() + loss });
 }
 
 function rebalanceRows(rebalance: Rebalance & { readonly coordinator: number }): readonly (readonly Cell[])[] {

@@ -5,6 +5,7 @@ import { WireTool } from '../../kafka-wire/tool.ts';
 import { linesOf } from '../input-lines.ts';
 
 export { clusterRecover } from './cluster-recover.ts';
+export { clusterRescue } from './cluster-rescue.ts';
 export { clusterSalvage } from './cluster-salvage.ts';
 
 const WRITE_CHARACTERS = 1 << 16;

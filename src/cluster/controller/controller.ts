@@ -14,8 +14,8 @@
 import { assert, millis } from '../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId, Offset, Random, Term } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
-import { applyRecords, isAllowedAtLevel, countReassignments } from '../metadata/index.ts';
-import type { MetadataImage } from '../metadata/index.ts';
+import { applyRecords, isAllowedAtLevel, countReassignments, runningRescue } from '../metadata/index.ts';
+import type { MetadataImage, Rescue } from '../metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { longNow } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -78,6 +78,8 @@ export interface ControllerPorts {
   readonly suspectOf: (node: NodeId) => Incarnation | null;
   /** Leader of the metadata group as this node knows it, for refusals. */
   readonly knownController: () => NodeId | null;
+  /** The rescue that was applied to this node's directory while it was stopped. */
+  readonly plannedRescue?: () => Rescue | null;
 }
 
 export interface ControllerStatus {
@@ -120,6 +122,7 @@ const BINDS_LITTLE: readonly Command['kind'][] = [
   'relieve-broker',
   'advance-reassignments',
   'elect-lossy',
+  'advance-rescue',
 ];
 
 export class Controller {
@@ -295,6 +298,9 @@ export class Controller {
       sink.log('warn', 'controller elected without a full comparison; skipping ids that may have been used', { term });
       void this.submit({ kind: 'skip-ids' });
     }
+    const rescue = this.#ports.plannedRescue?.() ?? null;
+    if (rescue !== null && this.#active.image.featureLevel >= FeatureLevel.V8)
+      void this.submit({ kind: 'begin-rescue', controller: self, rescue });
     void this.submit({ kind: 'record-election', node: self, cause });
     fenceRestarted(this.#active.policy, contactOf, now);
     this.#releaseWaiting();
@@ -366,6 +372,8 @@ export class Controller {
     if (partitions.length > 0) void this.submit({ kind: 'elect-lossy', partitions });
     this.#moves.expire(now);
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
+    if (runningRescue(active.image) !== null)
+      void this.submit({ kind: 'advance-rescue', controller: this.#ports.self });
     active.balancing.tick(now);
     if (now >= active.graceUntil) active.autopilot.tick();
     if (active === this.#active)

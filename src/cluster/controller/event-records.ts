@@ -1,6 +1,7 @@
 /** Derives the events of `flotilla explain cluster` from a decision. They commit in the same batch as what they describe. */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { runningRescue } from '../metadata/index.ts';
 import type { ClusterEvent, MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { reasonOf } from './elections/change-cause.ts';
 import type { Command } from './commands/command.ts';
@@ -27,6 +28,7 @@ export function withEvents(
   }
   for (const record of records) if ('node' in record) changes.push(...nodeChanges(image, record, reasonOf(command)));
   if (records.length > 0) changes.push(...autopilotChanges(image, command, time));
+  changes.push(...rescueChanges(command, records));
   if (changes.length === 0) return records;
   const shared = { time, term: image.term, peers: [] };
   return records.concat(changes.map((change) => ({ kind: 'cluster-event', event: { ...shared, ...change } })));
@@ -50,6 +52,14 @@ function autopilotChanges(
   return run.some((event) => event.cause === cause && time - event.time < MOVES_EVENT_MS)
     ? []
     : [{ kind: 'replicas-moving', node: command.controller, cause }];
+}
+
+function rescueChanges(command: Command, records: readonly MetadataRecord[]): readonly Change[] {
+  if (command.kind !== 'begin-rescue' && command.kind !== 'advance-rescue') return [];
+  const set = records.find((record) => record.kind === 'rescue-set');
+  if (set === undefined || (command.kind === 'advance-rescue' && runningRescue(set) !== null)) return [];
+  const kind = command.kind === 'begin-rescue' ? 'rescue-started' : 'rescue-finished';
+  return [{ kind, node: command.controller, cause: 'rescue' }];
 }
 
 function withUpgradeTime(record: MetadataRecord, upgradedAt: number): MetadataRecord {

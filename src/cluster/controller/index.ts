@@ -76,3 +76,4 @@ export type { AutopilotReport } from './autopilot/report.ts';
 export type { UnrepairableLoss } from './autopilot/unrepairable-losses.ts';
 export { defaultsUnmetWithout, shortfalls } from './autopilot/shortfalls.ts';
 export type { Shortfall } from './autopilot/shortfalls.ts';
+export { missingSurvivors } from './rescue/decide-rescue.ts';

@@ -14,7 +14,7 @@ import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/ind
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { AutopilotRecord, TopicPlacement } from './autopilot-types.ts';
 import { withEvent } from './cluster-events.ts';
-import { isTermJump } from './id-margins.ts';
+import { isTermJump, TERM_JUMP } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
@@ -22,6 +22,7 @@ import { withGaps } from './gaps.ts';
 import { withOverridden } from './overrides.ts';
 import { queueNumber, raiseIdBase } from './queue-number.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
+import type { RescueSet } from './rescue.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
 import { applySchemaChange } from './schemas/state.ts';
@@ -60,6 +61,7 @@ interface Draft {
   idBases: MetadataImage['idBases'];
   upgradedAt: number;
   autopilot: MetadataImage['autopilot'];
+  rescue: MetadataImage['rescue'];
 }
 
 /** Applies records at consecutive offsets from `base`, all of `inTerm`. `base` ≥ image.end (control batches lie between). */
@@ -93,6 +95,7 @@ export function applyRecords(
     idBases: image.idBases,
     upgradedAt: image.upgradedAt,
     autopilot: image.autopilot,
+    rescue: image.rescue,
   };
   for (const [index, record] of records.entries()) applyToDraft(draft, record, offset(base + index));
   return finish(draft, offset(base + records.length), inTerm);
@@ -105,6 +108,8 @@ export function withPosition(image: MetadataImage, end: Offset, inTerm: Term): M
   const moved = { ...image, end, term: inTerm };
   if (image.clusterId === null || !isTermJump(image.term, inTerm)) return moved;
   countUncompared(moved);
+  if (image.featureLevel >= FeatureLevel.V8 && inTerm - image.term >= TERM_JUMP)
+    moved.forcedQuorum = { end: image.end, term: image.term, newTerm: inTerm };
   return { ...moved, mustSkipIds: true };
 }
 
@@ -150,6 +155,7 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
   if (record.kind === 'partition-changed') changePartition(draft, record, at);
   else if (isBrokerRecord(record)) applyBrokerRecord(draft, record, at);
   else if (record.kind === 'autopilot-set') draft.autopilot = record.state;
+  else if (record.kind === 'rescue-set') draft.rescue = record.rescue;
   else if (record.kind === 'placement-set') setPlacement(topicOf(draft, record.topicId), record.placement);
   else applyOtherRecord(draft, record);
 }
@@ -158,7 +164,7 @@ function setPlacement(touched: TopicDraft, placement: TopicPlacement): void {
   touched.topic = { ...touched.topic, placement };
 }
 
-type OtherRecord = Exclude<MetadataRecord, PartitionChanged | BrokerRecord | AutopilotRecord>;
+type OtherRecord = Exclude<MetadataRecord, PartitionChanged | BrokerRecord | AutopilotRecord | RescueSet>;
 
 function applyOtherRecord(draft: Draft, record: OtherRecord): void {
   switch (record.kind) {
@@ -487,6 +493,8 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     idBases: draft.idBases,
     upgradedAt: draft.upgradedAt,
     ...(draft.autopilot && { autopilot: draft.autopilot }),
+    ...(draft.rescue && { rescue: draft.rescue }),
+    ...(base.forcedQuorum && { forcedQuorum: base.forcedQuorum }),
   };
 }
 

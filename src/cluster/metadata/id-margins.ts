@@ -14,6 +14,9 @@ export const ID_MARGINS = {
   subscriptionGeneration: 1_000_000,
 } as const;
 
+/** How far an offline command raises the term of a quorum that it forces. */
+export const TERM_JUMP = 100_000;
+
 /** Records carry a schema id in four bytes. */
 const SCHEMA_ID_MAX = 2 ** 31 - 1;
 

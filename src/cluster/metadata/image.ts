@@ -18,6 +18,7 @@ import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { Mirrors } from './mirrors.ts';
 import type { NodeSettings } from './node-settings-types.ts';
 import { PersistentMap } from './persistent-map.ts';
+import type { ForcedQuorum, Rescue } from './rescue.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
 import type { ClusterEvent } from './cluster-events.ts';
@@ -212,6 +213,9 @@ export interface MetadataImage {
   readonly upgradedAt: number;
   /** Absent until it is first set. Feature level 6. */
   readonly autopilot?: AutopilotState;
+  /** The last rescue, and the last forced quorum. Feature level 8. */
+  readonly rescue?: Rescue;
+  readonly forcedQuorum?: ForcedQuorum;
 }
 
 /** The image before the first record. */

@@ -199,7 +199,7 @@ export type { BackupHold } from './backups.ts';
 export { mirrorCopyOf } from './mirror-copies.ts';
 export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from './mirrors.ts';
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
-export { ID_MARGINS, skipSchemaIds } from './id-margins.ts';
+export { ID_MARGINS, skipSchemaIds, TERM_JUMP } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';
 export { growthWarning } from './queue-order.ts';
 export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
@@ -210,3 +210,5 @@ export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, endBeforeGaps, gapsOf, PARTITION_GAP
 export type { Gap } from './gaps.ts';
 export { isInRacks, preferredRacks, preferredReplicas } from './preferred-leaders.ts';
 export { PREFERRED_RACKS } from './rack-list.ts';
+export { awaitsRescueElection, isBeyond, mayLoseRecords, runningRescue } from './rescue.ts';
+export type { ForcedQuorum, OffsetSpan, Rescue, RescuedPartition } from './rescue.ts';

@@ -34,6 +34,7 @@ import type { AutopilotRecord } from './autopilot-types.ts';
 import { readNodeSettings, writeNodeSettings } from './node-settings.ts';
 import { isAutopilotRecord, readAutopilot, readPlacement, writeAutopilot, writePlacement } from './autopilot.ts';
 import { readBackups, writeBackups } from './backups.ts';
+import { readRescue, writeRescue } from './rescue.ts';
 import { readEvent, writeEvent } from './cluster-events.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
@@ -152,6 +153,8 @@ function recordMessage(record: Exclude<MetadataRecord, AutopilotRecord>): Record
       return { clusterEvent: writeEvent(record.event) };
     case 'backups-set':
       return { backupsSet: writeBackups(record.backups) };
+    case 'rescue-set':
+      return { rescueSet: writeRescue(record.rescue) };
     case 'id-base-raised':
       return { idBaseRaised: record };
     case 'gaps-set':
@@ -295,6 +298,7 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   }
   if (message.clusterEvent) return { kind: 'cluster-event', event: readEvent(message.clusterEvent) };
   if (message.backupsSet) return { kind: 'backups-set', backups: readBackups(message.backupsSet) };
+  if (message.rescueSet) return { kind: 'rescue-set', rescue: readRescue(message.rescueSet) };
   if (message.mirror) return readMirrorRecord(message.mirror);
   if (message.schemaChanged) return { kind: 'schema-changed', change: readSchemaChange(message.schemaChanged) };
   if (message.noOp) return { kind: 'no-op' };

@@ -27,6 +27,7 @@ const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 /** Whether the controller may append `record` while the cluster is at `level`. */
 export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean {
   const { kind } = record;
+  if (kind === 'rescue-set') return level >= FeatureLevel.V8;
   if (kind === 'partition-changed' && record.lossy?.some((each) => each.matchedTerm !== undefined) === true)
     return level >= FeatureLevel.V7;
   if (kind === 'broker-settings-set' || (kind === 'broker-registered' && record.settings !== undefined))

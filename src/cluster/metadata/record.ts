@@ -19,6 +19,7 @@ import type { BackupsSet } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { NodeSettings } from './node-settings-types.ts';
 import type { MirrorRecord } from './mirrors.ts';
+import type { RescueSet } from './rescue.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SchemaRecord } from './schemas/state.ts';
 import type { SecurityRecord } from './security-image.ts';
@@ -173,6 +174,7 @@ export type MetadataRecord =
   | SchemaRecord
   | MirrorRecord
   | BackupsSet
+  | RescueSet
   | AutopilotRecord
   | { readonly kind: 'cluster-event'; readonly event: ClusterEvent }
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }

@@ -37,6 +37,7 @@ import { NO_BACKUPS, readBackups, writeBackups } from './backups.ts';
 import { readEvent, writeEvent } from './cluster-events.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
+import { readForcedQuorum, readRescue, writeRescue } from './rescue.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSchemas, writeSchemas } from './schemas/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
@@ -100,6 +101,8 @@ export function* encodeImageSteps(image: MetadataImage): Steps<Uint8Array> {
     idBases: [...image.idBases].map(([number, base]) => ({ queueNumber: Number(number), base })),
     upgradedAt: image.upgradedAt || null,
     autopilot: image.autopilot ? writeAutopilot(image.autopilot) : null,
+    rescue: image.rescue ? writeRescue(image.rescue) : null,
+    forcedQuorum: image.forcedQuorum ?? null,
   };
   return Buffer.concat([...pieces, wire.Image.encode(rest).finish()]);
 }
@@ -188,6 +191,8 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     idBases: PersistentMap.from(message.idBases.map(({ queueNumber, base }) => [String(queueNumber ?? 0), base ?? 0])),
     upgradedAt: message.upgradedAt,
     ...(message.autopilot && { autopilot: readAutopilot(message.autopilot) }),
+    ...(message.rescue && { rescue: readRescue(message.rescue) }),
+    ...(message.forcedQuorum && { forcedQuorum: readForcedQuorum(message.forcedQuorum) }),
   };
 }
 

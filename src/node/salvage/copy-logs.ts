@@ -43,25 +43,33 @@ export interface SalvagedLog extends LogName {
 }
 
 export async function logNames(source: DamagedDirectory): Promise<readonly LogName[]> {
-  return (await source.names()).flatMap((name) => {
-    const [, topic, index, topicId] = /^(.+)-(0|[1-9]\d{0,4})\.([\w-]{22})$/.exec(name) ?? [];
-    return topic === undefined || topicId === undefined ? [] : { topic, topicId, partition: Number(index) };
-  });
+  return (await source.names()).flatMap((name) => parseLogName(name) ?? []);
+}
+
+export function parseLogName(directory: string): LogName | null {
+  const [, topic, index, topicId] = /^(.+)-(0|[1-9]\d{0,4})\.([\w-]{22})$/.exec(directory) ?? [];
+  return topic === undefined || topicId === undefined ? null : { topic, topicId, partition: Number(index) };
+}
+
+export function logDirectoryOf({ topic, topicId, partition }: LogName): string {
+  return `${topic}-${partition}.${topicId}`;
+}
+
+/** Throws `DiskError` if the log has failed. */
+export function usable(log: ReplicaLog): ReplicaLog {
+  const failure = lastingFailure(log);
+  if (failure !== null) throw new DiskError('io', failure.path, failure.reason);
+  return log;
 }
 
 /** Never resolves if the log fails. */
-function persist(log: ReplicaLog, change: Partial<LogChange>): Promise<void> {
+export function persist(log: ReplicaLog, change: Partial<LogChange>): Promise<void> {
   return new Promise((done) => log.persist({ ...NO_CHANGE, ...change }, done));
 }
 
 export async function copyLog(source: DamagedDirectory, store: Store, name: LogName): Promise<SalvagedLog> {
-  const [group, directory] = [
-    partitionGroup(name.topicId, name.partition),
-    `${name.topic}-${name.partition}.${name.topicId}`,
-  ];
-  const log = await store.openLog(group, directory, { ...PLAIN_LOG, flush: 'always' });
-  const failure = lastingFailure(log);
-  if (failure !== null) throw new DiskError('io', failure.path, failure.reason);
+  const [group, directory] = [partitionGroup(name.topicId, name.partition), logDirectoryOf(name)];
+  const log = usable(await store.openLog(group, directory, { ...PLAIN_LOG, flush: 'always' }));
   const holes: MissingRange[] = [];
   const append: StoredBatch[] = [];
   let [skippedBytes, waitingBytes, lastTerm] = [0, 0, term(0)];

@@ -1,14 +1,14 @@
 /**
- * Builds a new data directory from the intact batches of a damaged one, which it only reads. See docs/operate/salvage.md.
+ * Builds a new data directory from the intact batches of a damaged one, which it only reads. See docs/internals/rescue.md.
  *
  * The result has a new directory id, so the cluster takes it for a replaced disk: it has no vote and is in no ISR. It has no metadata
  * either, unless it is to found a new quorum. It gets its name only when it is complete.
  */
 import { METADATA_GROUP, offset, term } from '../../../raft/index.ts';
-import { DamagedDirectory, DiskError, lastingFailure, logsPath, orDiskError } from '../../../storage/index.ts';
+import { DamagedDirectory, DiskError, logsPath, orDiskError } from '../../../storage/index.ts';
 import type { Store } from '../../../storage/index.ts';
 import { METADATA_DIRECTORY } from '../../cluster/metadata-log/index.ts';
-import { encodeImage, ID_MARGINS } from '../../cluster/metadata/index.ts';
+import { encodeImage, ID_MARGINS, TERM_JUMP } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { workerDirectory, workerNodeId } from '../../config/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
@@ -18,11 +18,12 @@ import { formatAddress } from '../../platform/ports/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { resetLog } from '../../replication/replica/index.ts';
 import { METADATA_LOG } from '../node-groups.ts';
-import { isListening, refused, TERM_JUMP } from '../recover-quorum.ts';
+import { isListening, refused } from '../recover-quorum.ts';
+import { setRescueNote } from '../rescue/note.ts';
 import { openDataDirectory } from '../start-node.ts';
 import type { StartRefused } from '../start-node.ts';
 import { existingWorkers } from '../workers/existing-workers.ts';
-import { copyLog, logNames } from './copy-logs.ts';
+import { copyLog, logNames, usable } from './copy-logs.ts';
 import type { SalvagedLog } from './copy-logs.ts';
 import { SalvagedMetadata } from './salvaged-metadata.ts';
 
@@ -32,6 +33,8 @@ export interface SalvageRequest {
   readonly newQuorum: boolean;
   /** Data directories of other nodes, whose metadata logs complete this one's. */
   readonly metadataFrom: readonly string[];
+  /** Lets the node join a forced quorum that lacks some of its metadata. */
+  readonly acceptsLoss?: boolean;
 }
 
 export interface SalvageReport {
@@ -101,6 +104,12 @@ async function salvage(config: NodeConfig, ports: Ports, request: SalvageRequest
       metadata.complete(config.node, logs, (await Promise.all(sources.map(logNames))).flat());
       await foundQuorum(store, metadata.image, ports);
     } else if (found.clusterId !== null) await store.setClusterId(found.clusterId);
+    const had = {
+      original: workerDirectory(config.dataDirectory, worker),
+      metadata: { end: found.end, term: found.term },
+    };
+    // With a new quorum, the machine's first worker has this metadata.
+    await setRescueNote(store, newQuorum || request.acceptsLoss === true ? {} : had);
     await store.close();
   }
   await disk.rename(unfinished, to);
@@ -167,20 +176,23 @@ async function runningNode(
 }
 
 /** As in `cluster recover`, the jump of the term makes the first controller move all counters. */
-async function foundQuorum(store: Store, found: MetadataImage, { clock }: Ports): Promise<void> {
+export async function foundQuorum(
+  store: Store,
+  found: MetadataImage,
+  { clock }: Ports,
+  newTerm = found.term + 1 + TERM_JUMP,
+): Promise<void> {
   const { node, directory } = store.identity;
   const last = { end: offset(found.end + 1), term: term(found.term + 1) };
   // No controller moves the counters of a cluster without an id.
   const nextProducerId = found.nextProducerId + (found.clusterId === null ? ID_MARGINS.producerId : 0);
   await store.setFeatureLevel(found.featureLevel);
-  const log = await store.openLog(METADATA_GROUP, METADATA_DIRECTORY, METADATA_LOG);
-  const failure = lastingFailure(log);
-  if (failure !== null) throw new DiskError('io', failure.path, failure.reason);
+  const log = usable(await store.openLog(METADATA_GROUP, METADATA_DIRECTORY, METADATA_LOG));
   const meta = await store.metadataSnapshots.write(
     last,
     found.voters,
     encodeImage({ ...found, ...last, nextProducerId }),
   );
   await new Promise<void>((durable) => resetLog(log, meta, durable));
-  await forceVoters(log, term(last.term + TERM_JUMP), [{ node, directory }], clock.wallNow());
+  await forceVoters(log, term(newTerm), [{ node, directory }], clock.wallNow());
 }

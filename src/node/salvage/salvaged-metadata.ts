@@ -19,7 +19,9 @@ export class SalvagedMetadata {
   skippedRecords = 0;
   skippedBytes = 0;
   readonly recreatedTopics: string[] = [];
-  readonly #removed = new Set<string>();
+  readonly removedTopicIds = new Set<string>();
+  /** The term of the snapshot's last record, and where each later term begins. */
+  readonly terms: { readonly term: number; readonly start: number }[] = [];
 
   /** The copies fill each other's holes. Records that were never committed may be included. */
   static async read(sources: readonly DamagedDirectory[]): Promise<SalvagedMetadata> {
@@ -37,6 +39,7 @@ export class SalvagedMetadata {
       ))
         if (!isHoleMark(batch.bytes)) batches.push(batch);
     }
+    if (metadata.image.end > 0) metadata.terms.push({ term: metadata.image.term, start: metadata.image.end - 1 });
     batches.sort(({ position: left }, { position: right }) => left.base - right.base || right.term - left.term);
     for (const batch of batches) metadata.#applyBatch(batch);
     return metadata;
@@ -47,8 +50,7 @@ export class SalvagedMetadata {
     const others = [...this.image.brokers.values()].filter(
       ({ node, machine = node }) => machine === node && node !== self,
     );
-    for (const { topic, topicId, partition: last } of names.filter((each) => !this.#removed.has(each.topicId))) {
-      if (!this.image.topicsById.has(topicId)) this.#recreate(topic, topicId);
+    for (const { topic, topicId, partition: last } of names.filter((each) => !this.removedTopicIds.has(each.topicId))) {
       for (
         let partition = this.image.topicsById.get(topicId)?.partitions.length ?? 0;
         partition <= last;
@@ -57,19 +59,17 @@ export class SalvagedMetadata {
         const own = logs.find((each) => each.topicId === topicId && each.partition === partition);
         // Any node may have the best copy.
         const replicas = [own?.node ?? self, ...others.map(({ node }) => node)];
-        const leadership = leaderless(own?.lastTerm ?? 0);
-        this.#apply({
-          kind: 'partition-created',
-          topicId,
-          partition,
-          replicas,
-          isr: [],
-          leadership,
-          replication: 'isr',
-        });
+        this.addPartition({ topic, topicId, partition }, replicas, own?.lastTerm ?? 0);
       }
     }
     for (const log of logs) this.#admit(log);
+  }
+
+  /** Adds the next partition of a topic, and the topic with its first one. */
+  addPartition({ topic, topicId, partition }: LogName, replicas: readonly NodeId[], lastTerm: number): void {
+    if (!this.image.topicsById.has(topicId)) this.#recreate(topic, topicId);
+    const leadership = leaderless(lastTerm);
+    this.#apply({ kind: 'partition-created', topicId, partition, replicas, isr: [], leadership, replication: 'isr' });
   }
 
   #recreate(topic: string, topicId: string): void {
@@ -105,6 +105,7 @@ export class SalvagedMetadata {
   #applyBatch({ position: { base, end, term: inTerm }, bytes }: StoredBatch): void {
     if (base < this.image.end || inTerm < this.image.term) return;
     if (base > this.image.end) this.missing.push({ firstOffset: this.image.end, endOffset: base });
+    if (inTerm > this.image.term) this.terms.push({ term: inTerm, start: base });
     this.image = { ...this.image, end: base, term: inTerm };
     const [control, read] = [controlOf(bytes), readRecords(bytes, refuseCompressed, bytes.length)];
     if (control?.kind === 'voters') this.image = withVoters(this.image, control.voters);
@@ -119,7 +120,7 @@ export class SalvagedMetadata {
       this.skippedRecords += 1;
       return;
     }
-    if (decoded.record.kind === 'topic-removed') this.#removed.add(decoded.record.topicId);
+    if (decoded.record.kind === 'topic-removed') this.removedTopicIds.add(decoded.record.topicId);
     try {
       this.#apply(decoded.record);
     } catch (error) {

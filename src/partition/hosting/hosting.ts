@@ -76,8 +76,10 @@ export interface HostingOptions {
   readonly forgetLog: (group: GroupId) => void;
   /** Makes the replica and connects it to messages and ticks. */
   readonly startReplica: (spec: ReplicaSpec) => Replica;
-  /** Whether this node has truncated metadata records that may have been committed. */
+  /** Whether this node has truncated or lost metadata records that may have been committed. */
   readonly metadataTruncated?: () => boolean;
+  /** The logs that the first image does not know are deleted or quarantined. */
+  readonly onOrphansGone?: () => void;
   readonly stopReplica: (group: GroupId) => void;
   /** The state of one of the `recovering` replicas has changed. */
   readonly onRecovering: () => void;
@@ -128,7 +130,7 @@ const REMOVED_PER_LINE = 500;
 const DELETIONS_MAX = 16;
 
 /** Name of the log directory below `logs/`: readable first (a very long topic name only in part), unique by the topic's id. */
-export function logDirectory(topic: Topic, index: number): string {
+export function logDirectory(topic: Pick<Topic, 'name' | 'id'>, index: number): string {
   return `${topic.name.slice(0, TOPIC_CHARACTERS_MAX)}-${index}.${topic.id}`;
 }
 
@@ -660,6 +662,7 @@ export class Hosting {
 
   /** Logs on disk that the metadata no longer knows: their topics were removed while this node was away. */
   #deleteOrphans(image: MetadataImage): void {
+    const quarantines: Promise<void>[] = [];
     for (const { group, directory } of this.#options.store.groups) {
       const [topicId = '', index = ''] = group.split(':');
       if (index === '') continue;
@@ -670,11 +673,13 @@ export class Hosting {
           const log = await this.#options.openLog(group, directory, PLAIN_LOG);
           if ((await quarantineRecords(log)) && !this.#entries.has(group)) this.#delete(group);
         });
+        quarantines.push(present(this.#work.get(group), 'the work on an orphan'));
         continue;
       }
       this.#options.sink.log('info', 'log of a removed partition deleted', { directory });
       this.#delete(group);
     }
+    void Promise.all(quarantines).then(() => (this.#closed ? undefined : this.#options.onOrphansGone?.()));
   }
 }
 

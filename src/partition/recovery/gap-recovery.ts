@@ -163,6 +163,9 @@ export class GapRecovery {
     if ('kind' in damage) return damage;
     if (partition.leading?.term !== term) return changed();
     if (damage.holes.length === 0) return noLoss(self.node);
+    const isAllowed = ({ base, end }: Hole): boolean =>
+      request.within?.some(({ firstOffset, endOffset }) => firstOffset <= base && end <= endOffset) !== false;
+    if (!damage.holes.every(isAllowed)) return refused(409, 'other offsets are damaged too: nothing was given up');
     const unexpected = damage.unasked.filter((node) => request.unasked?.includes(node) === false);
     if (unexpected.length > 0)
       return refused(

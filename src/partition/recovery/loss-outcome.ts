@@ -8,6 +8,8 @@ export interface LossOptions {
   readonly skipsVerify?: boolean;
   /** Refuses if any other replica cannot be asked. */
   readonly unasked?: readonly number[];
+  /** Refuses if damage outside these ranges would be given up. */
+  readonly within?: readonly LostRange[];
 }
 
 export interface LostRange {

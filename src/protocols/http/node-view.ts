@@ -180,6 +180,7 @@ export class NodeView implements AdminView {
       fenced: brokers.filter(({ fenced }) => fenced).map(({ node }) => node),
       checkingLogs: checkingNodes(image),
       shortfalls: [
+        ...this.#node.rescue.waitsFor(image),
         ...[...image.brokers.values()].flatMap(({ node, demotion }) =>
           demotion ? describeDemotion(node, demotion) : [],
         ),

@@ -14,7 +14,7 @@ import type { DirectoryId, Incarnation, Member, NodeId, Offset, Term } from '../
 import type { Endpoint } from '../../../platform/ports/index.ts';
 import type { LevelRange } from '../../../platform/feature-level/index.ts';
 import type { Gap, Acl, ImportOwner, ReportedVoters } from '../../metadata/index.ts';
-import type { Demotion, MatchedTerm } from '../../metadata/index.ts';
+import type { Demotion, MatchedTerm, Rescue } from '../../metadata/index.ts';
 import type { DemotionChange, Link } from '../membership/impairments.ts';
 import type { ItemResult } from './refusal.ts';
 import type { ListenerEndpoint, ReportedSettings } from '../../metadata/index.ts';
@@ -327,6 +327,12 @@ export type InternalCommand =
   /** Changes nothing but the cluster's events. */
   | { readonly kind: 'record-election'; readonly node: NodeId; readonly cause: string }
   | { readonly kind: 'advance-reassignments' }
+  | { readonly kind: 'begin-rescue'; readonly controller: NodeId; readonly rescue: Rescue }
+  | {
+      readonly kind: 'advance-rescue';
+      readonly controller: NodeId;
+      readonly repaired?: { readonly topicId: string; readonly partition: number };
+    }
   /** The steps of Autopilot. */
   | ({ readonly kind: 'assign-voters' } & VoterChange)
   | {
@@ -443,6 +449,8 @@ export interface Answers {
   readonly 'demote-broker': null;
   readonly 'relieve-broker': null;
   readonly 'elect-lossy': null;
+  readonly 'begin-rescue': null;
+  readonly 'advance-rescue': null;
 }
 
 export type AnswerOf<C extends Command> = Answers[C['kind']];

@@ -47,6 +47,7 @@ import { decideChangeAccounts } from '../security/decide-accounts.ts';
 import { decideFinishImport } from '../topics/decide-import.ts';
 import { decideMirror } from '../topics/decide-mirror.ts';
 import { decideRestore } from '../backup/decide-restore.ts';
+import { decideAdvanceRescue, decideBeginRescue } from '../rescue/decide-rescue.ts';
 import { decideRouting } from '../routing/decide-routing.ts';
 import { decideSchemas } from '../topics/decide-schemas.ts';
 import { decideSkipIds } from '../backup/decide-skip-ids.ts';
@@ -120,6 +121,8 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'demote-broker': decideDemoteBroker,
   'relieve-broker': (image, command, context) => decideRelieveBroker(image, command, BALANCE_MOVES_MAX, context),
   'elect-lossy': decideElectLossy,
+  'begin-rescue': decideBeginRescue,
+  'advance-rescue': decideAdvanceRescue,
 };
 
 /** The first record of a cluster's life is its id. */

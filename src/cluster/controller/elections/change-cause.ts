@@ -18,6 +18,8 @@ const REASONS: Readonly<Partial<Record<Command['kind'], string>>> = {
   'report-quorum-voters': 'reassignment',
   'finish-import': 'restore-finished',
   'skip-ids': 'terms-skipped',
+  'begin-rescue': 'rescue',
+  'advance-rescue': 'rescue',
   'elect-lossy': 'election-wait-expired',
 };
 

@@ -13,6 +13,7 @@
 import { present, term } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import {
+  awaitsRescueElection,
   isQuorumTopic,
   isUncheckedIsr,
   minInsyncReplicas,
@@ -96,7 +97,14 @@ export function partitionChange(
   };
   const rules = defaultRules(facts, topic);
   const ranking = preferring(facts, preferredRacks(image, topic));
-  const elected = electLeader(before, ranking, target.rules === undefined ? rules : { ...rules, ...target.rules });
+  // Only an operator may elect before the survivor with the best copy is back.
+  const isHeld =
+    partition.leader === null &&
+    target.rules?.unclean !== true &&
+    awaitsRescueElection(image, topic.id, partition.index);
+  const elected = isHeld
+    ? null
+    : electLeader(before, ranking, target.rules === undefined ? rules : { ...rules, ...target.rules });
   const sets = afterElection(image, before, elected, min);
   const after = partition.reassignment === undefined ? sets : withoutSiblings(image, sets, elected?.leader ?? null);
   const leadership = leadershipAfter(image, partition, elected, target.newTerm === true);

@@ -112,11 +112,16 @@ export function resetQuorum(
     return unavailable(
       `it has lost its majority, but not every copy: accept the loss with \`flotilla partition elect ${topic} ${partition.index} --unclean\``,
     );
+  return resetRecords(partition, best.voter, best.position.term);
+}
+
+/** Makes `voter`, whose log ends in `lastTerm`, the only voter. */
+export function resetRecords(partition: Partition, voter: Voter, lastTerm: number): readonly MetadataRecord[] {
   const { topicId, index } = partition;
-  const leaderTerm = term(Math.max(partition.leaderTerm, best.position.term) + RESET_TERM_JUMP);
+  const leaderTerm = term(Math.max(partition.leaderTerm, lastTerm) + RESET_TERM_JUMP);
   const leadership = { leader: null, leaderIncarnation: null, leaderTerm, unclean: true };
   // The position is an election floor: no log from before the reset campaigns, or gets a vote.
-  const reported = { voters: [best.voter], position: { end: offset(0), term: leaderTerm } };
+  const reported = { voters: [voter], position: { end: offset(0), term: leaderTerm } };
   return [
     { ...unchanged(partition), leadership },
     { kind: 'quorum-voters-reported', topicId, partition: index, reported },

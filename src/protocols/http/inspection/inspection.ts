@@ -5,7 +5,8 @@ import { inSlices, Scheduler } from '../../../../storage/index.ts';
 import type { WorkBudget } from '../../../../storage/index.ts';
 import { imageAt, partitionEvents } from '../../../cluster/metadata-log/index.ts';
 import type { PartitionEvent } from '../../../cluster/metadata-log/index.ts';
-import type { ClusterEvent } from '../../../cluster/metadata/index.ts';
+import { mayLoseRecords, runningRescue } from '../../../cluster/metadata/index.ts';
+import type { ClusterEvent, MetadataImage, RescuedPartition } from '../../../cluster/metadata/index.ts';
 import type { Rebalance } from '../../../coordinators/groups/index.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
@@ -18,8 +19,16 @@ import { verifyRoutes } from '../verify-routes.ts';
 import { checkNode } from './node-checks.ts';
 import { DiskProbe } from './probes.ts';
 
+export interface RescueView {
+  readonly isFinished: boolean;
+  readonly lostNodes: readonly number[];
+  readonly losses: readonly RescuedPartition[];
+}
+
 export interface ClusterHistoryView {
   readonly events: readonly ClusterEvent[];
+  /** The last one, with the partitions that may have lost records. */
+  readonly rescue?: RescueView;
 }
 
 export interface PartitionHistoryView {
@@ -27,6 +36,8 @@ export interface PartitionHistoryView {
   /** The partition's current version. */
   readonly version: number;
   readonly events: readonly PartitionEvent[];
+  /** What the last rescue may have lost of it. */
+  readonly rescue?: RescuedPartition | undefined;
 }
 
 export interface RebalanceHistoryView {
@@ -73,9 +84,7 @@ export class Inspection {
         json({ node: config.node, findings: await this.findings() }),
       ),
       get('/v1/activity', onCluster('describe'), async (call) => json(await activityView(this.#node, call))),
-      get('/v1/history/cluster', onCluster('describe'), () =>
-        json({ events: this.#node.image().events } satisfies ClusterHistoryView),
-      ),
+      get('/v1/history/cluster', onCluster('describe'), () => json(clusterHistory(this.#node.image()))),
       get('/v1/history/rebalances', DESCRIBE_GROUP, ({ query }) => this.#rebalances(query.get('group'))),
       get('/v1/history/status', onCluster('describe'), ({ query }) =>
         this.#replay(() => this.#status(wholeNumber(query.get('at')))),
@@ -126,7 +135,10 @@ export class Inspection {
     const partition = this.#node.image().topicsByName.get(topic)?.partitions[index ?? -1];
     if (partition === undefined) return failure(404, 'no such partition');
     const events = await partitionEvents(this.#node.history, partition, limit, this.#budget);
-    return json({ topicId: partition.topicId, version: partition.version, events } satisfies PartitionHistoryView);
+    const { topicId, version } = partition;
+    const losses = clusterHistory(this.#node.image()).rescue?.losses;
+    const rescue = losses?.find((each) => each.topicId === topicId && each.partition === index);
+    return json({ topicId, version, events, rescue } satisfies PartitionHistoryView);
   }
 
   async #status(at: number | null): Promise<HttpAnswer> {
@@ -136,4 +148,11 @@ export class Inspection {
     const next = image.resumesAt === null ? '' : `; the next retained time is @${image.resumesAt}`;
     return failure(404, `no history for @${at}${next}`);
   }
+}
+
+function clusterHistory(image: MetadataImage): ClusterHistoryView {
+  const { events, rescue } = image;
+  if (rescue === undefined) return { events };
+  const losses = rescue.partitions.filter(mayLoseRecords);
+  return { events, rescue: { isFinished: runningRescue(image) === null, lostNodes: rescue.lost, losses } };
 }

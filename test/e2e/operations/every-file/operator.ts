@@ -139,7 +139,7 @@ export class Operator {
     assert.ok(isRestarted || node.log.includes(SALVAGE), `node ${id} exited with ${code}: ${node.log.slice(-400)}`);
   }
 
-  /** The procedure of docs/operate/salvage.md. */
+  /** The single steps of docs/operate/rescue.md. */
   async #salvage(refusing: readonly number[]): Promise<void> {
     assert.ok(!this.steps.has('cluster salvage'), `nodes ${refusing.join()} do not start after a salvage`);
     this.steps.add('cluster salvage');

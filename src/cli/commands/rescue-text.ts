@@ -1,0 +1,96 @@
+/** The plan of a rescue as text, and its losses as `flotilla explain` shows them afterwards. */
+import { nodesText } from '../../cluster/health/index.ts';
+import { mayLoseRecords } from '../../cluster/metadata/index.ts';
+import type { RescuedPartition } from '../../cluster/metadata/index.ts';
+import type { RescuePlan, RescueResult } from '../../node/index.ts';
+import { bytesText, counted, facts, table } from '../output.ts';
+import { offsetsText } from './integrity-facts.ts';
+
+/** `planFile` is given if the survivors are on several machines, and null if their plan was not saved. */
+export function planText({ plan, applied }: RescueResult, planFile: string | null | undefined): string {
+  const { metadata, lostNodes, nodesNeededForWrites: needed, setAside, recreated, unknown } = plan;
+  const names = (logs: RescuePlan['recreated'] | RescuePlan['setAside']): string =>
+    [...new Set(logs.map(({ topic }) => topic))].join(', ');
+  const summary = facts([
+    ['newest metadata', `node ${metadata.node}, up to offset ${metadata.end} in term ${metadata.term}`],
+    [
+      'quorum',
+      metadata.isForced ? `forced, with node ${metadata.node} as its first voter` : 'kept: a majority is undamaged',
+    ],
+    ['lost nodes', lostNodes.join(', ') || 'none'],
+    ['writes', needed === 0 ? 'need only the survivors' : `some wait for ${counted(needed, 'more node')}`],
+  ]);
+  const survivors = table(
+    ['node', 'directory', 'metadata end', 'space needed', 'free', 'state'],
+    plan.survivors.map(({ node, directory, metadataEnd, neededBytes, freeBytes, damage }) => [
+      ...[node, directory, metadataEnd, bytesText(neededBytes), bytesText(freeBytes)],
+      damage === null ? 'starts' : 'to be salvaged',
+    ]),
+  );
+  return [
+    summary,
+    survivors,
+    plan.survivors.flatMap(({ node, damage }) => (damage === null ? [] : `node ${node}: ${damage}`)).join('\n'),
+    lossTable(plan.partitions) ?? 'No partition loses a record that was acknowledged with acks=all.',
+    recreated.length > 0 && `Recreated without their configs, with unlimited retention: ${names(recreated)}`,
+    setAside.length > 0 &&
+      `Moved to the quarantine, because they were deleted or moved, or their creation is lost: logs of ${names(setAside)}`,
+    unknown.length > 0 && ['What no survivor can know:', ...unknown.map((line) => `  ${line}`)].join('\n'),
+    applied ? nextSteps(plan, planFile !== undefined) : howToApply(planFile),
+    plan.remainingCommands.length > 0 &&
+      [
+        `At feature level ${plan.featureLevel} the cluster cannot finish by itself. Give the empty nodes the lost ids, and run:`,
+        ...plan.remainingCommands.map((command) => `  ${command}`),
+      ].join('\n'),
+  ]
+    .filter((part) => part !== false && part !== '')
+    .join('\n\n');
+}
+
+/** Null if none may lose records. The empty partitions of an internal topic share a row. */
+export function lossTable(partitions: readonly RescuedPartition[]): string | null {
+  const rows = new Map<string, { readonly first: RescuedPartition; count: number }>();
+  for (const each of partitions.filter(mayLoseRecords)) {
+    const key = each.logEnd === 0 && each.topic.startsWith('__') ? each.topicId : `${each.topicId}/${each.partition}`;
+    const row = rows.get(key) ?? { first: each, count: 0 };
+    row.count += 1;
+    rows.set(key, row);
+  }
+  if (rows.size === 0) return null;
+  return table(
+    ['partition', 'best copy', 'may be lost'],
+    [...rows.values()].map(({ first, count }) => [
+      count === 1 ? `${first.topic}-${first.partition}` : `${first.topic} (${count} partitions)`,
+      first.best === null || first.logEnd === 0 ? 'none is left' : `node ${first.best}`,
+      lossText(first),
+    ]),
+    { wrap: ['may be lost'] },
+  );
+}
+
+export function lossText({ logEnd, mayLoseTail, damaged }: RescuedPartition): string {
+  if (logEnd === 0) return 'all records, if it had any';
+  return [
+    ...(damaged.length > 0 ? [`offsets ${damaged.map(offsetsText).join(', ')}, unless another copy has them`] : []),
+    ...(mayLoseTail ? [`any records from offset ${logEnd} on`] : []),
+  ].join('; ');
+}
+
+function howToApply(planFile: string | null | undefined): string {
+  if (planFile === undefined) return 'Nothing was changed. Repeat with --accept-loss to apply this plan.';
+  if (planFile === null) return 'Nothing was changed. Repeat with --write-plan FILE to save this plan.';
+  return `Nothing was changed. On each machine, run \`flotilla cluster rescue DIR --plan ${planFile} --accept-loss\`.`;
+}
+
+function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, isShared: boolean): string {
+  const start = `${nodesText(survivors.map(({ node }) => node))} with the same configuration`;
+  return [
+    isShared ? `Applied here. Once it is applied on every machine, start ${start}.` : `Applied. Start ${start}.`,
+    lostNodes.length > 0 &&
+      `Then start an empty node with \`join\` in place of ${lostNodes.length > 1 ? 'each of ' : ''}${nodesText(lostNodes)}. Do not start a lost node with its old data.`,
+    remainingCommands.length === 0 &&
+      'The cluster finishes by itself; `flotilla cluster status` says what it waits for.',
+  ]
+    .filter((line) => line !== false)
+    .join('\n');
+}

@@ -1,0 +1,125 @@
+/**
+ * Finishes a `cluster rescue`. Each step follows from the metadata alone, so any controller continues it. See docs/internals/rescue.md.
+ *
+ * ```
+ *  begin: fence all ─▶ all survivors serve ─▶ elect the best copies ─▶ repairs (src/node/rescue) ─▶ lost nodes are replaced
+ * ```
+ */
+import { term } from '../../../../raft/index.ts';
+import type { NodeId } from '../../../../raft/index.ts';
+import { applyRecords, isLive, mayLoseRecords, runningRescue } from '../../metadata/index.ts';
+import type { MetadataImage, MetadataRecord, Partition, Rescue, RescuedPartition } from '../../metadata/index.ts';
+import type { InternalCommand } from '../commands/command.ts';
+import type { Decision, DecisionContext } from '../commands/decision.ts';
+import { withoutEligibility } from '../elections/last-eligible.ts';
+import { factsOf, partitionChange, unchanged } from '../elections/partition-change.ts';
+import { resetRecords } from '../elections/quorum-reset.ts';
+import { decideFenceBroker } from '../membership/decide-broker.ts';
+import { replaceLostNodes, withReplicaReplaced } from './replace-lost-nodes.ts';
+
+type CommandOf<Kind> = Extract<InternalCommand, { readonly kind: Kind }>;
+
+/** All nodes were stopped. Fencing them in one step keeps every in-sync replica eligible. */
+export function decideBeginRescue(
+  image: MetadataImage,
+  { rescue }: CommandOf<'begin-rescue'>,
+  context: DecisionContext,
+): Decision<null> {
+  if (rescue.number <= (image.rescue?.number ?? 0)) return { records: [], answer: null };
+  const fenced = decideFenceBroker(image, [...image.brokers.values()], context).records;
+  const after = applyRecords(image, fenced, image.end, image.term);
+  const admitted = rescue.partitions.flatMap((each) => admitBestCopy(after, rescue, each));
+  return { records: [{ kind: 'rescue-set', rescue }, ...fenced, ...admitted], answer: null };
+}
+
+/** The best copy may be on a node that the surviving metadata does not list. That node must not take it for an orphan. */
+function admitBestCopy(image: MetadataImage, { lost }: Rescue, entry: RescuedPartition): readonly MetadataRecord[] {
+  const partition = partitionOf(image, entry);
+  if (partition === undefined || entry.best === null || partition.replicas.includes(entry.best)) return [];
+  const gone = partition.replicas.find((node) => lost.includes(node));
+  if (gone !== undefined) return [withReplicaReplaced(partition, new Map([[gone, entry.best]]))];
+  return [{ ...unchanged(partition), replicas: [...partition.replicas, entry.best] }];
+}
+
+export function decideAdvanceRescue(
+  image: MetadataImage,
+  { repaired }: CommandOf<'advance-rescue'>,
+  context: DecisionContext,
+): Decision<null> {
+  const rescue = runningRescue(image);
+  if (rescue === null || missingSurvivors(image, rescue).length > 0) return { records: [], answer: null };
+  const records = rescue.awaited.length > 0 ? endComparisons(image, context) : [];
+  let hasChanged = rescue.awaited.length > 0;
+  const partitions = rescue.partitions.flatMap((entry) => {
+    if (!entry.needsElection && !entry.needsRepair && mayLoseRecords(entry)) return entry;
+    const partition = partitionOf(image, entry);
+    const election = partition === undefined || !entry.needsElection ? [] : elect(image, partition, entry, context);
+    const isRepaired = repaired?.topicId === entry.topicId && repaired.partition === entry.partition;
+    const needsElection = election === null;
+    const needsRepair = entry.needsRepair && partition !== undefined && !isRepaired;
+    records.push(...(election ?? []));
+    hasChanged ||= needsElection !== entry.needsElection || needsRepair !== entry.needsRepair;
+    return needsElection || needsRepair || mayLoseRecords(entry) ? { ...entry, needsElection, needsRepair } : [];
+  });
+  const step = hasChanged
+    ? { records, rescue: { ...rescue, awaited: [], partitions } }
+    : replaceLostNodes(image, rescue, context);
+  if (step === null) return { records: [], answer: null };
+  return { records: [...step.records, { kind: 'rescue-set', rescue: step.rescue }], answer: null };
+}
+
+export function missingSurvivors({ brokers }: MetadataImage, { awaited }: Rescue): readonly NodeId[] {
+  return awaited.filter((node) => !isLive(brokers.get(node)) || brokers.get(node)?.hasUncheckedLogs === true);
+}
+
+function partitionOf(image: MetadataImage, { topicId, partition }: RescuedPartition): Partition | undefined {
+  return image.topicsById.get(topicId)?.partitions[partition];
+}
+
+/** No other log will come to be compared with the eligible ones. */
+function endComparisons(image: MetadataImage, context: DecisionContext): MetadataRecord[] {
+  const facts = factsOf(image, context);
+  return [...image.topicsById.values()].flatMap((topic) =>
+    topic.partitions.flatMap((partition) =>
+      partition.replication === 'isr' && partition.leader === null
+        ? (partitionChange(facts, topic, partition, { rules: { waited: true } }) ?? [])
+        : [],
+    ),
+  );
+}
+
+/** Null: not yet. No records: an operator has elected, or must. */
+function elect(
+  image: MetadataImage,
+  partition: Partition,
+  entry: RescuedPartition,
+  context: DecisionContext,
+): readonly MetadataRecord[] | null {
+  if (partition.leader !== null) return [];
+  if (entry.best === null) return startEmpty(image, partition, context);
+  const broker = image.brokers.get(entry.best);
+  if (broker === undefined || !partition.replicas.includes(broker.node)) return [];
+  if (!isLive(broker)) return null;
+  const { node, incarnation } = broker;
+  // It has lost records since the plan was made, and the plan does not name them.
+  if (partition.lossy.some((report) => report.node === node && report.end < entry.logEnd)) return [];
+  const leaderTerm = term(Math.max(partition.leaderTerm, entry.term) + 1);
+  const elected = { leader: node, leaderIncarnation: incarnation, leaderTerm, unclean: entry.mayLoseTail };
+  const leadership = entry.mayLoseTail ? elected : { ...elected, uncomparedTerm: leaderTerm };
+  const lossy = withoutEligibility(partition.lossy.filter((report) => report.failed && report.node !== node));
+  return [{ ...unchanged(partition), isr: [node], elr: [], lossy, leadership }];
+}
+
+function startEmpty(
+  image: MetadataImage,
+  partition: Partition,
+  context: DecisionContext,
+): readonly MetadataRecord[] | null {
+  const topic = image.topicsById.get(partition.topicId);
+  const live = partition.replicas.map((node) => image.brokers.get(node)).find((broker) => isLive(broker));
+  if (topic === undefined || live === undefined) return null;
+  if (partition.replication === 'quorum')
+    return resetRecords(partition, { node: live.node, directory: live.directory }, partition.leaderTerm);
+  const change = partitionChange(factsOf(image, context), topic, partition, { rules: { unclean: true, lossy: 'now' } });
+  return change?.leadership?.leader == null ? null : [change];
+}

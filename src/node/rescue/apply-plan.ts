@@ -1,0 +1,111 @@
+/** Applies a plan to one directory. Every step can be repeated after a crash. Rejects with `Refusal`, or the disk's error. */
+import { directoryId, METADATA_GROUP, offset, term } from '../../../raft/index.ts';
+import type { Voter } from '../../../raft/index.ts';
+import { DamagedDirectory, DirectoryReplacement, PLAIN_LOG } from '../../../storage/index.ts';
+import type { ReplicaLog, Store } from '../../../storage/index.ts';
+import { METADATA_DIRECTORY } from '../../cluster/metadata-log/index.ts';
+import { TERM_JUMP } from '../../cluster/metadata/index.ts';
+import { forceVoters, logDirectory, partitionGroup } from '../../partition/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { Ports } from '../../platform/ports/index.ts';
+import { recoverLog } from '../../replication/replica/index.ts';
+import { METADATA_LOG } from '../node-groups.ts';
+import { copyLog, logNames, persist, usable } from '../salvage/copy-logs.ts';
+import type { SalvagedLog } from '../salvage/copy-logs.ts';
+import { foundQuorum } from '../salvage/salvage-machine.ts';
+import type { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
+import { openDataDirectory } from '../start-node.ts';
+import { encodeInterrupted } from './directories.ts';
+import type { SurvivorDirectory } from './directories.ts';
+import { setRescueNote } from './note.ts';
+import type { RescuePlan } from './plan.ts';
+import { Refusal } from './refusal.ts';
+
+/** The directory of the new voter may not exist yet. No peer has this one. */
+const ANOTHER_DIRECTORY = directoryId('rescued');
+
+export async function applyInPlace(plan: RescuePlan, survivor: SurvivorDirectory): Promise<void> {
+  const { ports, config } = survivor;
+  await new DirectoryReplacement(ports.disk, config.dataDirectory).clear();
+  await withStore(survivor, config.dataDirectory, async (store) => {
+    await setRescueNote(store, { plan, isUnfinished: true });
+    await preparePartitions(plan, store, ports);
+    const { node, isForced, newTerm } = plan.metadata;
+    if (isForced) {
+      const log = usable(await store.openLog(METADATA_GROUP, METADATA_DIRECTORY, METADATA_LOG));
+      await recoverLog(log, store.metadataSnapshots.newest());
+      // The others give up their votes, or a lost node that returns could elect one of them.
+      if (node === config.node) await force(log, newTerm, selfOf(store), ports);
+      else await force(log, newTerm - 1, { node, directory: ANOTHER_DIRECTORY }, ports);
+    }
+    await setRescueNote(store, { plan });
+  });
+}
+
+/** `metadata` is given for the node that becomes the only voter. */
+export async function applyBySalvage(
+  plan: RescuePlan,
+  survivor: SurvivorDirectory,
+  metadata: SalvagedMetadata | null,
+): Promise<void> {
+  const { ports, config } = survivor;
+  const replacement = new DirectoryReplacement(ports.disk, config.dataDirectory);
+  await replacement.clear();
+  const source = await DamagedDirectory.open(ports.disk, config.dataDirectory);
+  await withStore(survivor, replacement.building, async (store) => {
+    // Hole marks need format 5.
+    await store.setFeatureLevel(Math.max(FeatureLevel.V5, plan.featureLevel));
+    const logs: SalvagedLog[] = [];
+    for (const name of await logNames(source)) logs.push(await copyLog(source, store, name));
+    await preparePartitions(plan, store, ports);
+    if (metadata !== null) {
+      for (const { replicas, term: lastTerm, ...name } of plan.recreated)
+        metadata.addPartition(name, replicas, lastTerm);
+      metadata.complete(config.node, logs, []);
+      await foundQuorum(store, { ...metadata.image, featureLevel: plan.featureLevel }, ports, plan.metadata.newTerm);
+    } else if (plan.clusterId !== null) await store.setClusterId(plan.clusterId);
+    await setRescueNote(store, { plan, ...(metadata === null && { original: replacement.originalPath(plan.id) }) });
+  });
+  await replacement.commit(encodeInterrupted(config.node, plan));
+  await replacement.finish(plan.id);
+}
+
+async function withStore(
+  { ports, config }: SurvivorDirectory,
+  dataDirectory: string,
+  work: (store: Store) => Promise<void>,
+): Promise<void> {
+  const random = ports.random.fork(`rescue ${config.node}`);
+  const store = await openDataDirectory({ ...config, dataDirectory }, { ...ports, random }, () => true);
+  if ('kind' in store) throw new Refusal(store.message, store.next, store.exitCode);
+  store.onHeldUp((_group, reason) => ports.host.exit(74, reason));
+  store.onLogFailure((_group, { reason }) => ports.host.exit(74, reason));
+  try {
+    await work(store);
+  } finally {
+    await store.close();
+  }
+}
+
+/** Prepares the logs of which this node has the best copy. */
+async function preparePartitions({ partitions }: RescuePlan, store: Store, ports: Ports): Promise<void> {
+  const flushes = new Map(store.groups.map(({ group, flush }) => [group, flush]));
+  const prepare = async (planned: RescuePlan['partitions'][number]): Promise<void> => {
+    const { topic: name, topicId: id, partition, logStart } = planned;
+    const group = partitionGroup(id, partition);
+    const settings = { ...PLAIN_LOG, flush: flushes.get(group) ?? 'always' };
+    const log = usable(await store.openLog(group, logDirectory({ name, id }, partition), settings));
+    if (log.logStart < logStart && logStart <= log.logEnd) await persist(log, { logStart: offset(logStart) });
+    if (planned.isForced) await force(log, planned.term + TERM_JUMP, selfOf(store), ports);
+  };
+  for (const each of partitions)
+    if (each.best === store.identity.node && (each.isForced || each.logStart > 0)) await prepare(each);
+}
+
+function selfOf({ identity: { node, directory } }: Store): Voter {
+  return { node, directory };
+}
+
+async function force(log: ReplicaLog, inTerm: number, voter: Voter, { clock }: Ports): Promise<void> {
+  if ((log.recovered.terms.at(-1)?.term ?? 0) < inTerm) await forceVoters(log, term(inTerm), [voter], clock.wallNow());
+}

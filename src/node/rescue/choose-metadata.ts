@@ -1,0 +1,88 @@
+/** Chooses the survivor whose metadata the cluster continues with, and whether its quorum must be forced. Pure. */
+import { present } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import { isBeyond } from '../../cluster/metadata/index.ts';
+import { compareHistories, electable } from './history.ts';
+import { Refusal } from './refusal.ts';
+import type { DirectoryReport } from './report.ts';
+
+export interface MetadataChoice {
+  readonly newest: DirectoryReport;
+  readonly isForced: boolean;
+  /** Their metadata and the chosen one have parted at a forced quorum, so they cannot simply follow. */
+  readonly diverged: readonly NodeId[];
+}
+
+/** `preferred` decides between the two sides of an earlier forced quorum. Throws `Refusal`. */
+export function chooseMetadata(survivors: readonly DirectoryReport[], preferred?: number): MetadataChoice {
+  const anchor = survivors.find(({ node }) => node === preferred);
+  if (preferred !== undefined && anchor === undefined)
+    throw new Refusal(`node ${preferred} is not among the survivors`, 'correct --metadata-of');
+  const side = survivors.filter((each) => anchor === undefined || !haveParted(each, anchor));
+  const latest = present(side.toSorted(newestFirst)[0], 'a survivor');
+  const rival = side.toSorted(newestFirst).find((each) => isLeftBehind(each, latest) && !wasReplaced(each, latest));
+  if (rival !== undefined)
+    throw new Refusal(
+      `a quorum was forced at offset ${latest.metadata.forcedQuorum?.end} of node ${latest.node}'s metadata, ` +
+        `but that of node ${rival.node} goes on to offset ${rival.metadata.history.end}`,
+      `add --metadata-of ${rival.node} to keep what was changed before that quorum was forced, ` +
+        `or --metadata-of ${latest.node} to keep what was changed since`,
+    );
+  const diverged = survivors.filter((each) => haveParted(each, latest)).map(({ node }) => node);
+  const electors = side.flatMap((report) => {
+    const { node, directoryId: directory, metadata } = report;
+    if (directory === null || diverged.includes(node)) return [];
+    return { report, self: { node, directory }, history: metadata.history, voters: metadata.voters };
+  });
+  const isOverruled = side.length < survivors.length;
+  const winner = isOverruled ? null : electable(electors, latest.metadata.history.term);
+  if (winner !== null) return { newest: winner.report, isForced: false, diverged };
+  refuseUnmerged(latest, side);
+  return { newest: latest, isForced: true, diverged };
+}
+
+function newestFirst(left: DirectoryReport, right: DirectoryReport): number {
+  const missing = ({ metadata }: DirectoryReport): number =>
+    metadata.missing.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0);
+  const isObserver = ({ node, metadata }: DirectoryReport): boolean => !metadata.assignedVoters.includes(node);
+  return (
+    compareHistories(right.metadata.history, left.metadata.history) ||
+    missing(left) - missing(right) ||
+    Number(left.damage !== null) - Number(right.damage !== null) ||
+    Number(isObserver(left)) - Number(isObserver(right)) ||
+    left.node - right.node
+  );
+}
+
+function isLeftBehind(one: DirectoryReport, { metadata: { forcedQuorum } }: DirectoryReport): boolean {
+  return forcedQuorum !== null && isBeyond(one.metadata.history, forcedQuorum);
+}
+
+function haveParted(left: DirectoryReport, right: DirectoryReport): boolean {
+  return isLeftBehind(left, right) || isLeftBehind(right, left);
+}
+
+/** The forced quorum has removed the node, or has run with it since. */
+function wasReplaced({ node }: DirectoryReport, { metadata }: DirectoryReport): boolean {
+  const broker = metadata.brokers.find((each) => each.node === node);
+  return broker === undefined || broker.registeredAt >= (metadata.forcedQuorum?.end ?? 0);
+}
+
+/** Reports carry no metadata records, so a hole can be filled only from files on the same machine. */
+function refuseUnmerged({ node, metadata }: DirectoryReport, survivors: readonly DirectoryReport[]): void {
+  for (const { firstOffset, endOffset } of metadata.missing) {
+    const donor = survivors.find(
+      (other) =>
+        other.node !== node &&
+        !metadata.mergedWith.includes(other.node) &&
+        other.metadata.history.end > firstOffset &&
+        !other.metadata.missing.some((hole) => hole.firstOffset <= firstOffset && endOffset <= hole.endOffset),
+    );
+    if (donor !== undefined)
+      throw new Refusal(
+        `node ${node} has the newest metadata, but lacks its offsets ${firstOffset}-${endOffset - 1}, which node ${donor.node} may have`,
+        `copy logs/@metadata and journal from ${donor.directory} of node ${donor.node} into a directory on the machine of node ${node}. ` +
+          `Pass it there as --metadata-from ${donor.node}=COPY, for a new report and with the plan`,
+      );
+  }
+}

@@ -1,0 +1,27 @@
+/** What an offline command leaves in a directory's identity for the node's next start. The node removes it once it has joined. */
+import type { Identity, Store } from '../../../storage/index.ts';
+import type { RescuePlan } from './plan.ts';
+
+export type RescueNote = {
+  readonly plan?: RescuePlan;
+  /** The plan is only partly applied, so the node must not start. */
+  readonly isUnfinished?: true;
+  /** Of a salvaged directory that has no metadata: the directory that has it. */
+  readonly original?: string;
+  /** Where that metadata ended. Absent if its loss was accepted. */
+  readonly metadata?: { readonly end: number; readonly term: number };
+};
+
+export function rescueNote({ rescue }: Identity): RescueNote | null {
+  return rescue ?? null;
+}
+
+export function setRescueNote(store: Store, note: RescueNote | null): Promise<void> {
+  return store.setRescue(note ?? undefined);
+}
+
+/** Why the node must not start, or null. */
+export function unfinishedRescue(identity: Identity): { readonly message: string; readonly next: string } | null {
+  if (rescueNote(identity)?.isUnfinished !== true) return null;
+  return { message: 'a rescue of this data directory was interrupted', next: 'repeat `flotilla cluster rescue`' };
+}
