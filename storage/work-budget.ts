@@ -34,6 +34,11 @@ export class WorkBudget {
   usedMs = 0;
   /** The number of the last slice in which the scheduler woke it. */
   wokenIn = -1;
+  /**
+   * Its owner may set this. While it is true, the budget stays at the front of the busy ones, behind the light ones. The baseline moves on,
+   * so the others keep at least half of the time.
+   */
+  isOverdue: (() => boolean) | null = null;
   readonly #scheduler: BudgetScheduler;
   #position = 0;
   readonly #waiters: Waiter[] = [];
@@ -148,7 +153,6 @@ export class WorkBudget {
     this.#position = Math.max(this.#position, this.group.baseline + HEAD_START_MS);
   }
 
-  /** For its group. */
   limitPosition(position: number): void {
     this.#position = Math.min(this.#position, position);
   }
@@ -172,7 +176,9 @@ export class WorkBudget {
   /** For the scheduler. */
   rejoin(): void {
     this.#isInLine = this.#waiters.length > 0;
-    if (this.#isInLine) this.#scheduler.enqueue(this);
+    if (!this.#isInLine) return;
+    if (this.isOverdue?.() === true) this.limitPosition(this.group.baseline + HEAD_START_MS);
+    this.#scheduler.enqueue(this);
   }
 
   #wait(waiter: Waiter, isFirst = false): void {

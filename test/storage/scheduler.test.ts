@@ -83,6 +83,18 @@ it('slices are short only for a while after a light request', async () => {
   expect(await turn()).toBeCloseTo(10);
 });
 
+it('an overdue client gets many times its share, after the quiet ones', async () => {
+  const { scheduler, runFor, busyClients, request } = eventLoop();
+  const [overdue, other] = busyClients(80, 2);
+  await runFor(3000);
+  const before = [overdue.usedMs, other.usedMs];
+  overdue.isOverdue = () => true;
+  await runFor(8000);
+  expect(await request(scheduler.client(), 0.2)).toBe(0);
+  expect(overdue.usedMs - before[0]).toBeGreaterThan(10 * (8000 / 80));
+  expect(other.usedMs - before[1]).toBeGreaterThan(8000 / 80 / 2);
+});
+
 it('a stream of new clients starves nobody', async () => {
   const { scheduler, work, runFor, keepBusy, busyClients } = eventLoop();
   const [old] = busyClients(1, 1);

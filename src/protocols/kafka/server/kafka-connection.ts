@@ -83,6 +83,12 @@ const LARGE_REQUEST_BYTES = 256 << 10;
 /** A response with this many topics, partitions or configs takes about a millisecond to encode. */
 const LARGE_RESPONSE_ITEMS = 1000;
 
+/**
+ * With a fair share, a burst of sends waits behind the later sends of every other busy client. After this wait it goes first, because
+ * most clients time out after 30 s, and their retries may then change the order.
+ */
+const OVERDUE_MS = 10_000;
+
 /** The first two bytes that a TLS client sends. */
 const TLS_HANDSHAKE = 0x1603;
 const PRODUCE_KEY = 0;
@@ -139,6 +145,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#session = new ClientSession(connection.login, connection.socket, this.#usesSasl);
     this.buffers = ReceiveBuffers.of(options.clock);
     this.#budget = connection.budget;
+    this.#budget.isOverdue = this.#isOverdue;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
   }
@@ -264,6 +271,11 @@ export class KafkaConnection implements Session<Buffer> {
     const { host, principal } = this.#session.caller;
     return `${host} ${principal}`;
   }
+
+  readonly #isOverdue = (): boolean => {
+    const backlog = this.#turns[0]?.context.backlog;
+    return backlog !== undefined && this.#budget.waitedMs - backlog.waitedMsBefore > OVERDUE_MS;
+  };
 
   readonly #isGone = (): boolean => this.#closed;
 

@@ -114,6 +114,18 @@ it("skips a left batch that was appended before, but not its producer's next one
   expect([handed.mock.calls.length, logEnd()]).toEqual([1, 2]);
 });
 
+it('lets a connected producer go first once its oldest batch has waited for 10 s', async () => {
+  const { client, clock, scheduler, produce, sendAndStarve } = await node();
+  sendAndStarve(produce());
+  const [[budget]] = scheduler.enqueue.mock.calls;
+  await clock.advance(9000);
+  expect(budget.isOverdue()).toBe(false);
+  await clock.advance(2000);
+  expect(budget.isOverdue()).toBe(true);
+  gone(client, 'ended');
+  expect(budget.isOverdue()).toBe(false);
+});
+
 it('drops the batches behind a dropped one, although they have waited less', async () => {
   const { client, clock, produce, sendAndStarve, settle, logEnd } = await node();
   const giveTurn = sendAndStarve(produce());
