@@ -1,5 +1,6 @@
 /** The calls of a log without a state machine: append, get, read and trim. */
 import { millis } from '../../raft/index.ts';
+import { keptCopy } from '../../storage/batch/index.ts';
 import type { CallOptions, CommittedBatch } from './contract.ts';
 import { EntryLookups } from './entry-lookups.ts';
 import { LogError } from './errors.ts';
@@ -62,7 +63,7 @@ const RECLAIM_RETRY = millis(1000);
 function copyOf(data: unknown): Uint8Array {
   if (!ArrayBuffer.isView(data) || Reflect.get(data, Symbol.toStringTag) !== 'Uint8Array')
     throw invalid(`an entry must be a Uint8Array or a Buffer, not ${describeValue(data)}`);
-  return Buffer.from(data as Uint8Array);
+  return keptCopy(data as Uint8Array);
 }
 
 function entryAt({ base, term, timestamp }: CommittedBatch, offset: number, data: Uint8Array): Entry {

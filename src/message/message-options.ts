@@ -4,6 +4,7 @@
  * `readOptions` reports the first fault and skips every faulty header. A sender refuses the message on a fault. A reader of
  * stored records ignores it, because a topic may opt in after the record was written.
  */
+import { keptCopy } from '../../storage/batch/index.ts';
 import type { RecordHeader } from '../../storage/batch/index.ts';
 import { invalidDedupe } from './dedupe-headers.ts';
 import { BACKOFF } from './backoff.ts';
@@ -110,7 +111,7 @@ export function headerText(headers: readonly RecordHeader[], name: string): stri
 }
 
 export function textHeader(key: string, value: string | number): RecordHeader {
-  return { key, value: Buffer.from(String(value)) };
+  return { key, value: keptCopy(String(value)) };
 }
 
 /** Stores the header's value in `options`, or returns its fault. */

@@ -36,6 +36,7 @@ export {
 export type { ControlRecord, ControlType, NewControlBatch } from './control-batch.ts';
 export { crc32c, makeScriptCrc32c } from './crc32c.ts';
 export type { Crc32c } from './crc32c.ts';
+export { allocKept, KEPT_CHUNK_BYTES, keptCopy } from './kept-bytes.ts';
 export { storedRecords, walkRawRecords } from './raw-records.ts';
 export type { RawRecord } from './raw-records.ts';
 export { readRecord, readRecords, refuseCompressed } from './records.ts';

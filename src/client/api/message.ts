@@ -1,5 +1,6 @@
 /** Converts between the values of applications and records: bytes stay bytes, strings are UTF-8, anything else is JSON. */
 import { isUtf8 } from 'node:buffer';
+import { keptCopy } from '../../../storage/batch/index.ts';
 import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
@@ -12,8 +13,8 @@ const view = (bytes: ArrayBufferView): Buffer => Buffer.from(bytes.buffer, bytes
 
 /** Copies bytes, because the caller may reuse its buffer before they are sent. */
 export function encodeText(field: string, value: unknown): Uint8Array {
-  if (typeof value === 'string') return Buffer.from(value);
-  if (ArrayBuffer.isView(value)) return Buffer.from(value instanceof Uint8Array ? value : view(value));
+  if (typeof value === 'string') return keptCopy(value);
+  if (ArrayBuffer.isView(value)) return keptCopy(value instanceof Uint8Array ? value : view(value));
   throw invalid(field, 'a string or bytes', value);
 }
 

@@ -4,6 +4,7 @@
  * A send of which nothing would arrive is refused. Every other loss is a warning, since the part may not matter to the program,
  * and a job that has done its work must not run again because of its result.
  */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import { droppedReport, encodeReport, truncated } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { describeError } from '../queue/thrown-error.ts';
@@ -46,19 +47,19 @@ export class ValueEncoder {
   message(topic: string, value: unknown): Uint8Array | null {
     if (value === null) return null;
     if (typeof value === 'string') {
-      const encoded = Buffer.from(value);
+      const encoded = keptCopy(value);
       if (encoded.length !== value.length && LONE_SURROGATE.test(value))
         this.#warn(topic, 'value has a lone surrogate, which UTF-8 replaces with U+FFFD; send bytes instead');
       return encoded;
     }
     const bytes = bytesOf(value);
-    if (bytes !== null) return Buffer.from(bytes);
+    if (bytes !== null) return keptCopy(bytes);
     const json = JSON.stringify(value) as string | undefined;
     if (json === undefined) throw invalid('value', 'bytes, a string, null or a JSON value', value);
     const loss = findLoss(value);
     if (loss?.isTotal === true) throw new TypeError(describeLoss('value', loss));
     if (loss !== null) this.#warn(topic, describeLoss('value', loss));
-    return Buffer.from(json);
+    return keptCopy(json);
   }
 
   /** Throws if the value has no JSON form or exceeds its limit. */

@@ -2,6 +2,7 @@
  * One channel. It runs its commands in order: publishes and acknowledgements overlap, and any other method finishes before the next
  * command starts. Commands that arrive meanwhile wait here, so that other channels continue.
  */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import type { Session } from '../../queue/routing/index.ts';
 import { CLOSED_BY_CLIENT } from '../../queue/service/index.ts';
 import { commitFailure, MemoryCharge } from '../../server/index.ts';
@@ -58,7 +59,7 @@ export class Channel {
   receive(command: ChannelCommand): void {
     if (!this.#isBusy()) return this.#start(command);
     // A view would keep its whole network chunk.
-    if (command.name === 'basic.publish') command.body = Buffer.from(command.body);
+    if (command.name === 'basic.publish') command.body = keptCopy(command.body);
     const bytes = memoryOfCommand(command);
     this.#waiting.push(command);
     this.#context.connection.hold(bytes);

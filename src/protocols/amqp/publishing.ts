@@ -1,4 +1,5 @@
 /** The publishing side of a channel: checks messages, hands them to routing, and sends returns and confirms. */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import { DIRECT_REPLY, memoryOf } from '../../queue/routing/index.ts';
 import type { RoutedMessage, RoutingResult } from '../../queue/routing/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
@@ -75,7 +76,7 @@ export class Publishing {
       return new AmqpError('PRECONDITION_FAILED', noSessionMemory('the transaction'));
     this.#uncommittedMemory += memory;
     // A view would keep its whole network chunk, which the limit does not count.
-    const body = Buffer.from(publish.body);
+    const body = keptCopy(publish.body);
     this.#uncommitted.push({ publish: { ...publish, body }, message: { ...message, value: body } });
     return undefined;
   }

@@ -3,6 +3,7 @@
  *
  * Clients wait only for the commit, so whatever fails before it makes the commit roll back.
  */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import { memoryOf } from '../../queue/routing/index.ts';
 import { commitFailure, noSessionMemory } from '../../server/index.ts';
 import { ACK } from './codec/index.ts';
@@ -60,7 +61,7 @@ export class Transaction {
       if (!this.#charge(memoryOf(copy) + 2 * id.length)) break;
       this.#sentIds.add(id);
       // The body is a view, which would keep its whole receive buffer.
-      this.#sends.push({ ...copy, value: copy.value && Buffer.from(copy.value) });
+      this.#sends.push({ ...copy, value: copy.value && keptCopy(copy.value) });
     }
     return this.#failure ?? DONE;
   }

@@ -1,5 +1,6 @@
 /** Converts between the headers of SEND and MESSAGE frames and those of records. docs/reference/stomp.md has the table. */
 import { isUtf8 } from 'node:buffer';
+import { keptCopy } from '../../../storage/batch/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import * as message from '../../message/index.ts';
 import { HEADERS, headerText, textHeader } from '../../message/index.ts';
@@ -66,7 +67,7 @@ export function recordOf(frame: Frame, replyTo: string | null, now: number): Omi
   const invalid = message.invalidHeaders(headers, now);
   if (invalid !== null) return refusal(invalid.replace(HEADERS.orderKey, frame.headers.has(GROUP) ? GROUP : '$&'));
   const key = frame.headers.get(KEY);
-  return { value: frame.body, key: key === undefined ? null : Buffer.from(key), headers };
+  return { value: frame.body, key: key === undefined ? null : keptCopy(key), headers };
 }
 
 /** A value that is not text, or that the version cannot express, is sent as `NAME.base64`. */

@@ -1,4 +1,5 @@
 /** BEGIN, COMMIT and ABORT. A transaction collects its frames in memory, and COMMIT hands them to the session in one call. */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import type { Settlement } from '../../queue/service/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
 import type { ChannelDetails } from '../../server/index.ts';
@@ -67,7 +68,7 @@ export class Transactions {
     if (refused !== null) return refused;
     // The body is a view, which would keep its whole receive buffer.
     const { value } = outgoing.message;
-    transaction.sends.push({ ...outgoing, message: { ...outgoing.message, value: value && Buffer.from(value) } });
+    transaction.sends.push({ ...outgoing, message: { ...outgoing.message, value: value && keptCopy(value) } });
     return DONE;
   }
 

@@ -1,4 +1,5 @@
 /** A message's copy for one target, as it waits in a lane. */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import type { NewRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
@@ -25,7 +26,7 @@ const KEPT_VALUE_BYTES_MAX = 256 << 10;
 /** A view would keep its whole batch in memory. */
 export type Copy = (bytes: Uint8Array | null) => Uint8Array | null;
 
-const ownCopy: Copy = (bytes) => bytes && Buffer.from(bytes);
+const ownCopy: Copy = (bytes) => bytes && keptCopy(bytes);
 
 /** Copies each view once, so that the targets of a message share its bytes. */
 export function sharedCopy(): Copy {

@@ -9,6 +9,8 @@ import {
   batchEndOffset,
   batchTerm,
   buildControlBatch,
+  KEPT_CHUNK_BYTES,
+  keptCopy,
   marksHole,
   readBatchHeader,
   readControlBatch,
@@ -17,10 +19,6 @@ import {
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import type { ReceiveBuffers } from '../../../storage/index.ts';
 
-/** Chunks up to this size are not worth a copy. */
-const CHUNK_FREE = 2048;
-/** Small copies share chunks of that size. In Node's own pool each could pin 8 KiB, and an allocation for each is slow. */
-const smallCopies = { chunk: Buffer.alloc(0), used: 0 };
 /** A batch may pin this many times its own size. */
 const PINNED_MOST = 4;
 
@@ -31,21 +29,13 @@ const PINNED_MOST = 4;
  */
 export function keepable(batch: Buffer, pool: ReceiveBuffers | null): Buffer {
   const chunk = batch.buffer.byteLength;
-  if (chunk <= CHUNK_FREE || batch.length * PINNED_MOST >= chunk) return batch;
+  if (chunk <= KEPT_CHUNK_BYTES || batch.length * PINNED_MOST >= chunk) return batch;
   if (pool?.reuses(batch.length) === true) {
     const reused = pool.take(batch.length);
     reused.set(batch);
     return reused;
   }
-  if (batch.length > CHUNK_FREE / 2) return Buffer.from(batch);
-  if (smallCopies.used + batch.length > smallCopies.chunk.length) {
-    smallCopies.chunk = Buffer.allocUnsafeSlow(CHUNK_FREE);
-    smallCopies.used = 0;
-  }
-  const copy = smallCopies.chunk.subarray(smallCopies.used, smallCopies.used + batch.length);
-  smallCopies.used += batch.length;
-  copy.set(batch);
-  return copy;
+  return keptCopy(batch);
 }
 
 /** Puts base offset and term into a batch, in place; its CRC stays right. */

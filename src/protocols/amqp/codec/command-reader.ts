@@ -2,6 +2,7 @@
  * Turns a client's bytes into commands: a method, or a publish with its content. Frames of different channels may interleave.
  * It throws `AmqpError` on malformed input, and cannot be used afterwards.
  */
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import type { ChunkBuffer } from '../../../platform/bytes/index.ts';
 import { AmqpError } from './amqp-error.ts';
 import { FrameReader } from './frame-reader.ts';
@@ -65,9 +66,9 @@ class LastDecoded<Value> {
   }
 
   read(buffer: Buffer, start: number, end: number): Value {
-    if (end - start > MEMO_BYTES_MAX) return this.#decode(Buffer.from(buffer.subarray(start, end)));
+    if (end - start > MEMO_BYTES_MAX) return this.#decode(keptCopy(buffer.subarray(start, end)));
     if (this.#value !== null && this.#matches(buffer, start, end)) return this.#value;
-    this.#bytes = Buffer.from(buffer.subarray(start, end));
+    this.#bytes = keptCopy(buffer.subarray(start, end));
     this.#value = this.#decode(this.#bytes);
     return this.#value;
   }

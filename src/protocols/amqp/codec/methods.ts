@@ -1,4 +1,5 @@
 /** Decodes and encodes method frames by the tables of the specification, which also give each method its type. */
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import { AmqpError } from './amqp-error.ts';
 import { NO_FIELDS, readFields, writeTable } from './field-table.ts';
 import type { Table } from './field-table.ts';
@@ -58,7 +59,7 @@ const RESERVED: WireTypes = {
 
 function readValue(reader: WireReader, type: Exclude<WireType, 'bit'>): WireTypes[WireType] {
   // The strings of a table are views, which would keep the whole network chunk.
-  if (type === 'table') return readFields(new WireReader(Buffer.from(reader.bytes(reader.long()))));
+  if (type === 'table') return readFields(new WireReader(keptCopy(reader.bytes(reader.long()))));
   return type === 'longstr' ? reader.bytes(reader.long()) : reader[type]();
 }
 

@@ -7,6 +7,7 @@
  */
 import { assert, present } from '../../../../raft/index.ts';
 import {
+  allocKept,
   BATCH_HEADER_SIZE,
   crc32c,
   readBatchHeader,
@@ -136,7 +137,7 @@ export class BatchMap implements BatchPlace {
       else pieces.push(record);
       size += isContinued ? length : PIECE_HEADER_SIZE + length;
     }
-    const bytes = Buffer.allocUnsafe(size);
+    const bytes = allocKept(size);
     let at = 0;
     for (const { batch, from, to } of pieces) {
       bytes.set(batch.bytes.subarray(0, BATCH_HEADER_SIZE), at);

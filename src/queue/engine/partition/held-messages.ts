@@ -1,5 +1,5 @@
 /** Collects messages that outlive their read. A record is a view of a buffer, so it is copied out if that is much larger. */
-import { BATCH_HEADER_SIZE } from '../../../../storage/batch/index.ts';
+import { allocKept, BATCH_HEADER_SIZE, keptCopy } from '../../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import { contentBytes } from '../message/index.ts';
 import type { FoundMessage } from './message-batch.ts';
@@ -63,7 +63,7 @@ export class HeldMessages<Message extends Held> {
 
   #copyViews(): void {
     const views = this.#views;
-    const target = Buffer.allocUnsafe(this.#viewBytes);
+    const target = allocKept(this.#viewBytes);
     let at = 0;
     const own = (view: Uint8Array | null): Uint8Array | null => {
       if (view === null) return null;
@@ -76,7 +76,7 @@ export class HeldMessages<Message extends Held> {
       const view = views[index];
       if (view !== undefined && view !== views[index - 1]) {
         const isKept = this.#keepsBatches && views[index + view.header.recordCount - 1] === view;
-        batch = Buffer.from(isKept ? view.bytes : view.bytes.subarray(0, BATCH_HEADER_SIZE));
+        batch = keptCopy(isKept ? view.bytes : view.bytes.subarray(0, BATCH_HEADER_SIZE));
         this.#bytes += batch.length;
       }
       const { record } = message;

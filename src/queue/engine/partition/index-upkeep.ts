@@ -5,7 +5,7 @@
  * Neither changes replicated state, so each replica works at its own pace. Work that has to wait goes on with the next `resume`.
  */
 import { byteCount, offset as toOffset } from '../../../../raft/index.ts';
-import { readBatchHeader } from '../../../../storage/batch/index.ts';
+import { keptCopy, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { batchesOf, failureOf, RangeDamaged } from '../../../../storage/index.ts';
 import type { WorkBudget } from '../../../../storage/index.ts';
 import type { Partition } from '../../../partition/index.ts';
@@ -143,7 +143,7 @@ export class IndexUpkeep {
     try {
       const run = await log.read(toOffset(location), limit);
       this.#batches.clear();
-      for (const batch of batchesOf(run)) this.#batches.set(readBatchHeader(batch).baseOffset, Buffer.from(batch));
+      for (const batch of batchesOf(run)) this.#batches.set(readBatchHeader(batch).baseOffset, keptCopy(batch));
       run.release();
     } catch (error) {
       // The log reports its own failure, which takes the partition offline.

@@ -1,4 +1,5 @@
 /** Keeps a queue's reports while its log start moves, by copying them to the end of the log. */
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import type { StoredSubscription } from './partition-state.ts';
@@ -50,7 +51,7 @@ export function reportRetainer(leader: PartitionLeader, stored: StoredSubscripti
         const location = await leader.reader.read(report.location);
         if (location === null) return false;
         // A view would keep its whole record in memory.
-        loaded.push([report, Buffer.from(location.report(id, report))]);
+        loaded.push([report, keptCopy(location.report(id, report))]);
       }
       return guard(() => append(loaded)) === true && leader.commit();
     },

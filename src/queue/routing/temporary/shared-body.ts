@@ -1,4 +1,5 @@
 /** The body of a message that several temporary queues hold. It counts once for the node, and once for each owner's user. */
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import type { TemporaryTotals } from './temporary-totals.ts';
 
 export class SharedBody {
@@ -8,7 +9,7 @@ export class SharedBody {
 
   constructor(value: Uint8Array, totals: TemporaryTotals) {
     // A view would keep the whole network buffer in memory.
-    this.value = Buffer.from(value);
+    this.value = keptCopy(value);
     this.#totals = totals;
   }
 

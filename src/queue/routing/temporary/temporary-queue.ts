@@ -3,6 +3,7 @@
  * As in RabbitMQ, a message expires only once it is next in line.
  */
 import { millis } from '../../../../raft/index.ts';
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import type { QueueSettings } from '../../../cluster/metadata/routing/index.ts';
 import {
   backoffDelayMs,
@@ -88,7 +89,7 @@ const comesBefore = (left: Kept, right: Kept): boolean =>
   (left.priority - right.priority || left.offset - right.offset) < 0;
 const isDueBefore = (left: Kept, right: Kept): boolean => left.dueAt < right.dueAt;
 /** A view would keep the whole network buffer in memory. */
-const copy = (bytes: Uint8Array | null | undefined): Uint8Array | null => (bytes ? Buffer.from(bytes) : null);
+const copy = (bytes: Uint8Array | null | undefined): Uint8Array | null => (bytes ? keptCopy(bytes) : null);
 
 function insert(list: Kept[], message: Kept, isBefore: (left: Kept, right: Kept) => boolean): void {
   let [low, high] = [0, list.length];

@@ -1,5 +1,5 @@
 /** QueueCommit: sends and acknowledgements that take effect together. */
-import { IMPORTED_PRODUCER_MIN } from '../../../../../storage/batch/index.ts';
+import { IMPORTED_PRODUCER_MIN, keptCopy } from '../../../../../storage/batch/index.ts';
 import {
   API_TABLE,
   COMMIT_FENCE_PREFIX,
@@ -92,7 +92,7 @@ export function commitHandler(
               partition: ack.partition,
               offset: ack.offset,
               token: ack.token,
-              report: ack.report === null ? undefined : Buffer.from(ack.report),
+              report: ack.report === null ? undefined : keptCopy(ack.report),
             },
             settlement: ACK,
           })),

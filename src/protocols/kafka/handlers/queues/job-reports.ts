@@ -1,4 +1,5 @@
 /** The errors, results and progress that QueueSettle carries, and MessageGet, which reads them. */
+import { keptCopy } from '../../../../../storage/batch/index.ts';
 import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS, REPORT_SUPPORT, ZERO_UUID } from '../../../../kafka-wire/index.ts';
 import { readErrorReport, REPORT_LIMITS } from '../../../../message/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
@@ -39,7 +40,7 @@ export function checkedReport(
   if (report.length - 1 > REPORT_LIMITS[field])
     return queueError('too-large', `${field} must have at most ${REPORT_LIMITS[field]} bytes`);
   // The request's buffer is reused before a lingering ack is appended.
-  if (field !== 'error') return ok(Buffer.from(report));
+  if (field !== 'error') return ok(keptCopy(report));
   const error = readErrorReport(report, `${clientId.slice(0, CLIENT_ID_CHARS_MAX)}@${remote}`);
   return error === null ? queueError('invalid', 'error must be a JSON object') : ok(error);
 }
