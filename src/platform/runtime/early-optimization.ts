@@ -12,6 +12,8 @@
  * Measured on two cores, three nodes just started, flush=always: one record of 200 B in flight, 3,000 times: p50
  * 1.4 → 1.05 ms, p99 6.8 → 5.9 ms, CPU of the nodes 6.4 → 4.5 s. 1-KiB and 100-byte streams with the small budget all the way: 140 → 120
  * MB/s and 870,000 → 690,000 records/s.
+ *
+ * After Node 20, V8 counts calls instead of bytecode. There the lower counts and more inlining also pay under a steady load, so they stay.
  */
 import type { Clock } from '../ports/index.ts';
 import { watchRate } from './arrivals.ts';
@@ -26,15 +28,34 @@ const STREAM_BYTES = 16 << 20;
 /** In a second. Heartbeats bring less than a tenth of it. */
 const TRAFFIC_BYTES = 16 << 10;
 
+/** V8's own are 3,000, 400 and 920. */
+const CALL_COUNT_FLAGS = [
+  '--invocation-count-for-turbofan=500',
+  '--invocation-count-for-maglev=100',
+  '--max-inlined-bytecode-size-cumulative=2500',
+];
+
+export interface OptimizationFlags {
+  readonly fromTraffic: readonly string[];
+  readonly fromStream: readonly string[];
+}
+
+/** V8 cannot be asked for its flags, and prints an error for an unknown one. So a version that nobody has tried gets none. */
+export function optimizationFlags(nodeVersion: string): OptimizationFlags {
+  const major = Number.parseInt(nodeVersion, 10);
+  if (major === 20)
+    return { fromTraffic: [`--interrupt-budget=${EARLY_BUDGET}`], fromStream: [`--interrupt-budget=${USUAL_BUDGET}`] };
+  return { fromTraffic: major >= 22 && major <= 26 ? CALL_COUNT_FLAGS : [], fromStream: [] };
+}
+
 /** For the whole process, from now on. After the start, which would pay for code that runs only once. */
 export function optimizeEarly(network: Arrivals, clock: Clock): void {
-  // V8 removed the flag after Node 20, and prints an error for unknown flags.
-  if (!process.versions.node.startsWith('20.')) return;
+  const { fromTraffic, fromStream } = optimizationFlags(process.versions.node);
   const { setFlagsFromString } = process.getBuiltinModule('node:v8');
-  const setBudget = (bytes: number): void => setFlagsFromString(`--interrupt-budget=${bytes}`);
+  const set = (flags: readonly string[]): void => flags.forEach((flag) => setFlagsFromString(flag));
   watchRate(network, clock, TRAFFIC_BYTES, () => {
-    setBudget(EARLY_BUDGET);
-    network.afterReceiving(STREAM_BYTES, () => setBudget(USUAL_BUDGET));
+    set(fromTraffic);
+    network.afterReceiving(STREAM_BYTES, () => set(fromStream));
     return false;
   });
 }
