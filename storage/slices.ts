@@ -13,6 +13,7 @@ const SHORT_SHARE = 1 / 4;
 /** Slices stay short for this many turns after a quiet client's request, which is enough to replicate it and to respond. */
 export const SHORT_TURNS = 16;
 
+/** The current slice, and what the last ones leave to it. Times are in milliseconds. Only the scheduler changes it. */
 export class Slices {
   /** Of the current slice, or of the last one. */
   number = 0;

@@ -128,7 +128,7 @@ it('sends that wait in the client for a node', async () => {
   const { cluster, client, pass } = await startClient();
   const queue = await cluster.until(client.queue('q'));
   await cluster.until(client.produce('t', 'first'));
-  await cluster.kill(1);
+  cluster.kill(1);
   const sends = [];
   await expectNothingPinned(pass, (body) => {
     const options = { key: body.slice(0, 100), headers: { header: body.slice(0, 200) } };
