@@ -12,6 +12,7 @@ import { verifyLevel3Sample, verifyStoppedMachine } from './level-3-sample.ts';
 import { verifyLevel4Sample } from './level-4-sample.ts';
 import { verifyClusterEvents, verifyLevel5Sample } from './level-5-sample.ts';
 import { verifyLevel6Sample } from './level-6-sample.ts';
+import { verifyLevel7Sample } from './level-7-sample.ts';
 import { NODES, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -49,6 +50,7 @@ it.concurrent.each(readdirSync(folder))(
       if (featureLevel >= 5)
         await Promise.all([verifyLevel5Sample(cluster, CURRENT_BUILD), verifyClusterEvents(cluster)]);
       if (featureLevel >= 6) await verifyLevel6Sample(cluster, CURRENT_BUILD);
+      if (featureLevel >= 7) await verifyLevel7Sample(cluster, CURRENT_BUILD);
       // A large queue delivers nothing for minutes while its index is rebuilt.
       if (archive.includes('-clean'))
         for (const id of NODES) expect(cluster.nodes.node(id).log).not.toContain('rebuilding the queue index');

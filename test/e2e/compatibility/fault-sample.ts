@@ -1,6 +1,7 @@
 /**
  * State that a healthy cluster or group does not leave: demotions, unchecked logs, a mirror's first copy, gaps, a repair by
- * Autopilot, a directory that another cluster has claimed, and an embedded log that was upgraded, backed up and restored.
+ * Autopilot, a directory that another cluster has claimed, a node with other settings, the report of a shortened log, and an embedded
+ * log that was upgraded, backed up and restored.
  * Committed fixtures hold it, so its values must not change.
  */
 import assert from 'node:assert/strict';
@@ -116,6 +117,27 @@ const LEVEL_6_RECORDS = [
 ];
 const LEVEL_6_IMAGE = applyRecords(LEVEL_5_IMAGE, LEVEL_6_RECORDS, LEVEL_5_IMAGE.end, 1);
 
+const nodeSettings = {
+  values: { flush: 'os' },
+  retention: { 'log.retention.ms': '-1' },
+  guards: ['logins', 'acls', 'deny-by-default'],
+  anonymous: { kafka: 'none', admin: 'local' },
+  follows: ['offsets.retention.minutes'],
+  differs: ['flush'],
+};
+const LEVEL_7_RECORDS = [
+  { kind: 'feature-level-set', level: 7, upgradedAt: 5000 },
+  { kind: 'broker-settings-set', ...life, settings: nodeSettings },
+  { ...LEVEL_6_RECORDS[3], node: 3, directory: 'f', settings: nodeSettings },
+  { ...change, version: 2, lossy: [{ node: 2, lastTerm: 2, end: 8, failed: false, matchedTerm: 1, isShortened: true }] },
+  {
+    kind: 'mirror-set',
+    name: 'm',
+    header: { version: 2, phase: 'running', settings: { ...settings, knownBrokers: ['later:9092'] } },
+  },
+];
+const LEVEL_7_IMAGE = applyRecords(LEVEL_6_IMAGE, LEVEL_7_RECORDS, LEVEL_6_IMAGE.end, 1);
+
 const machine = {
   minVersion: 1,
   version: 2,
@@ -140,6 +162,9 @@ export async function writeFaultSample(root: string): Promise<void> {
   for (const [at, record] of LEVEL_6_RECORDS.entries())
     writeFileSync(join(root, `level-6-record-${at}`), encodeRecord(record));
   writeFileSync(join(root, 'level-6-image'), encodeImage(LEVEL_6_IMAGE));
+  for (const [at, record] of LEVEL_7_RECORDS.entries())
+    writeFileSync(join(root, `level-7-record-${at}`), encodeRecord(record));
+  writeFileSync(join(root, 'level-7-image'), encodeImage(LEVEL_7_IMAGE));
   const claimed = await openClaimedStore(root);
   await claimed.setFeatureLevel(6);
   await claimed.setClaimedBy('earlier');
@@ -180,6 +205,15 @@ async function verifyLevel6State(root: string): Promise<void> {
   assert.equal(claimed.identity.claimedBy, 'earlier');
 }
 
+function verifyLevel7Metadata(root: string): void {
+  for (const [at, record] of LEVEL_7_RECORDS.entries())
+    assert.deepEqual(decodeRecord(readFileSync(join(root, `level-7-record-${at}`))).record, record);
+  const { image } = decodeImage(readFileSync(join(root, 'level-7-image')));
+  for (const node of [1, 3]) assert.deepEqual(image.brokers.get(node).settings, nodeSettings);
+  assert.deepEqual(image.topicsById.get(topicId).partitions[0].lossy, LEVEL_7_RECORDS[3].lossy);
+  assert.deepEqual(image.mirrors.get('m').settings.knownBrokers, ['later:9092']);
+}
+
 export async function verifyFaultSample(root: string): Promise<void> {
   for (const [at, record] of RECORDS.entries())
     assert.deepEqual(decodeRecord(readFileSync(join(root, `record-${at}`))).record, record);
@@ -187,6 +221,7 @@ export async function verifyFaultSample(root: string): Promise<void> {
   for (const key of ['brokers', 'mirrors', 'uncomparedElections']) assert.deepEqual(image[key], IMAGE[key]);
   if (existsSync(join(root, 'level-5-image'))) verifyLevel5Metadata(root);
   if (existsSync(join(root, 'level-6-image'))) await verifyLevel6State(root);
+  if (existsSync(join(root, 'level-7-image'))) verifyLevel7Metadata(root);
   for (const name of ['upgraded', 'restored', 'new']) {
     const member = await memberIn(root, name);
     if (name === 'new') await restoreLog({ ...member, from: join(root, 'backup') });

@@ -4,7 +4,6 @@
  * and each topic's wanted replicas. Committed fixtures hold this sample, so its values must not change.
  */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { until } from '../deadline.ts';
 import { attemptsIn, drain, untilCount } from './level-5-sample.ts';
 import type { Part } from './level-5-sample.ts';
@@ -33,11 +32,12 @@ const autopilot: Part = {
   },
 };
 
-async function interruptByShutdown(queue, ignoresSignal = false): Promise<void> {
+/** The handler ignores its signal. From 0.7.0 on, one that stops at it is not counted. */
+async function interruptByShutdown(queue): Promise<void> {
   let isRunning = false;
-  const worker = queue.work((job) => {
+  const worker = queue.work(() => {
     isRunning = true;
-    return ignoresSignal ? new Promise(() => undefined) : once(job.signal, 'abort');
+    return new Promise(() => undefined);
   });
   await until('the job runs', TIMEOUT_MS, () => isRunning);
   await worker.stop({ timeout: 0 });
@@ -56,7 +56,7 @@ const shutdowns: Part = {
     withClient(cluster, async (client) => {
       const queue = await client.queue('shut-down');
       assert.deepEqual(await attemptsIn(queue, 'ready'), ['job 0']);
-      await interruptByShutdown(queue, true);
+      await interruptByShutdown(queue);
       await untilCount(queue, 'buried', 1);
     }),
 };

@@ -9,6 +9,7 @@ import { verifyRestoredLevel3Sample } from './level-3-sample.ts';
 import { verifyLevel4Sample } from './level-4-sample.ts';
 import { verifyLevel5Sample } from './level-5-sample.ts';
 import { verifyLevel6Sample } from './level-6-sample.ts';
+import { verifyLevel7Sample } from './level-7-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -37,5 +38,6 @@ it.each(readdirSync(folder).filter((name) => name.endsWith('.tar.gz')))(
       if (featureLevel >= 4) await verifyLevel4Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 5) await verifyLevel5Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 6) await verifyLevel6Sample(cluster, CURRENT_BUILD);
+      if (featureLevel >= 7) await verifyLevel7Sample(cluster, CURRENT_BUILD);
     }),
 );

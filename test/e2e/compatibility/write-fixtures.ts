@@ -1,5 +1,5 @@
 /**
- * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 6
+ * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 7
  * or later writes.
  */
 import assert from 'node:assert/strict';
@@ -11,6 +11,7 @@ import { sealQueue, writeLevel3Sample } from './level-3-sample.ts';
 import { writeLevel4Sample } from './level-4-sample.ts';
 import { whileHolding, writeLevel5Sample } from './level-5-sample.ts';
 import { writeLevel6Sample, writeUncachedBacklog } from './level-6-sample.ts';
+import { writeLevel7Sample } from './level-7-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -37,6 +38,7 @@ for (const [ending, signal] of [
     await writeLevel3Sample(cluster, build);
     await writeLevel4Sample(cluster, build);
     await Promise.all([writeLevel5Sample(cluster, build), writeLevel6Sample(cluster, build)]);
+    await writeLevel7Sample(cluster, build);
     await whileHolding(cluster, async () => {
       if (ending === 'killed') await sealQueue(cluster, build);
       for (const code of await cluster.nodes.stopNodes(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
