@@ -1,11 +1,13 @@
 /**
  * Verifies JWTs against a JSON Web Key Set with `jose`, which is loaded with the first token.
  *
- * Keys are reloaded when they are old or a token names an unknown key. If a reload fails or is slow, the previous keys stay in use.
+ * Keys are reloaded when they are old, or a token names an unknown key, or its signature does not match: a provider may use a key id
+ * again. If a reload fails or is slow, the previous keys stay in use.
  */
 import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
+import type { JSONWebKeySet, JWTVerifyGetKey, JWTVerifyOptions, JWTVerifyResult } from 'jose';
+import { present } from '../../../raft/index.ts';
 import type { TokenResult, TokenRules } from '../ports/index.ts';
 
 /** Minimum interval between loads, so that invalid tokens cannot flood the identity provider. */
@@ -35,14 +37,14 @@ export class JwtVerifier {
     const { issuer, audiences, clockSkewSeconds, refreshMs } = this.#rules;
     if (this.#now() - this.#loadedAt >= refreshMs) await this.#reload(this.#keys === null);
     if (this.#keys === null) return this.#unavailable();
-    const { jwtVerify, decodeProtectedHeader } = await import('jose');
+    const { decodeProtectedHeader } = await import('jose');
     try {
       const { kid } = decodeProtectedHeader(token);
       if (!this.#keyIds.includes(kid)) {
         await this.#reload(kid !== undefined);
         if (this.#loadError !== null && kid !== undefined) return this.#unavailable();
       }
-      const { payload } = await jwtVerify(token, this.#keys, {
+      const { payload } = await this.#verifyWithCurrentKeys(token, {
         ...(issuer === null ? {} : { issuer }),
         ...(audiences.length === 0 ? {} : { audience: [...audiences] }),
         clockTolerance: clockSkewSeconds,
@@ -57,6 +59,20 @@ export class JwtVerifier {
       return { kind: 'valid', claims: payload };
     } catch (error) {
       return { kind: 'failed', reason: `invalid token: ${(error as Error).message}` };
+    }
+  }
+
+  async #verifyWithCurrentKeys(token: string, options: JWTVerifyOptions): Promise<JWTVerifyResult> {
+    const { jwtVerify, errors } = await import('jose');
+    const keys = present(this.#keys, 'the keys');
+    try {
+      return await jwtVerify(token, keys, options);
+    } catch (error) {
+      const isOtherKey =
+        error instanceof errors.JWSSignatureVerificationFailed || error instanceof errors.JWKSNoMatchingKey;
+      if (isOtherKey) await this.#reload(true);
+      if (!isOtherKey || this.#keys === keys) throw error;
+      return jwtVerify(token, present(this.#keys, 'the keys'), options);
     }
   }
 

@@ -84,6 +84,18 @@ it('follows a key rotation, limits reloads and survives an outage of the provide
   expect([await kindOf(second), await kindOf(first), provider.requests]).toEqual(['valid', 'unavailable', 3]);
 });
 
+it.each(['first', undefined])('follows a new key that has the id of the old one, %s', async (kid) => {
+  let now = 0;
+  const [old, renewed] = [await newKey(kid), await newKey(kid)];
+  Object.assign(provider, { keys: [old.jwk], status: 200, requests: 0 });
+  const verifier = new JwtVerifier(rules, () => now);
+  const kindOf = async (key) => (await verifier.verify(await sign({}, key))).kind;
+  expect(await kindOf(old)).toBe('valid');
+  provider.keys = [renewed.jwk];
+  now += 5000;
+  expect([await kindOf(renewed), await kindOf(old), provider.requests]).toEqual(['valid', 'failed', 2]);
+});
+
 it('accepts tokens of the previous keys while a reload hangs', async () => {
   let now = 0;
   Object.assign(provider, { keys: [first.jwk], status: 200 });
