@@ -26,6 +26,8 @@ export interface Identity {
   readonly claimedBy?: string;
   /** What `cluster rescue` or `cluster salvage` has left for the node's next start. */
   readonly rescue?: JsonObject | undefined;
+  /** Its cluster has refused it for good, because another directory has taken its place after a recovery. */
+  readonly isReplaced?: boolean;
 }
 
 /** What the previous life of this directory left (docs/internals/controller.md, "What a restart may have lost"). */
@@ -148,6 +150,7 @@ export interface Store {
   setClusterId(clusterId: string): Promise<void>;
   setClaimedBy(clusterId: string): Promise<void>;
   setRescue(rescue: JsonObject | undefined): Promise<void>;
+  setReplaced(isReplaced: boolean): Promise<void>;
   /** Durable before it resolves: a crash before the first log entry must not forget who may vote. Once only. */
   setBootstrapVoters(voters: readonly Voter[]): Promise<void>;
   /** Durable before it resolves; called before asking the controller (`attempted`) and after its answer (`registered`). */

@@ -46,6 +46,7 @@ export interface SeenNode {
   readonly quarantine: QuorumView['quarantine'];
   readonly integrity: QuorumView['integrity'];
   readonly links: QuorumView['links'];
+  readonly refusedPeers: QuorumView['refusedPeers'];
 }
 
 interface NodeStatus {
@@ -200,6 +201,7 @@ export class ClusterAccess {
           quarantine: quorum?.quarantine,
           integrity: quorum?.integrity,
           links: quorum?.links,
+          refusedPeers: quorum?.refusedPeers,
         },
       ];
     });

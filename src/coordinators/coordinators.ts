@@ -11,13 +11,14 @@ import {
   GROUP_HEARTBEAT_INTERVAL,
   GROUP_SESSION_TIMEOUT,
   groupConfigNumber,
+  lastLossTerm,
   shareConfig,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 import { retentionInForce } from '../config/index.ts';
 import type { InternalTopicSettings, NodeConfig } from '../config/index.ts';
 import { linkAllowance } from '../replication/rpc/index.ts';
-import type { RpcClient } from '../replication/rpc/index.ts';
+import type { Rpc } from '../replication/rpc/index.ts';
 import type { Hosting, Partition } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { Router, TransactionPort } from '../queue/service/index.ts';
@@ -36,6 +37,7 @@ import {
 } from './transactions/index.ts';
 import { servePositions } from './commit-positions.ts';
 import { ConsumerLag } from './consumer-lag.ts';
+import { serveTermStarts } from './term-starts.ts';
 
 /** A leader waits this long for the coordinator before it refuses the batch. */
 const VERIFY_TIMEOUT = millis(2000);
@@ -47,11 +49,15 @@ export interface CoordinatorsOptions {
   readonly ports: Pick<Ports, 'clock' | 'random' | 'log' | 'patterns'>;
   readonly image: () => MetadataImage;
   readonly isStale: () => boolean;
-  readonly rpc: RpcClient;
-  readonly hosting: Pick<Hosting, 'all'>;
+  readonly rpc: Rpc;
+  readonly hosting: Pick<Hosting, 'all' | 'use'>;
   readonly producerIds: { next(): Promise<number | null> };
   /** Has an internal topic made, once at a time. */
   readonly ensureTopic: (name: string, settings: InternalTopicSettings) => void;
+}
+
+function hasNewLossTerm({ before, after }: TopicChange): boolean {
+  return after?.partitions.some((each) => lastLossTerm(each) !== lastLossTerm(before?.partitions[each.index])) === true;
 }
 
 export class Coordinators {
@@ -97,6 +103,7 @@ export class Coordinators {
       servesRocketMq: config.protocols.some(({ name }) => name === 'rocketmq'),
       ensureOffsetsTopic: () => ensureTopic(OFFSETS_TOPIC, config.topics.offsets),
       rpc,
+      askTermStarts: serveTermStarts(rpc, options.hosting),
       verify: (request) => this.verifier.verify(request),
     });
     this.lag = new ConsumerLag(config.node, this.groups, rpc);
@@ -164,6 +171,7 @@ export class Coordinators {
 
   onImage(image: MetadataImage, changes: readonly TopicChange[]): void {
     this.transactions.onImage(image);
+    if (changes.some(hasNewLossTerm)) this.groups.onLossTerm();
     if (changes.some(({ before, after }) => after?.name === TRANSACTIONS_TOPIC && after.gaps !== before?.gaps))
       for (const partition of this.#hosting.all()) this.#forgotten?.check(partition);
   }

@@ -7071,6 +7071,9 @@ export namespace flotilla {
             /** PartitionState importedTerm. */
             importedTerm: number;
 
+            /** PartitionState lossTerms. */
+            lossTerms: number[];
+
             /**
              * Encodes the specified PartitionState message. Does not implicitly {@link flotilla.metadata.PartitionState.verify|verify} messages.
              * @param message PartitionState message or plain object to encode
@@ -7133,6 +7136,9 @@ export namespace flotilla {
 
                 /** PartitionState importedTerm */
                 importedTerm?: (number|null);
+
+                /** PartitionState lossTerms */
+                lossTerms?: (number[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -7539,6 +7545,9 @@ export namespace flotilla {
             /** Image forcedQuorum. */
             forcedQuorum?: (flotilla.metadata.ForcedQuorum.$Properties|null);
 
+            /** Image lostDirectories. */
+            lostDirectories: flotilla.metadata.LostDirectory.$Properties[];
+
             /**
              * Encodes the specified Image message. Does not implicitly {@link flotilla.metadata.Image.verify|verify} messages.
              * @param message Image message or plain object to encode
@@ -7641,6 +7650,9 @@ export namespace flotilla {
                 /** Image forcedQuorum */
                 forcedQuorum?: (flotilla.metadata.ForcedQuorum.$Properties|null);
 
+                /** Image lostDirectories */
+                lostDirectories?: (flotilla.metadata.LostDirectory.$Properties[]|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -7673,8 +7685,78 @@ export namespace flotilla {
               autopilot?: flotilla.metadata.Autopilot.$Shape|null;
               rescue?: flotilla.metadata.Rescue.$Shape|null;
               forcedQuorum?: flotilla.metadata.ForcedQuorum.$Shape|null;
+              lostDirectories?: flotilla.metadata.LostDirectory.$Shape[]|null;
               $unknowns?: Uint8Array[];
             };
+        }
+
+        /**
+         * Properties of a LostDirectory.
+         * @deprecated Use flotilla.metadata.LostDirectory.$Properties instead.
+         */
+        interface ILostDirectory extends flotilla.metadata.LostDirectory.$Properties {
+        }
+
+        /** Represents a LostDirectory. */
+        class LostDirectory {
+
+            /**
+             * Constructs a new LostDirectory.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.LostDirectory.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LostDirectory node. */
+            node: number;
+
+            /** LostDirectory directory. */
+            directory: string;
+
+            /** LostDirectory isReplaced. */
+            isReplaced: boolean;
+
+            /**
+             * Encodes the specified LostDirectory message. Does not implicitly {@link flotilla.metadata.LostDirectory.verify|verify} messages.
+             * @param message LostDirectory message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.LostDirectory.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LostDirectory message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.LostDirectory & flotilla.metadata.LostDirectory.$Shape} LostDirectory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.LostDirectory & flotilla.metadata.LostDirectory.$Shape;
+        }
+
+        namespace LostDirectory {
+
+            /** Properties of a LostDirectory. */
+            interface $Properties {
+
+                /** LostDirectory node */
+                node?: (number|null);
+
+                /** LostDirectory directory */
+                directory?: (string|null);
+
+                /** LostDirectory isReplaced */
+                isReplaced?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LostDirectory. */
+            type $Shape = flotilla.metadata.LostDirectory.$Properties;
         }
 
         /**

@@ -10447,6 +10447,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.elr = [];
                 this.lossy = [];
                 this.voters = [];
+                this.lossTerms = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -10465,6 +10466,7 @@ export const flotilla = $root.flotilla = (() => {
             PartitionState.prototype.reassignment = null;
             PartitionState.prototype.removedAt = 0;
             PartitionState.prototype.importedTerm = 0;
+            PartitionState.prototype.lossTerms = $util.emptyArray;
             PartitionState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -10500,6 +10502,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 22, wireType 0 =*/176).uint64(message.removedAt);
                 if (message.importedTerm != null && $Object.hasOwnProperty.call(message, "importedTerm") && (typeof message.importedTerm === "object" ? message.importedTerm.low || message.importedTerm.high : message.importedTerm !== 0))
                     writer.uint32(/* id 23, wireType 0 =*/184).uint64(message.importedTerm);
+                if (message.lossTerms != null && message.lossTerms.length)
+                    writer.uint32(/* id 24, wireType 2 =*/194).doubles(message.lossTerms);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10651,6 +10655,20 @@ export const flotilla = $root.flotilla = (() => {
                                 message.importedTerm = value;
                             else
                                 delete message.importedTerm;
+                            continue;
+                        }
+                    case 24: {
+                            if (wireType === 2) {
+                                if (!(message.lossTerms && message.lossTerms.length))
+                                    message.lossTerms = [];
+                                reader.doubles(message.lossTerms);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.lossTerms && message.lossTerms.length))
+                                message.lossTerms = [];
+                            message.lossTerms.push(reader.double());
                             continue;
                         }
                     }
@@ -11138,6 +11156,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.mirrors = [];
                 this.events = [];
                 this.idBases = [];
+                this.lostDirectories = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -11169,6 +11188,7 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.autopilot = null;
             Image.prototype.rescue = null;
             Image.prototype.forcedQuorum = null;
+            Image.prototype.lostDirectories = $util.emptyArray;
             Image.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -11212,6 +11232,9 @@ export const flotilla = $root.flotilla = (() => {
                         $root.flotilla.metadata.Voter.encode(message.voters[i], writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
                 if (message.assignedVoters != null && message.assignedVoters.length)
                     writer.uint32(/* id 21, wireType 2 =*/170).uint32s(message.assignedVoters);
+                if (message.lostDirectories != null && message.lostDirectories.length)
+                    for (let i = 0; i < message.lostDirectories.length; ++i)
+                        $root.flotilla.metadata.LostDirectory.encode(message.lostDirectories[i], writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.security != null && $Object.hasOwnProperty.call(message, "security"))
                     $root.flotilla.metadata.SecurityState.encode(message.security, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 if (message.routing != null && $Object.hasOwnProperty.call(message, "routing"))
@@ -11478,6 +11501,14 @@ export const flotilla = $root.flotilla = (() => {
                             message.forcedQuorum = $root.flotilla.metadata.ForcedQuorum.decode(reader, reader.size(), $undefined, _depth + 1, message.forcedQuorum);
                             continue;
                         }
+                    case 22: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.lostDirectories && message.lostDirectories.length))
+                                message.lostDirectories = [];
+                            message.lostDirectories.push($root.flotilla.metadata.LostDirectory.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -11496,6 +11527,108 @@ export const flotilla = $root.flotilla = (() => {
             };
 
             return Image;
+        })();
+
+        metadata.LostDirectory = (function() {
+            const LostDirectory = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            LostDirectory.prototype.node = 0;
+            LostDirectory.prototype.directory = "";
+            LostDirectory.prototype.isReplaced = false;
+            LostDirectory.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.node);
+                if (message.directory != null && $Object.hasOwnProperty.call(message, "directory") && message.directory !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.directory);
+                if (message.isReplaced != null && $Object.hasOwnProperty.call(message, "isReplaced") && message.isReplaced !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isReplaced);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            LostDirectory.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.LostDirectory();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.directory = value;
+                            else
+                                delete message.directory;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isReplaced = value;
+                            else
+                                delete message.isReplaced;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return LostDirectory;
         })();
 
         metadata.IdBase = (function() {

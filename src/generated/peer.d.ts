@@ -484,6 +484,12 @@ export namespace flotilla {
             /** Identity maxLevel. */
             maxLevel: number;
 
+            /** Identity registeredTerm. */
+            registeredTerm: number;
+
+            /** Identity registeredEnd. */
+            registeredEnd: number;
+
             /**
              * Encodes the specified Identity message. Does not implicitly {@link flotilla.peer.Identity.verify|verify} messages.
              * @param message Identity message or plain object to encode
@@ -531,6 +537,12 @@ export namespace flotilla {
 
                 /** Identity maxLevel */
                 maxLevel?: (number|null);
+
+                /** Identity registeredTerm */
+                registeredTerm?: (number|null);
+
+                /** Identity registeredEnd */
+                registeredEnd?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -643,6 +643,8 @@ export const flotilla = $root.flotilla = (() => {
             Identity.prototype.version = "";
             Identity.prototype.minLevel = 0;
             Identity.prototype.maxLevel = 0;
+            Identity.prototype.registeredTerm = 0;
+            Identity.prototype.registeredEnd = 0;
             Identity.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -666,6 +668,10 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.minLevel);
                 if (message.maxLevel != null && $Object.hasOwnProperty.call(message, "maxLevel") && message.maxLevel !== 0)
                     writer.uint32(/* id 8, wireType 0 =*/64).uint32(message.maxLevel);
+                if (message.registeredTerm != null && $Object.hasOwnProperty.call(message, "registeredTerm") && (typeof message.registeredTerm === "object" ? message.registeredTerm.low || message.registeredTerm.high : message.registeredTerm !== 0))
+                    writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.registeredTerm);
+                if (message.registeredEnd != null && $Object.hasOwnProperty.call(message, "registeredEnd") && (typeof message.registeredEnd === "object" ? message.registeredEnd.low || message.registeredEnd.high : message.registeredEnd !== 0))
+                    writer.uint32(/* id 10, wireType 0 =*/80).uint64(message.registeredEnd);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -768,6 +774,24 @@ export const flotilla = $root.flotilla = (() => {
                                 message.maxLevel = value;
                             else
                                 delete message.maxLevel;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.registeredTerm = value;
+                            else
+                                delete message.registeredTerm;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.registeredEnd = value;
+                            else
+                                delete message.registeredEnd;
                             continue;
                         }
                     }

@@ -1,4 +1,7 @@
-/** Notices two processes with one node id. A restart replaces an incarnation for good, but two processes displace each other in turn. */
+/**
+ * Notices two processes with one node id. The one without the vote is refused. If neither votes, or both have copies of one directory,
+ * they displace each other in turn, while a restart replaces an incarnation for good.
+ */
 import type { NodeId } from '../../raft/index.ts';
 import type { Clock } from '../../storage/index.ts';
 
@@ -9,9 +12,11 @@ const RETURNS_MIN = 4;
 
 export class DuplicateIds {
   readonly #clock: Clock;
+  readonly #refused: () => readonly { readonly node: NodeId }[];
   #changes: { readonly node: NodeId; readonly incarnation: string; readonly at: number }[] = [];
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, refused: () => readonly { readonly node: NodeId }[]) {
+    this.#refused = refused;
     this.#clock = clock;
   }
 
@@ -25,6 +30,10 @@ export class DuplicateIds {
     const returning = recent.filter(
       ({ incarnation }) => recent.filter((other) => other.incarnation === incarnation).length >= RETURNS_MIN,
     );
-    return [...new Set(returning.map(({ node }) => `duplicate node id: two processes run as node ${node}`))];
+    return [
+      ...new Set(
+        [...returning, ...this.#refused()].map(({ node }) => `duplicate node id: two processes run as node ${node}`),
+      ),
+    ];
   }
 }

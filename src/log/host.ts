@@ -6,7 +6,7 @@ import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
 import { createPeerTransport, DEFAULT_PEER_TIMINGS } from '../replication/peer/index.ts';
-import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
+import type { PeerEvents, PeerIdentity, PeerTransport, Registration, Successor } from '../replication/peer/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { Replicas, TurnQueue } from '../replication/replica/index.ts';
 import { linkAllowance, Rpc } from '../replication/rpc/index.ts';
@@ -63,6 +63,7 @@ export class LogHost implements Host, GroupHost {
   readonly #byId = new Map<GroupId, ReplicatedGroup>();
   readonly #connected = new Set<NodeId>();
   readonly #handshakeProblems = new Map<NodeId, string>();
+  #addresses: ReadonlyMap<NodeId, Endpoint> = new Map();
   #spaceTimer: Timer | undefined;
 
   static async open(given: LogPorts, settings: Settings): Promise<LogHost> {
@@ -102,7 +103,7 @@ export class LogHost implements Host, GroupHost {
     this.#fuse = fuse;
     this.#secured = secured;
     this.time = new ClusterClock(ports.clock);
-    this.duplicateIds = new DuplicateIds(ports.clock);
+    this.duplicateIds = new DuplicateIds(ports.clock, () => this.transport.refusedPeers());
     this.self = { node: settings.id, directory: store.identity.directory };
     this.incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
     this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send), BACKLOG_BYTES_MAX);
@@ -204,7 +205,8 @@ export class LogHost implements Host, GroupHost {
   dial(): void {
     const groups = [...this.groups.values()];
     const lists = [...groups.map(({ addresses }) => addresses), ...groups.map(({ settings }) => settings.voters)];
-    this.transport.setPeers(new Map<NodeId, Endpoint>(lists.flatMap((list) => [...list])));
+    this.#addresses = new Map<NodeId, Endpoint>(lists.flatMap((list) => [...list]));
+    this.transport.setPeers(this.#addresses);
   }
 
   problemWith(node: NodeId): string | undefined {
@@ -288,6 +290,30 @@ export class LogHost implements Host, GroupHost {
     rpc.streams.serve(FORWARD, (request, stream) => running(request.name)?.appender.serve(request, stream) ?? RETRY);
   }
 
+  /** A log without founders adopts those of the first peer that has some. */
+  #isNew(): boolean {
+    if (this.groups.size === 0) return this.store.groups.length === 0;
+    return [...this.groups.values()].every(({ members }) => !members.hasFounders);
+  }
+
+  #votersAs(node: NodeId): readonly Voter[] {
+    const voters = [...this.groups.values()].flatMap(({ replica }) => votersOf(replica.core) ?? []);
+    return voters.filter((voter) => voter.node === node);
+  }
+
+  #registrationOf(node: NodeId): Registration | undefined {
+    const [[voter], peer] = [this.#votersAs(node), this.#addresses.get(node)];
+    return voter && peer && { directory: voter.directory, peer };
+  }
+
+  /** The directory that votes under the peer's node id, unless the peer's own has a vote in one of the logs. */
+  #successorOf({ node, directory }: PeerIdentity): Successor | null {
+    const directories = this.#votersAs(node).map((voter) => voter.directory);
+    return directories.length === 0 || directories.includes(directory)
+      ? null
+      : { directory: directories[0], isFinal: false };
+  }
+
   #peerEvents(): PeerEvents {
     return {
       onMessage: (from, group, message, attachment) => {
@@ -315,6 +341,9 @@ export class LogHost implements Host, GroupHost {
         for (const group of this.groups.values()) group.members.onDisconnected(node);
         this.rpc.onDisconnected(node);
       },
+      isNew: () => this.#isNew(),
+      registrationOf: (node) => this.#registrationOf(node),
+      successorOf: (peer) => this.#successorOf(peer),
       mayBeSilent: (node) => this.#heartbeats.takeNews(node),
       onCall: (from, item) => this.rpc.onCall(from, item),
       onPost: (from, body) => this.rpc.streams.onPost(from.node, body),

@@ -66,6 +66,10 @@ export class Peers {
     this.#found();
   }
 
+  get hasFounders(): boolean {
+    return this.#founders !== null;
+  }
+
   /** Tells the peers that the owner is closing or gone. Resolves when they have heard it, or after `timeoutMs`. */
   async announce(timeoutMs?: number): Promise<void> {
     await Promise.all(this.#known().map((node) => this.#send(node, false, timeoutMs)));

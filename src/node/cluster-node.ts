@@ -98,6 +98,7 @@ import { Security } from '../security/index.ts';
 import { ClientServer, LoadMonitor } from '../server/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import { makeRepairs, makeStartupRepair } from './repair-wiring.ts';
+import { directoryEvents } from './replaced-directories.ts';
 import { RescueWatch } from './rescue/rescue-watch.ts';
 import { orderServices } from './service-order.ts';
 import { Services } from './services.ts';
@@ -728,6 +729,8 @@ export class ClusterNode implements NodeServices {
       },
       onPart: (from, group) => this.replicas.onPart(from.node, group),
       onQueued: (node, group, queuedAppends) => this.replicas.onQueued(node, group, queuedAppends),
+      ...directoryEvents(this),
+      isNew: () => this.options.store.identity.clusterId === null,
       onGreeted: (greeting) => this.#bootstrap.onGreeted(greeting),
       registrationOf: (node) => this.#metadata?.knownBrokers.get(node),
       onConnected: (peer) => {

@@ -113,6 +113,7 @@ async function recoverStore(
   if (request.apply) {
     store.onHeldUp((_group, reason) => ports.host.exit(74, reason));
     store.onLogFailure((_group, { reason }) => ports.host.exit(74, reason));
+    if (store.identity.isReplaced === true) await store.setReplaced(false);
     await Promise.all(
       rewrites.map((each) =>
         forceVoters(each.log, term(each.lastTerm + TERM_JUMP), each.voters, ports.clock.wallNow()),

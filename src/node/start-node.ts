@@ -11,6 +11,7 @@ import { memoryBudget } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { claimRefusal } from './founding.ts';
 import { listenRefusal } from './listen-refusal.ts';
+import { replacedRefusal } from './replaced-directories.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { ClusterPorts } from '../protocols/index.ts';
@@ -151,7 +152,10 @@ async function damageAtStart(opened: Store | StoreRefusal, started: StartResult)
 
 async function startOn(config: NodeConfig, ports: ClusterPorts, opened: Store | StoreRefusal): Promise<StartResult> {
   if ('kind' in opened) return refusalOf(opened);
-  const claimed = unfinishedRescue(opened.identity) ?? claimRefusal(opened.identity, config);
+  const { identity } = opened;
+  const claimed =
+    unfinishedRescue(identity) ??
+    (identity.isReplaced === true ? replacedRefusal(identity, config) : claimRefusal(identity, config));
   if (claimed !== null) {
     await opened.close();
     return { kind: 'refused', exitCode: 65, ...claimed };

@@ -1,6 +1,6 @@
 /** Finds consumer groups that have an old backlog and commit no progress while they are observed. */
 import { groupLag } from '../client/index.ts';
-import type { GroupAdmin } from '../client/index.ts';
+import type { GroupAdmin, PartitionLag } from '../client/index.ts';
 import { counted, unchecked } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { OperationContext } from './operation-context.ts';
@@ -27,11 +27,29 @@ function warning(message: string, fix: string): Finding {
   return { check: 'consumers', severity: 'warning', node: null, message, fix };
 }
 
+/** Null unless a commit is beyond the end of its log. The commits must have been read before the ends. */
+export function describeCommitsAhead(
+  group: string,
+  lags: readonly PartitionLag[],
+): { readonly message: string; readonly fix: string } | null {
+  const ahead = lags.filter(({ offset, end }) => offset !== null && end !== null && offset > end);
+  const [first] = ahead;
+  if (first === undefined) return null;
+  const { topic, partition, offset, end } = first;
+  return {
+    message:
+      `group ${group} has committed beyond the end of ${counted(ahead.length, 'partition')}, and may skip new records; ` +
+      `${topic}-${partition} ends at ${end}, and the commit is ${offset}`,
+    fix: 'unless a mirror is still copying the records, stop its consumers and move it with `flotilla group seek`',
+  };
+}
+
 async function backlogOf({ access }: CheckContext, group: string, stuckAfter: number) {
   const description = await access.groups.describe(group);
   const lags = await groupLag(access.kafka, description, { timeoutMs: access.leaderTimeoutMs });
   const old = lags.filter(({ lagSeconds }) => (lagSeconds ?? 0) > stuckAfter);
-  return { ...description, old, unavailable: lags.filter(({ end }) => end === null).length };
+  const ahead = describeCommitsAhead(group, lags);
+  return { ...description, old, ahead, unavailable: lags.filter(({ end }) => end === null).length };
 }
 
 type Backlog = Awaited<ReturnType<typeof backlogOf>>;
@@ -76,6 +94,8 @@ export async function checkConsumers(
   const worker = async (): Promise<void> => {
     for (const { group } of queue) {
       const backlog = await context.attempt(backlogOf(context, group, stuckAfter));
+      if (!(backlog instanceof Error) && backlog.ahead !== null)
+        findings.push(warning(backlog.ahead.message, backlog.ahead.fix));
       if (backlog instanceof Error) findings.push(unchecked('consumers', `group ${group}`, backlog.message));
       else if (backlog.old.length > 0) backlogs.push(backlog);
       else if (backlog.unavailable > 0)

@@ -1,7 +1,7 @@
 /** Operations that the CLI and the HTTP API share. They reach the cluster through a Kafka client, and print nothing. */
 export { bySeverity, checkClocks, checkFeatureLevel, checkHealth, finding } from './cluster-checks.ts';
 export type { ClockOffset } from './cluster-checks.ts';
-export { checkConsumers, COPY_GROUP_PREFIX } from './consumer-checks.ts';
+export { checkConsumers, COPY_GROUP_PREFIX, describeCommitsAhead } from './consumer-checks.ts';
 export type { StuckLimits } from './consumer-checks.ts';
 export { deadLetterNotes, deadLetterQueuesAmong, originFilter } from './dead-letter-queues.ts';
 export type { Finding } from './finding.ts';

@@ -54,6 +54,7 @@ export async function getIdentity(keyValue: KeyValueReader): Promise<StoredIdent
     clusterId: string | null;
     bootstrapVoters: readonly { node: number; directory: string }[] | null;
     claimedBy?: string;
+    isReplaced?: boolean;
     salt: number;
   }>(keyValue, 'identity');
   if (json === null) return null;

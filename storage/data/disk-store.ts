@@ -167,6 +167,11 @@ export class DiskStore implements Store {
     await this.#parts.meta.apply([putJson('identity', this.#identity)], { sync: true });
   }
 
+  async setReplaced(isReplaced: boolean): Promise<void> {
+    this.#identity = { ...this.#identity, isReplaced };
+    await this.#parts.meta.apply([putJson('identity', this.#identity)], { sync: true });
+  }
+
   async setBootstrapVoters(voters: readonly Voter[]): Promise<void> {
     assert(this.#identity.bootstrapVoters === null, 'a directory takes part in one bootstrap');
     this.#identity = { ...this.#identity, bootstrapVoters: voters };

@@ -78,7 +78,20 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
     };
   });
   const { verdict, reasons, health } = assessHealth({ earlier: status, nodes: findings });
-  return { ...status, brokers, verdict, reasons, ...(status.health !== undefined && { health }) };
+  // A replaced node calls only the nodes that it knows.
+  const warnings = [
+    ...new Set(
+      [status.warnings, ...[...nodes.values()].map((seen) => seen.refusedPeers)].flatMap((each) => each ?? []),
+    ),
+  ];
+  return {
+    ...status,
+    brokers,
+    verdict,
+    reasons,
+    ...(warnings.length > 0 && { warnings }),
+    ...(status.health !== undefined && { health }),
+  };
 }
 
 function quarantineLines({ node, quarantine }: SeenBroker): readonly string[] {

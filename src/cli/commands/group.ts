@@ -1,6 +1,7 @@
 /** `flotilla group list | describe | delete`: consumer groups, who is in them, how far they are. */
 import { ClientError, groupLag } from '../../client/index.ts';
 import type { GroupDescription } from '../../client/index.ts';
+import { describeCommitsAhead } from '../../operations/index.ts';
 import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -50,6 +51,8 @@ export async function describeGroup(
   const unavailable = lags.filter(({ end }) => end === null).length;
   if (unavailable > 0)
     context.note(`flotilla: the lag of ${counted(unavailable, 'partition')} is unknown: no leader responded`);
+  const ahead = describeCommitsAhead(group, lags);
+  if (ahead !== null) context.note(`flotilla: ${ahead.message}; ${ahead.fix}`);
   const head = facts([
     ['group', group],
     ['state', described.state],

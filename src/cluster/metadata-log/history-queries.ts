@@ -73,9 +73,10 @@ async function replayUntil(
     if (header.maxTimestamp > time) return { image: applyPending(), exhausted: false };
     for (const record of await inSlices(budget, recordsOf(batch))) pending.push(record);
     if (header.term === image.term && !header.control && pending.length < RECORDS_PER_APPLY) continue;
-    image = withPosition(applyPending(), batchEndOffset(batch), term(header.term));
+    image = applyPending();
     const control = controlOf(batch);
-    if (control?.kind === 'voters') image = withVoters(image, control.voters);
+    if (control?.kind === 'voters') image = withVoters(image, control.voters, term(header.term));
+    image = withPosition(image, batchEndOffset(batch), term(header.term));
   }
   return { image: applyPending(), exhausted: true };
 }

@@ -181,7 +181,7 @@ export class MetadataMachine {
   #applyBatch({ header, control, records }: DecodedBatch): void {
     const end = toOffset(header.baseOffset + header.lastOffsetDelta + 1);
     const inTerm = toTerm(header.term);
-    if (control?.kind === 'voters') this.#image = withVoters(this.#image, control.voters);
+    if (control?.kind === 'voters') this.#image = withVoters(this.#image, control.voters, inTerm);
     if (header.control) {
       this.#image = withPosition(this.#image, end, inTerm);
       return;

@@ -16,6 +16,8 @@ import type { AutopilotRecord, TopicPlacement } from './autopilot-types.ts';
 import { withEvent } from './cluster-events.ts';
 import { isTermJump, TERM_JUMP } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
+import { withLossTerm } from './loss-terms.ts';
+import { withRegistration } from './lost-directories.ts';
 import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { withGaps } from './gaps.ts';
@@ -44,6 +46,7 @@ interface Draft {
   featureLevel: number;
   assignedVoters: readonly NodeId[];
   brokers: Map<NodeId, Broker> | null;
+  lostDirectories: MetadataImage['lostDirectories'];
   /** Touched topics by id; null: removed. */
   readonly topics: Map<string, TopicDraft | null>;
   clusterConfigs: ReadonlyMap<string, string>;
@@ -79,6 +82,7 @@ export function applyRecords(
     featureLevel: image.featureLevel,
     assignedVoters: image.assignedVoters,
     brokers: null,
+    lostDirectories: image.lostDirectories,
     topics: new Map(),
     clusterConfigs: image.clusterConfigs,
     brokerConfigs: null,
@@ -127,6 +131,7 @@ function applyBrokerRecord(draft: Draft, record: BrokerRecord, at: Offset): void
     case 'broker-registered': {
       const { kind: _kind, ...broker } = record;
       brokersOf(draft).set(record.node, { ...broker, fenced: true, leaving: false, registeredAt: at });
+      draft.lostDirectories = withRegistration(draft.lostDirectories, record);
       draft.routing = withoutTemporaryQueues(draft.routing, record.node, record.incarnation);
       return;
     }
@@ -363,7 +368,11 @@ function changePartition(draft: Draft, record: PartitionChanged, at: Offset): vo
     if (record.leadership.unclean) draft.uncleanElections += 1;
     if (record.leadership.uncomparedTerm === leaderTerm) countUncompared(draft);
   }
-  topic.partitions[record.partition] = changedPartition(before, record, at);
+  topic.partitions[record.partition] = notingLoss(draft, before, changedPartition(before, record, at));
+}
+
+function notingLoss({ featureLevel }: Draft, before: Partition, after: Partition): Partition {
+  return featureLevel < FeatureLevel.V8 ? after : withLossTerm(before, after);
 }
 
 /**
@@ -390,12 +399,13 @@ function changedPartition(before: Partition, record: PartitionChanged, at: Offse
     voters: before.voters,
   } satisfies Omit<
     Required<Partition>,
-    'uncomparedTerm' | 'reportedVoters' | 'importedTerm' | 'reassignment' | 'removedAt'
+    'lossTerms' | 'uncomparedTerm' | 'reportedVoters' | 'importedTerm' | 'reassignment' | 'removedAt'
   >;
   const uncomparedTerm = leadership.uncomparedTerm ?? before.uncomparedTerm;
   const removes = replicas !== null && before.replicas.some((node) => !replicas.includes(node));
   const removedAt = removes ? at : before.removedAt;
   if (uncomparedTerm !== undefined) after.uncomparedTerm = uncomparedTerm;
+  if (before.lossTerms !== undefined) after.lossTerms = before.lossTerms;
   if (before.reportedVoters !== undefined) after.reportedVoters = before.reportedVoters;
   if (before.importedTerm !== undefined) after.importedTerm = before.importedTerm;
   if (reassignment !== null) after.reassignment = reassignment;
@@ -410,7 +420,7 @@ function recordQuorumLeader(draft: Draft, record: QuorumLeaderReported): void {
   assert(record.leaderTerm >= before.leaderTerm, () => `term ${record.leaderTerm} after ${before.leaderTerm}`);
   const { leader, leaderIncarnation, leaderTerm } = record;
   if (before.leaderTerm > 0 && isTermJump(before.leaderTerm, leaderTerm)) countUncompared(draft);
-  topic.partitions[record.partition] = {
+  topic.partitions[record.partition] = notingLoss(draft, before, {
     ...before,
     leader,
     leaderIncarnation,
@@ -418,7 +428,7 @@ function recordQuorumLeader(draft: Draft, record: QuorumLeaderReported): void {
     // The first leader after an unclean election is its result.
     unclean: before.unclean && (before.leaderTerm === before.uncleanTerm || before.leaderTerm === leaderTerm),
     version: before.version + 1,
-  };
+  });
 }
 
 function recordQuorumVoters(draft: Draft, record: Extract<MetadataRecord, { kind: 'quorum-voters-reported' }>): void {
@@ -477,6 +487,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     voters: base.voters,
     assignedVoters: draft.assignedVoters,
     brokers: draft.brokers ?? base.brokers,
+    ...(draft.lostDirectories && { lostDirectories: draft.lostDirectories }),
     ...finishTopics(draft),
     clusterConfigs: draft.clusterConfigs,
     brokerConfigs: draft.brokerConfigs ?? base.brokerConfigs,

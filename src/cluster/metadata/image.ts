@@ -115,6 +115,8 @@ export interface Partition {
   readonly unclean: boolean;
   /** The term of the last one that did; null: none has. */
   readonly uncleanTerm: Term | null;
+  /** The last terms in which the log may have become shorter, oldest first. From feature level 8. */
+  readonly lossTerms?: readonly Term[];
   /** The last term whose leader had restarted and was elected without comparing logs. */
   readonly uncomparedTerm?: Term;
   readonly replication: Replication;
@@ -170,6 +172,12 @@ export interface Topic {
   readonly placement?: TopicPlacement;
 }
 
+/** A data directory that a recovery has gone on without, and that has not registered since. */
+export interface LostDirectory extends Voter {
+  /** Another directory has registered with its node id. */
+  readonly isReplaced: boolean;
+}
+
 export interface MetadataImage {
   /** One past the last applied record, and its term. */
   readonly end: Offset;
@@ -183,6 +191,8 @@ export interface MetadataImage {
   /** The nodes that should vote. The controller changes `voters` until they match. */
   readonly assignedVoters: readonly NodeId[];
   readonly brokers: ReadonlyMap<NodeId, Broker>;
+  /** Absent if empty. Feature level 8. */
+  readonly lostDirectories?: readonly LostDirectory[] | undefined;
   /** Both are persistent maps: `topicChanges` compares two images without scanning them. */
   readonly topicsByName: ReadonlyMap<string, Topic>;
   readonly topicsById: ReadonlyMap<string, Topic>;

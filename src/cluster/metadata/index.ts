@@ -212,3 +212,5 @@ export { isInRacks, preferredRacks, preferredReplicas } from './preferred-leader
 export { PREFERRED_RACKS } from './rack-list.ts';
 export { awaitsRescueElection, isBeyond, mayLoseRecords, runningRescue } from './rescue.ts';
 export type { ForcedQuorum, OffsetSpan, Rescue, RescuedPartition } from './rescue.ts';
+export { isReplacedDirectory, lostDirectoriesAfter } from './lost-directories.ts';
+export { lastLossTerm } from './loss-terms.ts';

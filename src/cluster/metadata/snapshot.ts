@@ -13,6 +13,7 @@ import type { Steps } from '../../../storage/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
+import { readLostDirectories } from './lost-directories.ts';
 import { readMirrors, writeMirrors } from './mirrors.ts';
 import { readGaps, writeGaps } from './gaps.ts';
 import { readOverridden, withOverridden, writeOverridden } from './overrides.ts';
@@ -86,6 +87,7 @@ export function* encodeImageSteps(image: MetadataImage): Steps<Uint8Array> {
     topics,
     voters: [...image.voters],
     assignedVoters: [...image.assignedVoters],
+    lostDirectories: [...(image.lostDirectories ?? [])],
     clusterConfigs: writeConfigs(image.clusterConfigs),
     brokerConfigs: [...image.brokerConfigs].map(([node, configs]) => ({ node, configs: writeConfigs(configs) })),
     groupConfigs: [...image.groupConfigs].map(([groupId, configs]) => ({ groupId, configs: writeConfigs(configs) })),
@@ -172,6 +174,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     voters: readVoters(message.voters),
     assignedVoters: readNodes(message.assignedVoters),
     brokers,
+    ...readLostDirectories(message.lostDirectories),
     topicsByName: PersistentMap.from(topics.map((topic) => [topic.name, topic])),
     topicsById: PersistentMap.from(topics.map((topic) => [topic.id, topic])),
     clusterConfigs: readConfigs(message.clusterConfigs),
@@ -204,6 +207,7 @@ function writePartition(partition: Partition): PartitionMessage {
     lossy: [...partition.lossy],
     leadership: writeLeadership(partition),
     uncleanTerm: partition.uncleanTerm ?? 0,
+    lossTerms: partition.lossTerms ? [...partition.lossTerms] : null,
     version: partition.version,
     replication: writeReplication(partition.replication),
     voters: [...partition.voters],
@@ -232,6 +236,7 @@ function readPartition(topicId: string, index: number, message: PartitionMessage
     lossy: readLossy(message.lossy),
     ...leadership,
     uncleanTerm: readUncleanTerm(message, leadership),
+    ...(message.lossTerms?.length ? { lossTerms: message.lossTerms.map((each) => term(each)) } : {}),
     version: message.version ?? 0,
     replication: readReplication(message.replication),
     voters: readVoters(message.voters),

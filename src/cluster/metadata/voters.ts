@@ -1,19 +1,29 @@
 /** Who votes, and who should, according to the metadata image. */
 import { directoryId, includesVoter } from '../../../raft/index.ts';
-import type { NodeId, Voter } from '../../../raft/index.ts';
+import type { NodeId, Term, Voter } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { autopilotState } from './autopilot.ts';
 import { isLive } from './broker-fitness.ts';
+import { TERM_JUMP } from './id-margins.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
+import { lostDirectoriesAfter } from './lost-directories.ts';
 import { siblingIn } from './machines.ts';
 
 /** Stands in for a node that is not registered. No peer has this directory. */
 const NO_DIRECTORY = directoryId('unregistered');
 
-/** Applies a voters entry of the metadata log. The first one also assigns its nodes. */
-export function withVoters(image: MetadataImage, voters: readonly Voter[]): MetadataImage {
+/** Applies a voters entry of the metadata log, written `inTerm`. The first one also assigns its nodes. */
+export function withVoters(image: MetadataImage, voters: readonly Voter[], inTerm: Term = image.term): MetadataImage {
   const assignedVoters = image.assignedVoters.length > 0 ? image.assignedVoters : voters.map(({ node }) => node);
-  return { ...image, voters, assignedVoters, ...recoveredAssignment(image, voters) };
+  const { lostDirectories: earlier, ...rest } = image;
+  const lostDirectories = inTerm - image.term >= TERM_JUMP ? lostDirectoriesAfter(image, voters) : earlier;
+  return {
+    ...rest,
+    voters,
+    assignedVoters,
+    ...(lostDirectories && { lostDirectories }),
+    ...recoveredAssignment(image, voters),
+  };
 }
 
 /**

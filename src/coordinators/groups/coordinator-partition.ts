@@ -35,6 +35,8 @@ import type { Group, RequestNumber } from './classic/group-state.ts';
 import type { GroupAnswer, GroupEffect, GroupInput, StepContext } from './classic/group-step.ts';
 import { findExpired } from './offsets/offset-expiry.ts';
 import type { ExpiryContext } from './offsets/offset-expiry.ts';
+import { OffsetLowering } from './offsets/offset-lowering.ts';
+import type { LoweringSources } from './offsets/offset-lowering.ts';
 import type { RebalanceHistory } from './rebalance-history.ts';
 import type { CoordinatorSettings } from './settings.ts';
 import { ShareGroups } from './share/share-groups.ts';
@@ -53,6 +55,7 @@ export interface CoordinatorPartitionOptions {
   readonly topics: () => TopicsView;
   readonly featureLevel?: () => number;
   readonly mayBeRocketMq?: ExpiryContext['mayBeRocketMq'];
+  readonly losses: LoweringSources;
 }
 
 export class CoordinatorPartition {
@@ -61,6 +64,7 @@ export class CoordinatorPartition {
   /** Groups of the newer protocol; an id is there or among the classic groups, never in both. */
   readonly consumers: ConsumerGroups;
   readonly shares: ShareGroups;
+  readonly lowering: OffsetLowering;
   readonly options: CoordinatorPartitionOptions;
   readonly #groups = new Map<string, Group>();
   /** Who waits for the answer to which request; the argument is an answer or the error that ends the wait. */
@@ -99,6 +103,7 @@ export class CoordinatorPartition {
     const around = { codec, writer: this.writer, sink, patterns, topics, context, onDue };
     this.consumers = new ConsumerGroups({ ...around, downgrade: (group) => this.#classicEnd(group) });
     this.shares = new ShareGroups(around);
+    this.lowering = new OffsetLowering(this, options.losses);
   }
 
   get partition(): number {
@@ -139,6 +144,7 @@ export class CoordinatorPartition {
         'long',
       );
     this.#retentionChecks?.start();
+    if (this.#active) this.lowering.start();
     return { groups: this.#groups.size + this.consumers.size + this.shares.size };
   }
 
@@ -160,6 +166,7 @@ export class CoordinatorPartition {
   #end(): void {
     this.#alarm.close();
     this.#retentionChecks?.stop();
+    this.lowering.stop();
     this.writer.close();
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();

@@ -17,12 +17,18 @@ import {
   WireError,
   ZERO_UUID,
 } from '../../kafka-wire/index.ts';
-import type { Encodable, GroupMetadataValue, WireCodec } from '../../kafka-wire/index.ts';
+import type { DataSchema, Encodable, GroupMetadataValue, WireCodec } from '../../kafka-wire/index.ts';
 
 const OFFSET_KEY_TYPE = 1;
 const GROUP_KEY_TYPE = 2;
 const OFFSET_VALUE_VERSION = 4;
 const GROUP_VALUE_VERSION = 3;
+
+/** Kafka's value, with two tagged fields of our own. They are written from feature level 8 on. */
+const offsetValue = {
+  ...offsetCommitValue,
+  fields: { ...offsetCommitValue.fields, lossTerm: 'int64 4+ tag 10000', expiresAt: 'int64 4+ tag 10001 = -1' },
+} as const satisfies DataSchema;
 
 /** A committed position of a group in one partition. */
 export interface CommittedOffset {
@@ -37,6 +43,8 @@ export interface CommittedOffset {
   readonly expiresAt: number | null;
   /** Null when the writer did not know it. */
   readonly topicId: string | null;
+  /** The partition's last loss term at the commit. Absent if it had none. Feature level 8. */
+  readonly lossTerm?: number | undefined;
 }
 
 export type CoordinatorRecord =
@@ -72,10 +80,13 @@ export function offsetRecord(
     commitTimestamp: value.committedAt,
     expireTimestamp: value.expiresAt ?? -1,
     topicId: value.topicId ?? ZERO_UUID,
+    lossTerm: value.lossTerm ?? 0,
+    expiresAt: value.expiresAt ?? -1,
   };
-  // Only version 1 can hold an expiry; it holds neither term nor topic id.
-  const version = value.expiresAt === null ? OFFSET_VALUE_VERSION : 1;
-  return { key, value: encode(codec, version, offsetCommitValue, version, body) };
+  // Of Kafka's versions, only 1 can hold an expiry; it holds neither term nor topic id.
+  const version =
+    value.expiresAt !== null && value.topicId === null && value.lossTerm === undefined ? 1 : OFFSET_VALUE_VERSION;
+  return { key, value: encode(codec, version, offsetValue, version, body) };
 }
 
 export function groupRecord(
@@ -105,7 +116,8 @@ export function decodeRecord(codec: WireCodec, record: KeyValueRecord): Coordina
 function decodeOffset(codec: WireCodec, record: KeyValueRecord): CoordinatorRecord {
   const { group, topic, partition } = codec.decodeData(offsetCommitKey, 0, record.key, 2);
   if (record.value === null) return { kind: 'offset', group, topic, partition, value: null };
-  const value = codec.decodeData(offsetCommitValue, int16(record.value), record.value, 2);
+  const value = codec.decodeData(offsetValue, int16(record.value), record.value, 2);
+  const expiresAt = Math.max(value.expireTimestamp, value.expiresAt);
   return {
     kind: 'offset',
     group,
@@ -116,8 +128,9 @@ function decodeOffset(codec: WireCodec, record: KeyValueRecord): CoordinatorReco
       leaderTerm: value.leaderEpoch < 0 ? null : value.leaderEpoch,
       metadata: value.metadata,
       committedAt: value.commitTimestamp,
-      expiresAt: value.expireTimestamp < 0 ? null : value.expireTimestamp,
+      expiresAt: expiresAt < 0 ? null : expiresAt,
       topicId: value.topicId === ZERO_UUID ? null : value.topicId,
+      ...(value.lossTerm > 0 && { lossTerm: value.lossTerm }),
     },
   };
 }

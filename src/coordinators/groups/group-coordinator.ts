@@ -13,6 +13,7 @@ import type { Random, Term } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { InternalTopic, LedPartitions } from '../log/index.ts';
 import type { LogMarker, PartitionLog } from '../log/index.ts';
+import { lastLossTerm } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
@@ -20,6 +21,7 @@ import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { NamedOffset } from './coordinator-image.ts';
 import { CoordinatorPartition } from './coordinator-partition.ts';
 import { suggestsRocketMq } from './offsets/offset-expiry.ts';
+import type { AskTermStarts } from './offsets/offset-lowering.ts';
 import { RebalanceHistory } from './rebalance-history.ts';
 import type { CoordinatorSettings } from './settings.ts';
 import { topicsView } from './consumer/topics-view.ts';
@@ -43,6 +45,7 @@ export interface GroupCoordinatorOptions {
   /** How an offset commit in a transaction is verified: see `TransactionVerifier` of the handlers. */
   readonly verify: VerifyOffsets;
   readonly rpc: RpcClient;
+  readonly askTermStarts: AskTermStarts;
   readonly servesRocketMq?: boolean;
 }
 
@@ -100,10 +103,10 @@ export class GroupCoordinator {
   }
 
   #make(log: PartitionLog): CoordinatorPartition {
-    const { settings, clock, random, sink, patterns, image, servesRocketMq = false } = this.options;
+    const { settings, clock, random, sink, patterns, image, askTermStarts, servesRocketMq = false } = this.options;
     const forked = random.fork(`groups ${log.partition} ${log.term}`);
     const [codec, topics] = [this.#codec, () => topicsView(image())];
-    const around = { settings, clock, random: forked, sink, codec, patterns, topics };
+    const around = { settings, clock, random: forked, sink, codec, patterns, topics, losses: { image, askTermStarts } };
     const featureLevel = (): number => image().featureLevel;
     const mayBeRocketMq = (group: string, stored: NamedOffset): boolean =>
       suggestsRocketMq(image(), servesRocketMq, group, stored);
@@ -123,6 +126,16 @@ export class GroupCoordinator {
   /** Applied metadata says that the topic was deleted: offsets in it are deleted too. */
   topicDeleted(name: string, topicId: string): void {
     for (const partition of this.#led.all()) partition.topicDeleted(name, topicId);
+  }
+
+  /** Applied metadata says that a partition's log may have become shorter. */
+  onLossTerm(): void {
+    for (const partition of this.#led.all()) partition.lowering.search();
+  }
+
+  /** What a commit must store, so that it is known to be from after the partition's losses so far. */
+  lossTermOf(topicId: string, index: number): number | undefined {
+    return lastLossTerm(this.options.image().topicsById.get(topicId)?.partitions[index]);
   }
 
   /** A marker is committed in a partition of {@link OFFSETS_TOPIC} that this node leads. */

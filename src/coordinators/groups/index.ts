@@ -27,3 +27,4 @@ export type { NamedOffset } from './coordinator-image.ts';
 export { decodeConsumerRecord } from './consumer/consumer-record.ts';
 export { decodeShareRecord } from './share/share-record.ts';
 export { isBareOffset, predatesMark, RESET_MARK, ROCKETMQ_MARK } from './offsets/offset-expiry.ts';
+export type { AskTermStarts, TermStartQuery } from './offsets/offset-lowering.ts';

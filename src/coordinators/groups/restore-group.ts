@@ -80,6 +80,7 @@ async function restoreOffsets(coordinator: GroupCoordinator, request: RestoreGro
       offset,
       metadata,
       topicId,
+      lossTerm: coordinator.lossTermOf(topicId, partition),
     }),
   );
   let error = 0;

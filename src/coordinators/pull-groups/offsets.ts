@@ -111,12 +111,15 @@ async function fetchHere(node: GroupNode, queue: GroupQueue): Promise<Result<Res
   const { group, topic, partition } = queue;
   const topics = [{ name: topic, partitionIndexes: [partition] }];
   const request = { groupId: group, topics, groups: [], requireStable: false };
-  const reset = pendingReset(node, queue);
+  const before = pendingReset(node, queue);
   const response = await offsetFetch(node.coordinators.groups, request, CONTEXT);
   const fetched = response.topics?.[0]?.partitions?.[0];
   const errorCode = response.errorCode || fetched?.errorCode || 0;
   if (errorCode !== 0) return errorOf(errorCode, group);
-  return ok(fetched === undefined || fetched.committedOffset < 0 ? null : (reset ?? fetched.committedOffset));
+  if (fetched === undefined || fetched.committedOffset < 0) return ok(null);
+  // The fetch may have lowered the commit, which counts as a reset.
+  const reset = [before, pendingReset(node, queue)].find((each) => each?.offset === fetched.committedOffset);
+  return ok(reset ?? fetched.committedOffset);
 }
 
 export class GroupOffsets {

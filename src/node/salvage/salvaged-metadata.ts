@@ -106,9 +106,9 @@ export class SalvagedMetadata {
     if (base < this.image.end || inTerm < this.image.term) return;
     if (base > this.image.end) this.missing.push({ firstOffset: this.image.end, endOffset: base });
     if (inTerm > this.image.term) this.terms.push({ term: inTerm, start: base });
-    this.image = { ...this.image, end: base, term: inTerm };
     const [control, read] = [controlOf(bytes), readRecords(bytes, refuseCompressed, bytes.length)];
-    if (control?.kind === 'voters') this.image = withVoters(this.image, control.voters);
+    if (control?.kind === 'voters') this.image = withVoters(this.image, control.voters, inTerm);
+    this.image = { ...this.image, end: base, term: inTerm };
     if (read.kind === 'refused') this.skippedRecords += end - base;
     else if (!read.header.control) for (const { value } of read.records) this.#applyStored(value);
     this.image = { ...this.image, end };

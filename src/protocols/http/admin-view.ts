@@ -121,7 +121,10 @@ export interface ClusterStatusView {
   readonly waitingMoves?: BoundedList<WaitingMove>;
   /** Absent in a past status, and in responses of older releases. */
   readonly voterContact?: VoterContact;
-  /** Present while settings differ between nodes. They do not change the verdict, which rolling restarts wait for. */
+  /**
+   * Present while settings differ between nodes, or a replaced node calls. They do not change the verdict, which
+   * rolling restarts wait for.
+   */
   readonly warnings?: readonly string[];
   readonly verdict: Verdict;
   /** Sentences; empty when healthy. */
@@ -195,6 +198,8 @@ export interface QuorumView {
   readonly integrity?: IntegrityView;
   /** Absent in responses of older releases. */
   readonly links?: readonly LinkView[];
+  /** Sentences about the callers that it has lately refused, because another data directory has their node id. */
+  readonly refusedPeers?: readonly string[];
   readonly members: readonly QuorumMember[];
 }
 

@@ -26,6 +26,7 @@ import type { MetricSample } from '../../platform/metrics/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { voterContact } from '../index.ts';
+import { refusedPeerLines } from './refused-peers.ts';
 import { boundedList, LIST_MAX } from './admin-view.ts';
 import type {
   AdminView,
@@ -193,6 +194,7 @@ export class NodeView implements AdminView {
       nodes: metadata === null ? [] : [ownFindings(this.#node)],
     });
     const warnings = settingWarnings(image).map(({ message, fix }) => `${message}; ${fix}`);
+    warnings.push(...refusedPeerLines(this.#node));
     const waiting = metadata === null ? [] : this.#node.controller.waitingMoves();
     return {
       node: this.#node.options.config.node,
@@ -278,6 +280,7 @@ export class NodeView implements AdminView {
       quarantine: boundedList(this.#node.options.store.status().quarantine),
       integrity: integrityView(this.#node),
       links: linkViews(this.#node),
+      refusedPeers: refusedPeerLines(this.#node),
       members: [...voters.map(({ node }) => member(node, 'voter')), ...others.map((node) => member(node, 'observer'))],
     };
   }

@@ -8,7 +8,7 @@
  *   part                   some bytes of a frame that waited for a full link (to peers that support level 7)
  *   identity               the sender's cluster id or emptiness changed
  */
-import { directoryId, groupId, incarnation, nodeId } from '../../../raft/index.ts';
+import { directoryId, groupId, incarnation, nodeId, offset, term } from '../../../raft/index.ts';
 import type { GroupId, Message, NodeId } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/peer.js';
 import type { Endpoint } from '../../platform/ports/index.ts';
@@ -28,8 +28,17 @@ export type Lane = 'control' | 'data';
 export const LANES: readonly Lane[] = ['control', 'data'];
 
 /** Why a handshake was refused. */
-export type HandshakeRefusal = 'version' | 'wrong-node' | 'other-cluster' | 'too-many';
-const REFUSALS: readonly HandshakeRefusal[] = ['version', 'wrong-node', 'other-cluster', 'too-many'];
+export type HandshakeRefusal = (typeof REFUSALS)[number];
+/** A release reads one that it does not know as `version`. */
+const REFUSALS = [
+  'version',
+  'wrong-node',
+  'other-cluster',
+  'too-many',
+  'unknown-caller',
+  'node-in-use',
+  'replaced',
+] as const;
 
 export interface Hello extends Greeting {
   readonly version: number;
@@ -177,12 +186,14 @@ function decodeHelloReply(wire: flotilla.peer.HelloReply.$Properties): HelloRepl
 }
 
 function encodeIdentity(identity: PeerIdentity): flotilla.peer.Identity.$Properties {
-  const { node, incarnation: life, directory, clusterId, empty } = identity;
-  return { node, incarnation: life, directory, clusterId: clusterId ?? '', empty, ...identity.software };
+  const { node, incarnation: life, directory, clusterId, empty, registeredIn } = identity;
+  const position = registeredIn && { registeredTerm: registeredIn.term, registeredEnd: registeredIn.end };
+  return { node, incarnation: life, directory, clusterId: clusterId ?? '', empty, ...identity.software, ...position };
 }
 
 function decodeIdentity(wire: flotilla.peer.Identity.$Properties | null | undefined): PeerIdentity {
   const sender = given(wire, 'sender');
+  const end = offset(whole(sender.registeredEnd, 'registered end'));
   return {
     node: nodeId(whole(sender.node, 'node')),
     incarnation: incarnation(named(sender.incarnation, 'incarnation')),
@@ -190,5 +201,6 @@ function decodeIdentity(wire: flotilla.peer.Identity.$Properties | null | undefi
     software: { version: sender.version || FIRST_RELEASE.version, ...readLevelRange(sender) },
     clusterId: sender.clusterId || null,
     empty: sender.empty === true,
+    ...(end > 0 && { registeredIn: { term: term(whole(sender.registeredTerm, 'registered term')), end } }),
   };
 }

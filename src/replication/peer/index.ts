@@ -8,7 +8,9 @@ export type {
   PeerIdentity,
   PeerStatus,
   PeerTransport,
+  RefusedPeer,
   Registration,
+  Successor,
 } from './peer-transport.ts';
 export { createPeerTransport } from './transport.ts';
 export type { PeerTransportOptions } from './transport.ts';

@@ -28,7 +28,7 @@ export type LinkEnd =
   /** Nobody listens there: the process is probably dead. */
   | { readonly kind: 'refused' }
   /** It answers, but the handshake failed by rule. */
-  | { readonly kind: 'rejected'; readonly reason: string; readonly by?: NodeId }
+  | { readonly kind: 'rejected'; readonly reason: string; readonly reply?: HelloReply }
   | { readonly kind: 'broken'; readonly reason: string };
 
 function brokenBy(reason: string, tlsFailure: string | undefined): LinkEnd {
@@ -197,11 +197,15 @@ export class OutgoingLink {
     const reply = this.#replyIn(lane, chunk);
     if (reply === null) return;
     if (reply instanceof FrameError) return this.#end({ kind: 'rejected', reason: reply.message });
+    const self = this.#context.self();
+    // A probe is addressed to its own sender, and any node may respond.
+    if (reply.sender.node === this.node || this.node === self.node) this.#context.onReply(reply);
     const refused =
-      refusalOfReply(reply, this.node, this.#context.self()) ??
-      refusalOfLevel(reply.sender, this.#context.featureLevel());
+      refusalOfReply(reply, this.node, self) ??
+      refusalOfLevel(reply.sender, this.#context.featureLevel()) ??
+      this.#context.refusalOfDirectory(reply.sender, this.endpoint);
     if (refused !== null)
-      return this.#end({ kind: 'rejected', reason: `${refused.refusal}: ${refused.detail}`, by: reply.sender.node });
+      return this.#end({ kind: 'rejected', reason: `${refused.refusal}: ${refused.detail}`, reply });
     const other = this.identity;
     this.#lanes[lane].identity = reply.sender;
     if (other !== null && other.incarnation !== reply.sender.incarnation) {

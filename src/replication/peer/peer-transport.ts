@@ -12,7 +12,7 @@
  * when its connection is down: every user of
  * this transport survives loss.
  */
-import type { DirectoryId, GroupId, Incarnation, Message, Millis, NodeId } from '../../../raft/index.ts';
+import type { DirectoryId, GroupId, Incarnation, LogPosition, Message, Millis, NodeId } from '../../../raft/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { PeerEndpoint } from './peer-address.ts';
@@ -32,6 +32,23 @@ export interface PeerIdentity {
   readonly clusterId: string | null;
   /** Its data directory was empty when it started and nothing was written since (bootstrap, docs/internals/replication.md). */
   readonly empty: boolean;
+  /** How far it had applied the metadata at the handshake, if that registers its directory. */
+  readonly registeredIn?: LogPosition | undefined;
+}
+
+/** The directory that holds a node id in place of a peer's. */
+export interface Successor {
+  readonly directory: DirectoryId | undefined;
+  /** The peer is refused even while the successor is down. */
+  readonly isFinal: boolean;
+}
+
+/** A peer that was refused because another directory holds its node id. */
+export interface RefusedPeer {
+  readonly node: NodeId;
+  readonly directory: DirectoryId;
+  readonly address: Endpoint;
+  readonly isFinal: boolean;
 }
 
 /** What a cluster's metadata says of a node. */
@@ -66,6 +83,14 @@ export interface PeerEvents {
   onGreeted?(greeting: Greeting): void;
   /** What hellos to `node` say about it. */
   registrationOf?(node: NodeId): Registration | undefined;
+  /** True until this node has joined a cluster. Meanwhile it accepts only the callers that `introductions.ts` names. */
+  isNew?(): boolean;
+  /** See `PeerIdentity.registeredIn`. */
+  registeredIn?(): LogPosition | undefined;
+  /** Null if nothing speaks against the peer's directory. `caller` is the process that is connected under its node id. */
+  successorOf?(peer: PeerIdentity, caller: PeerIdentity | null): Successor | null;
+  /** A node of this cluster has refused this one, because another directory holds its id. */
+  onReplaced?(by: PeerIdentity, isFinal: boolean): void;
   /** Our connections of both lanes to this peer stand, and it accepted our handshake. */
   onConnected(peer: PeerIdentity): void;
   onDisconnected(node: NodeId): void;
@@ -154,6 +179,8 @@ export interface PeerTransport {
   /** The id of the node that listens at `endpoint`, or why it is not known. Keeps no connection. */
   identify(endpoint: Endpoint): Promise<NodeId | { readonly reason: string }>;
   status(node: NodeId): PeerStatus | null;
+  /** Those that have called lately. */
+  refusedPeers(): readonly RefusedPeer[];
   /** Of each connected peer. */
   links(): readonly LinkUse[];
   /**

@@ -40,6 +40,10 @@ export interface PeerOwner {
   queued(node: NodeId, group: GroupId, queuedAppends: number): void;
 }
 
+/** A node refuses those that join it until its cluster is founded. So many refusals are retried soon, and are not logged. */
+const FOUNDING_RETRIES = 50;
+const FOUNDING_FAILURES_MAX = 3;
+
 export class Peer {
   readonly node: NodeId;
   readonly #context: PeerContext;
@@ -51,6 +55,7 @@ export class Peer {
   #link: OutgoingLink | null = null;
   #retry: Timer | null = null;
   #failures = 0;
+  #foundingRetries = 0;
   /** When our link came to stand; null while it does not. */
   #connectedAt: Millis | null = null;
   #lastFrameAt: Millis | null = null;
@@ -76,6 +81,11 @@ export class Peer {
   /** Incarnation that our link leads to; null when it does not stand. */
   get connectedTo(): Incarnation | null {
     return this.#link !== null && this.#link.connected ? (this.#link.identity?.incarnation ?? null) : null;
+  }
+
+  /** Null unless one of its connections to us stands. */
+  get caller(): PeerIdentity | null {
+    return this.#incoming.size > 0 ? this.#identity : null;
   }
 
   /** Nobody asked for this peer and nothing of it stands. */
@@ -303,7 +313,7 @@ export class Peer {
     this.#link = null;
     this.#connectedAt = null;
     this.#failures = connectedAt !== null && clock.now() - connectedAt >= timings.steady ? 0 : this.#failures + 1;
-    if (end.kind === 'rejected') this.#complain(end.reason);
+    if (end.kind === 'rejected') this.#onRejected(end);
     if (connectedAt !== null) {
       this.#context.log.log('info', 'peer disconnected', {
         peer: this.node,
@@ -316,7 +326,13 @@ export class Peer {
     if (this.#link === null && !this.#stopped) this.#dialLater();
   }
 
-  #complain(reason: string): void {
+  #onRejected({ reason, reply }: Extract<LinkEnd, { kind: 'rejected' }>): void {
+    const isFounding = reply?.refusal === 'unknown-caller' && this.#context.isNew();
+    if (isFounding && this.#foundingRetries < FOUNDING_RETRIES) {
+      this.#foundingRetries += 1;
+      this.#failures = Math.min(this.#failures, FOUNDING_FAILURES_MAX);
+      return;
+    }
     if (reason === this.#complaint) return;
     this.#complaint = reason;
     this.#context.log.log('warn', 'handshake with a peer failed', { peer: this.node, reason });

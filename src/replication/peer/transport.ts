@@ -11,11 +11,12 @@ import type { Connection, ConnectionHandler, Endpoint, Listener, Ports } from '.
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { PROBE_METHOD } from './data-lane.ts';
 import type { FlowId } from './flow-queue.ts';
-import type { Hello } from './frame-item.ts';
+import type { Hello, HelloReply } from './frame-item.ts';
 import type { ReceivedItem } from './frame.ts';
 import { refusalOfHello, refusalOfLevel } from './handshake.ts';
 import type { Refused } from './handshake.ts';
 import { IncomingConnection } from './incoming-connection.ts';
+import { Introductions } from './introductions.ts';
 import { LaneTurn } from './lane-turn.ts';
 import { LateSends } from './late-sends.ts';
 import { FIRST_PROBE_ID } from './link-window.ts';
@@ -32,10 +33,12 @@ import type {
   PeerIdentity,
   PeerStatus,
   PeerTransport,
+  RefusedPeer,
 } from './peer-transport.ts';
 import { Peer } from './peer.ts';
 import type { PeerOwner } from './peer.ts';
 import type { PeerEndpoint } from './peer-address.ts';
+import { RefusedDirectories } from './refused-directories.ts';
 
 export interface PeerTransportOptions {
   readonly self: PeerIdentity;
@@ -75,6 +78,8 @@ class Transport implements PeerTransport {
   /** Last refusal of each node's hello that was logged. */
   readonly #refusals = new Map<NodeId, string>();
   readonly #late: LateSends;
+  readonly #introductions = new Introductions();
+  readonly #directories: RefusedDirectories;
   #wanted: ReadonlyMap<NodeId, PeerEndpoint> = new Map();
   #self: PeerIdentity;
   #featureLevel: number = FeatureLevel.Base;
@@ -96,13 +101,21 @@ class Transport implements PeerTransport {
       limits: { ...DEFAULT_PEER_LIMITS, ...options.limits },
       timings: { ...DEFAULT_PEER_TIMINGS, ...options.timings },
       turn: new LaneTurn(clock),
-      self: () => this.#self,
+      self: () => ({ ...this.#self, registeredIn: events.registeredIn?.() }),
       featureLevel: () => this.#featureLevel,
       advertised: () => this.#advertised(),
       registrationOf: (node) => events.registrationOf?.(node),
+      isNew: () => events.isNew?.() === true,
+      onReply: (reply) => this.#onReply(reply),
+      refusalOfDirectory: (peer, address) => this.#directories.refusalOf(peer, address),
       newProbeId: () => (this.#lastProbeId += 1),
     };
     this.#late = new LateSends(clock);
+    this.#directories = new RefusedDirectories({
+      clock,
+      successorOf: (peer, caller) => events.successorOf?.(peer, caller) ?? null,
+      callerOf: (node) => this.#peers.get(node)?.caller ?? null,
+    });
     checkPeerSettings(this.#context.limits, this.#context.timings);
   }
 
@@ -206,7 +219,7 @@ class Transport implements PeerTransport {
         },
         closed: (end) => {
           if (end.kind === 'refused') resolve({ reason: 'connection refused' });
-          else resolve(end.kind === 'rejected' ? (end.by ?? end) : end);
+          else resolve(end.kind === 'rejected' ? (end.reply?.sender.node ?? end) : end);
         },
       });
       link.dial();
@@ -215,6 +228,10 @@ class Transport implements PeerTransport {
 
   status(node: NodeId): PeerStatus | null {
     return this.#peers.get(node)?.status() ?? null;
+  }
+
+  refusedPeers(): readonly RefusedPeer[] {
+    return this.#directories.recent();
   }
 
   links(): readonly LinkUse[] {
@@ -315,6 +332,10 @@ class Transport implements PeerTransport {
     // A stall of our own makes all others look silent: their frames wait unread.
     const excused = now - this.#tickedAt > timings.keepAlive * 2;
     this.#tickedAt = now;
+    // It may have connected before this node had applied its replacement. When it calls again, it is told.
+    for (const peer of [...this.#peers.values()])
+      if (peer.caller !== null && this.#events.successorOf?.(peer.caller, null)?.isFinal === true)
+        peer.cut('its directory was replaced');
     this.together(() => {
       for (const peer of [...this.#peers.values()])
         peer.tick(now, excused || this.#events.mayBeSilent?.(peer.node) === true);
@@ -344,13 +365,16 @@ class Transport implements PeerTransport {
     const refused: Refused | null =
       refusalOfHello(hello, this.#self) ??
       refusalOfLevel(hello.sender, this.#featureLevel) ??
+      this.#refusalOfStranger(hello) ??
+      this.#directories.refusalOf(hello.sender, hello.endpoint) ??
       (full ? { refusal: 'too-many', detail: 'too many peers' } : null);
     if (refused === null || refused.refusal === 'other-cluster') this.#events.onGreeted?.(hello);
     // A joining node addresses itself to learn the id of its seed from the refusal.
     const isProbe = hello.addressed === node && node !== this.#self.node;
+    const isEarlyJoiner = refused?.refusal === 'unknown-caller' && hello.sender.clusterId === this.#self.clusterId;
     if (refused === null) {
       this.#refusals.delete(node);
-    } else if (!isProbe && this.#refusals.get(node) !== refused.detail) {
+    } else if (!isProbe && !isEarlyJoiner && this.#refusals.get(node) !== refused.detail) {
       if (this.#refusals.size > this.#context.limits.peersMax) this.#refusals.clear();
       this.#refusals.set(node, refused.detail);
       this.#context.log.log('warn', 'peer handshake rejected', {
@@ -361,6 +385,19 @@ class Transport implements PeerTransport {
       });
     }
     return refused;
+  }
+
+  #refusalOfStranger(hello: Hello): Refused | null {
+    if (!this.#context.isNew()) return null;
+    return this.#introductions.refusalOf(hello, this.#advertised(), this.#wanted.get(hello.sender.node));
+  }
+
+  #onReply({ sender, refusal }: HelloReply): void {
+    const isSameId = sender.clusterId === this.#self.clusterId;
+    // All embedded logs have one cluster id, so it introduces nobody.
+    if (this.#context.isNew()) this.#introductions.onReached(isSameId ? { ...sender, clusterId: null } : sender);
+    else if (isSameId && (refusal === 'replaced' || refusal === 'node-in-use'))
+      this.#events.onReplaced?.(sender, refusal === 'replaced');
   }
 
   #accepted(connection: IncomingConnection, hello: Hello): void {

@@ -153,6 +153,8 @@ export class NodeBench {
   /** What the coordinator of transactions says. */
   verify: VerifyOffsets = () => Promise.resolve([0]);
 
+  askTermStarts = (_leader, _queries) => Promise.resolve([]);
+
   constructor(settings: Partial<CoordinatorSettings> = {}) {
     this.coordinator = new GroupCoordinator({
       settings: { ...DEFAULT_COORDINATOR_SETTINGS, initialRebalanceDelayMs: 0, ...settings },
@@ -163,6 +165,7 @@ export class NodeBench {
       image: () => this.image,
       ensureOffsetsTopic: () => (this.topicsAsked += 1),
       verify: (request) => this.verify(request),
+      askTermStarts: (leader, queries) => this.askTermStarts(leader, queries),
       rpc: { call: () => Promise.resolve({ kind: 'error', code: 'unreachable', message: 'no peers' }) },
     });
   }

@@ -129,7 +129,11 @@ const LEVEL_7_RECORDS = [
   { kind: 'feature-level-set', level: 7, upgradedAt: 5000 },
   { kind: 'broker-settings-set', ...life, settings: nodeSettings },
   { ...LEVEL_6_RECORDS[3], node: 3, directory: 'f', settings: nodeSettings },
-  { ...change, version: 2, lossy: [{ node: 2, lastTerm: 2, end: 8, failed: false, matchedTerm: 1, isShortened: true }] },
+  {
+    ...change,
+    version: 2,
+    lossy: [{ node: 2, lastTerm: 2, end: 8, failed: false, matchedTerm: 1, isShortened: true }],
+  },
   {
     kind: 'mirror-set',
     name: 'm',

@@ -18,6 +18,7 @@ import {
   isCordoned,
   isLive,
   isOfflineReplica,
+  isReplacedDirectory,
   matchedTermOf,
   partitionVoters,
   uncheckedFlag,
@@ -57,6 +58,7 @@ export function decideRegisterBroker(
     refuseInsecure(image, command) ??
     refuseMachine(image, command) ??
     refuseLevels(image, command) ??
+    refuseReplaced(image, command) ??
     refuseRegistration(before, command, context);
   if (refused !== null) return { records: [], answer: { kind: 'refused', refusal: refused } };
   // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
@@ -108,6 +110,11 @@ function refuseLevels(image: MetadataImage, { node, levels, listeners }: Registe
   }
   const mismatch = levelMismatch(node, levels, image.featureLevel);
   return mismatch === null ? null : refusal('unsupported-feature-level', mismatch);
+}
+
+function refuseReplaced(image: MetadataImage, command: RegisterBroker): Refusal | null {
+  if (!isReplacedDirectory(image, command)) return null;
+  return refusal('node-in-use', `directory ${command.directory} of node ${command.node} was replaced after a recovery`);
 }
 
 /** The directory is the one in which the node's last life was registered, not a wiped, foreign or restored one. */

@@ -48,6 +48,8 @@ function commitRecords(
   const committedAt = partition.options.clock.wallNow();
   const wanted = request.retentionTimeMs >= 0 ? committedAt + request.retentionTimeMs : null;
   const expiresAt = wanted === null ? null : Math.min(wanted, Number.MAX_SAFE_INTEGER);
+  // Older releases read an expiry only from a format that has no topic id.
+  const keepsTopicId = expiresAt === null || (partition.options.featureLevel?.() ?? 0) >= FeatureLevel.V8;
   // Of a partition that is named twice the last offset counts.
   const records = new Map<string, KeyValueRecord>();
   for (const topic of request.topics) {
@@ -65,7 +67,8 @@ function commitRecords(
         metadata: asked.committedMetadata || (keepsMark ? ROCKETMQ_MARK : ''),
         committedAt,
         expiresAt,
-        topicId: resolved.id,
+        topicId: keepsTopicId ? resolved.id : null,
+        lossTerm: coordinator.lossTermOf(resolved.id, asked.partitionIndex),
       };
       const record = offsetRecord(codec, request.groupId, resolved.name, asked.partitionIndex, value);
       records.set(`${resolved.name}/${asked.partitionIndex}`, record);

@@ -85,8 +85,10 @@ function readWanted(
     const asked = partitionIndexes.filter((index) => isNew(byId ? topicId : name, index));
     const partitions = asked.map((index) => {
       if (errorCode === 0 && unstable(resolved?.name ?? name, index)) return fetched(index, null, UNSTABLE);
-      const stored = errorCode === 0 ? partition.image.offset(groupId, resolved?.name ?? name, index) : null;
-      return fetched(index, ofThisTopic(stored, resolved?.id ?? null), errorCode);
+      const topic = resolved?.name ?? name;
+      const stored = errorCode === 0 ? partition.image.offset(groupId, topic, index) : null;
+      const current = stored && partition.lowering.current({ ...stored, topic, partition: index });
+      return fetched(index, ofThisTopic(current, resolved?.id ?? null), errorCode);
     });
     return { name, topicId, partitions };
   });
@@ -106,7 +108,9 @@ function readAll(
     if (resolved === null ? byId : ofThisTopic(stored, resolved.id) === null) continue;
     const topic = topics.get(stored.topic) ?? { name: stored.topic, topicId: resolved?.id ?? '', partitions: [] };
     const isUnstable = unstable(stored.topic, stored.partition);
-    topic.partitions.push(fetched(stored.partition, isUnstable ? null : stored, isUnstable ? UNSTABLE : 0));
+    topic.partitions.push(
+      fetched(stored.partition, isUnstable ? null : partition.lowering.current(stored), isUnstable ? UNSTABLE : 0),
+    );
     topics.set(stored.topic, topic);
   }
   return { errorCode: 0, topics: [...topics.values()] };
@@ -146,6 +150,11 @@ async function fetchGroup(
   const found = coordinator.find(groupId, true);
   if (found.kind === 'refused') return refusedFetch(found.error);
   const { partition } = found;
+  if (!partition.lowering.isKnown(groupId)) {
+    await partition.lowering.run();
+    if (partition.unavailable() !== 0) return refusedFetch(partition.unavailable());
+    if (!partition.lowering.isKnown(groupId)) return refusedFetch(ERROR_CODES.COORDINATOR_LOAD_IN_PROGRESS.code);
+  }
   const refused = admitFetch(partition, groupId, memberId, memberEpoch);
   if (refused !== 0) return { errorCode: refused, topics: [] };
   // A member that names itself was given its partitions here, and a successor fences its commits.

@@ -52,11 +52,13 @@ export class PendingOffsets {
 
   /** All of a group, each once. */
   of(group: string): readonly PendingOffset[] {
+    return [...new Map(this.allOf(group).map((offset) => [nameOf(offset), offset])).values()];
+  }
+
+  /** All of a group, once for each transaction that holds it. */
+  allOf(group: string): readonly PendingOffset[] {
     if (!this.hasGroup(group)) return [];
-    const names = new Map<string, PendingOffset>();
-    for (const own of this.#producers.values())
-      for (const [name, offset] of own) if (offset.group === group) names.set(name, offset);
-    return [...names.values()];
+    return [...this.#producers.values()].flatMap((own) => [...own.values()].filter((offset) => offset.group === group));
   }
 
   groups(): Iterable<string> {

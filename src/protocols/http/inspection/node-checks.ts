@@ -13,6 +13,7 @@ import { isLoopback, openListeners, plaintextLogins, settingWarnings } from '../
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import { shortfallsOf } from '../autopilot-view.ts';
+import { refusedPeers } from '../refused-peers.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
 import { COPIES_DIFFER, integrityView } from '../integrity-view.ts';
@@ -426,6 +427,7 @@ export function checkNode(
       'no unsafe settings',
     ),
     'leader-racks': leaderRacks(node),
+    'node-ids': refusedPeers(node).map(({ message, fix }) => warning(message, fix)),
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
     encryption: encryption(node),
     certificates: certificates(node),
