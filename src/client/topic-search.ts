@@ -69,7 +69,8 @@ export class TopicSearch {
         for (const { failed } of line.splice(0, alive < 0 ? line.length : alive)) failed(error);
         continue;
       }
-      for (const { place } of line.splice(0)) place();
+      // A later response may have said meanwhile that it is deleted.
+      if (this.#client.metadata.topics.has(topic)) for (const { place } of line.splice(0)) place();
     }
     this.#lines.delete(topic);
     this.#errors.delete(topic);

@@ -1,5 +1,5 @@
 /** The producer against fake brokers under virtual time: order, retries, no duplicates, and honest failures. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Producer } from '../../src/client/index.ts';
 import type { Delivery } from '../../src/client/index.ts';
 import { fakeCluster } from './fake-broker.ts';
@@ -59,6 +59,14 @@ describe('the producer', () => {
     void sendAll(producer, 60);
     await cluster.world.runFor(1000);
     expect(cluster.produces.slice(6).map(({ sequence }) => sequence)).toEqual([1]);
+  });
+
+  it('keeps looking for a topic that is deleted just after it was found', async () => {
+    const { client, world, values } = await rig('found and deleted');
+    const find = client.topic.bind(client);
+    vi.spyOn(client, 'topic').mockImplementationOnce((name) => find(name).finally(() => client.forget(name)));
+    await world.complete(sendAll(new Producer(client), 3));
+    expect(values(0)).toEqual(expected(3));
   });
 
   it('an answer that is lost costs no duplicate: the same numbers are sent again', async () => {

@@ -195,3 +195,30 @@ it('gives each message the id of its topic, so that deduplicate handles those of
   }
   expect(seen).toEqual(ids);
 });
+
+it('spends one request on each new connection, and none on an open one', async () => {
+  const ROUND_TRIP_MS = 100;
+  const measure = async (checksCluster: boolean) => {
+    const cluster = await started(3);
+    await cluster.wait(application(cluster, {}, 'admin').client.createTopic('t', { partitions: 1 }));
+    await cluster.run(1000);
+    const leader = cluster.leader('t', 0);
+    const { client } = application(cluster, { checksCluster, bootstrap: [{ host: cluster.host(leader), port: 9092 }] });
+    for (const node of cluster.numbers())
+      cluster.world.network.setLatency(cluster.machine(node), cluster.clientMachine('app'), {
+        least: ROUND_TRIP_MS,
+        tail: 0,
+      });
+    const roundTrips = async () => {
+      const since = cluster.world.now();
+      await cluster.wait(client.produce('t', 'record'));
+      return Math.floor((cluster.world.now() - since) / ROUND_TRIP_MS);
+    };
+    const [first, second] = [await roundTrips(), await roundTrips()];
+    cluster.kill(leader);
+    await cluster.run(5000);
+    return { first, second, afterFailover: await roundTrips() };
+  };
+  const plain = await measure(false);
+  expect(await measure(true)).toEqual({ first: plain.first + 1, second: 1, afterFailover: plain.afterFailover + 1 });
+});
